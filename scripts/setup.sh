@@ -76,6 +76,9 @@ opensc|pkcs11-tool|creates and lists keys on that token
 litecoind|litecoind|accepts the spends of Litecoin in a test
 chromium|chromium|shows the console in its tests
 chromium-driver|chromedriver|controls that browser
+nodejs|node|runs the TypeScript client in its tests
+node-typescript|tsc|checks and compiles that client
+npm|npm|packs it, and installs the package without a registry
 zbar-tools|zbarimg|reads the QR code of an invitation in a test
 python3-venv|-|creates the environment for tools from PyPI
 '

@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 #
 # Lints all shell scripts with shellcheck and all Python with ruff, whose rules are in ruff.toml. Checks the types
-# of clients/python with mypy, and the workflows for GitHub with actionlint.
+# of clients/python with mypy and of clients/typescript with tsc, and the workflows for GitHub with actionlint.
 #
 #   scripts/check/scripts.sh
 set -uo pipefail
@@ -18,6 +18,7 @@ shellcheck -x -S warning -- "${shell[@]}" || exit 1
 .build/python/bin/ruff check --quiet -- "${python[@]}" || exit 1
 .build/python/bin/python -m mypy --no-error-summary --cache-dir .build/mypy \
     --config-file clients/python/pyproject.toml clients/python/src || exit 1
+tsc --project clients/typescript --noEmit || exit 1
 if actionlint=$(PATH=$PATH:.build/tools/actionlint/bin command -v actionlint); then
     "$actionlint" .github/workflows/*.yml || exit 1
 else

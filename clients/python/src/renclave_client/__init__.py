@@ -20,14 +20,15 @@ from .errors import (
     SigningStopped,
     StillPending,
     Unavailable,
+    UnknownCursor,
     UnknownPayment,
 )
-from .results import Budget, Forecast, Payment, Signed
+from .results import Budget, Event, EventPage, Forecast, Payment, Signed
 from .signer import Signer
 
 __all__ = [
-    "ApprovalRequired", "Budget", "Forecast", "ForgedAnswer", "IdConflict", "InsufficientFunds", "InvalidRequest",
-    "NodeRefused", "NotAuthorized", "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget", "Payment",
-    "PaymentClosed", "Rejected", "RenclaveError", "Signed", "Signer", "SigningStopped", "StillPending", "Unavailable",
-    "UnknownPayment",
+    "ApprovalRequired", "Budget", "Event", "EventPage", "Forecast", "ForgedAnswer", "IdConflict", "InsufficientFunds",
+    "InvalidRequest", "NodeRefused", "NotAuthorized", "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget",
+    "Payment", "PaymentClosed", "Rejected", "RenclaveError", "Signed", "Signer", "SigningStopped", "StillPending",
+    "Unavailable", "UnknownCursor", "UnknownPayment",
 ]

@@ -30,13 +30,15 @@ class Connection:
         self._host, self._path, self._timeout = parts.hostname, parts.path.rstrip("/"), timeout
         self.origin = f"{parts.scheme}://{parts.netloc}"
 
-    def call(self, route: str, fields: Mapping[str, object] | None = None) -> dict[str, Any]:
-        """A GET, or with fields a POST. Fields that are None are left out."""
+    def call(self, route: str, fields: Mapping[str, object] | None = None, *, wait: float = 0) -> dict[str, Any]:
+        """A GET, or with fields a POST. Fields that are None are left out. `wait` extends the timeout, in seconds."""
         body = None
         if fields is not None:
             body = json.dumps({name: _for_json(value) for name, value in fields.items() if value is not None}).encode()
+        # A caller can pass None for no timeout, as http.client allows.
+        timeout = self._timeout and self._timeout + max(wait, 0)
         try:
-            with contextlib.closing(self._open(self._host, self._port, timeout=self._timeout)) as connection:
+            with contextlib.closing(self._open(self._host, self._port, timeout=timeout)) as connection:
                 connection.request("GET" if body is None else "POST", f"{self._path}/{route}", body,
                                    {"Content-Type": "application/json"})
                 response = connection.getresponse()

@@ -139,6 +139,13 @@ class UnknownPayment(RenclaveError):
     reasons = ("unknown_payment",)
 
 
+class UnknownCursor(RenclaveError):
+    """The signer's journal didn't write this event cursor, because the journal was lost or restored."""
+
+    next_step = "Read the events again without a cursor. Expect events for payments that you have already handled."
+    reasons = ("unknown_cursor",)
+
+
 class OutcomeUnknown(RenclaveError):
     """The payment may be made. This is no `Unavailable`, so that code which gives up on that does not pay elsewhere."""
 

@@ -24,7 +24,7 @@ from .errors import (
     RenclaveError,
 )
 from .results import Forecast, Payment
-from .signer import ENDED_UNPAID, Signer
+from .signer import ENDED_UNPAID, Signer, awaits_expiry, family_of
 
 INSTRUCTIONS = (
     "These tools pay real money from a wallet, within rules and budgets that people have set. You cannot approve a "
@@ -37,7 +37,14 @@ FREE_TEXTS = "note", "explanation", "error", "hint"
 LONGEST_TEXT = 1000
 UNKNOWN_ARGUMENT_STEP = (
     "This call did nothing. Remove the unknown arguments only if the call still means the same without them: pay has "
-    "no dry run (use check_payment), and pays only on the signer's chain. For a payment, keep its id."
+    "no dry run (use check_payment). For a payment, keep its id."
+)
+CANCELLING_STEP = (
+    "A person is cancelling it, but it can still be paid. Call payment_state later. Do not pay it again, under any id."
+)
+AWAITS_EXPIRY_STEP = (
+    "It was refused, but its transaction can still be mined until it expires. Call payment_state in a few minutes. Do "
+    "not pay it under another id."
 )
 NO_ESTIMATE_STEP = (
     "Nothing is paid yet. The balance covers the amount, but the node gave no fee estimate: it is unavailable, or it "
@@ -51,6 +58,8 @@ Amount = Annotated[str, Field(description='A number, a space and a symbol, such 
 Receiver = Annotated[str, Field(description="An address, or a name in the rules.")]
 Note = Annotated[str, Field(description="What it is for, for approvers and the audit log. At most 256 bytes.")]
 Chain = Annotated[str, Field(description="Such as solana. Every EVM chain is ethereum.")]
+PaymentChain = Annotated[str, Field(description=(
+    "The chain to pay on, such as base, solana or tron. Give it if you know it. Never guess it: ask a person."))]
 Answer = dict[str, Any]
 
 
@@ -96,8 +105,9 @@ def server(signer: Signer) -> MCPServer:
 
     @_tool(app, reads)
     def addresses(chain: Chain = "ethereum") -> Answer:
-        """List the wallet's addresses on a chain. The first one on ethereum pays."""
-        return {"chain": chain, "addresses": signer.senders() if chain == "ethereum" else [signer.address(chain)]}
+        """List the wallet's addresses on a chain. On ethereum, solana and tron, the first one pays."""
+        can_pay = chain == "ethereum" or family_of(chain) != "ethereum"
+        return {"chain": chain, "addresses": signer.senders(chain) if can_pay else [signer.address(chain)]}
 
     @_tool(app, reads)
     def budgets() -> Answer:
@@ -105,15 +115,15 @@ def server(signer: Signer) -> MCPServer:
         return {"budgets": [dataclasses.asdict(budget) for budget in signer.budgets()]}
 
     @_tool(app, reads)
-    def check_payment(amount: Amount, to: Receiver, id: Id = "") -> Answer:
+    def check_payment(amount: Amount, to: Receiver, id: Id = "", chain: PaymentChain = "") -> Answer:
         """Try a payment against the rules, the budgets and the balance. It pays nothing."""
-        forecast = signer.check(amount, to=to, id=id or None)
+        forecast = signer.check(amount, to=to, id=id or None, chain=chain or None)
         return dataclasses.asdict(forecast) | {"next_step": _after_forecast(forecast)}
 
     @_tool(app, ToolAnnotations(read_only_hint=False, destructive_hint=True, idempotent_hint=True))
-    def pay(amount: Amount, to: Receiver, id: Id, note: Note = "") -> Answer:
+    def pay(amount: Amount, to: Receiver, id: Id, note: Note = "", chain: PaymentChain = "") -> Answer:
         """Pay a coin or a token. It cannot be undone. After a timeout or an error, repeat it with the same id."""
-        return _report(signer.pay(amount, to=to, id=id, note=note or None))
+        return _report(signer.pay(amount, to=to, id=id, note=note or None, chain=chain or None))
 
     @_tool(app, reads)
     def payment_state(id: Id) -> Answer:
@@ -158,10 +168,14 @@ def _after_payment(payment: Payment) -> str:
     match payment.state:
         case "mined":
             return "It is paid. Do not pay it again."
+        case "waiting" | "sent" | "stuck" if payment.cancelling:
+            return CANCELLING_STEP
         case "sent":
             return "It is on its way. Call payment_state in a few seconds. Do not pay it under another id."
         case "stuck":
             return "It can still be paid, so do not pay it under another id. Tell the operator that it is stuck."
+        case "waiting" if awaits_expiry(payment):
+            return AWAITS_EXPIRY_STEP
         case "waiting" if not payment.goes_on:
             return "It is not signed yet. Call pay again with the same id."
         case "waiting" if payment.request is not None:

@@ -15,10 +15,11 @@ State = Literal["waiting", "rejected", "sent", "stuck", "mined", "failed", "canc
 class Result:
     @classmethod
     def read(cls, body: Mapping[str, Any]) -> Self:
-        """Ignore the fields that a later signer may add."""
+        """Ignore the fields that a later signer may add. `from` is a keyword, so it becomes `sender`."""
         names = {field.name for field in dataclasses.fields(cls)}
+        renamed = {"sender" if name == "from" else name: value for name, value in body.items()}
         try:
-            return cls(**{name: value for name, value in body.items() if name in names})
+            return cls(**{name: value for name, value in renamed.items() if name in names})
         except TypeError:
             raise Unavailable("The signer's response lacks a field.") from None
 
@@ -29,15 +30,26 @@ class Payment(Result):
 
     state: State
     chain_id: str
+    """Decimal digits on an EVM chain. Otherwise the same as `chain`."""
     sender: str
     confirmations: int
+    chain: str | None = None
+    """Such as "base", "solana" or "tron". None if the signer is too old to report it."""
+    number: int | None = None
+    """Its position in the journal."""
+    created: str | None = None
     id: str | None = None
     to: str | None = None
     name: str | None = None
     """The receiver's name in the rules."""
     amount: str | None = None
     note: str | None = None
+    nonce: int | None = None
+    """Only on EVM chains."""
     transaction_id: str | None = None
+    """It can change until the payment is final, such as when an expired transaction is rebuilt."""
+    cancelling: bool = False
+    """Whether a cancellation is pending. Until it completes, the payment can still be mined."""
     goes_on: bool = False
     """Whether the signer asks again by itself while the payment is `waiting`."""
     final: bool | None = None
@@ -47,9 +59,36 @@ class Payment(Result):
     reason: str | None = None
     explanation: str | None = None
 
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class Event(Result):
+    """A change of a payment's `state`, `final` or `request`."""
+
+    id: str
+    """The cursor to store once the event is handled."""
+    type: str
+    """Names the new state, such as `payment.mined`."""
+    timestamp: str
+    data: Payment
+    """The payment at the time of the event."""
+
     @classmethod
     def read(cls, body: Mapping[str, Any]) -> Self:
-        return super().read({"sender" if name == "from" else name: value for name, value in body.items()})
+        return super().read({**body, "data": Payment.read(body.get("data", {}))})
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class EventPage(Result):
+    """Events, oldest first."""
+
+    events: list[Event]
+    cursor: str | None = None
+    """The `after` of the next call. None while the journal has no event."""
+
+    @classmethod
+    def read(cls, body: Mapping[str, Any]) -> Self:
+        page = super().read(body)
+        return dataclasses.replace(page, events=[Event.read(each) for each in body["events"]])
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -63,6 +102,8 @@ class Signed(Result):
     transaction_id: str | None = None
     psbt: str | None = None
     hint: str | None = None
+    warning: str | None = None
+    """Set if the `payment_id` was signed before for another transaction. Sending both can pay twice."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -86,6 +127,9 @@ class Forecast(Result):
     amount: str
     has_funds: bool | None
     """Whether the balances cover the amount and the fee. None if the amount is covered, but the fee is unknown."""
+    chain: str | None = None
+    """The chain that would pay. None if the signer is too old to report it, as is `sender`."""
+    sender: str | None = None
     name: str | None = None
     forecast: Literal["permitted", "approval_required", "not_permitted", "over_budget", "no_grant"] | None = None
     """None if the payment with this id is already signed or cancelled."""

@@ -4,8 +4,9 @@
 
 import os
 import time
+import urllib.parse
 import uuid
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .connection import Connection
@@ -21,10 +22,12 @@ from .errors import (
     UnknownPayment,
     refusal,
 )
-from .results import Budget, Forecast, Payment, Signed
+from .results import Budget, Event, EventPage, Forecast, Payment, Signed
 
 ENDED_UNPAID = "failed", "cancelled", "replaced"
 POLL_SECONDS = 0.5
+# Below the idle timeout of common proxies, which is a minute.
+LONG_POLL_SECONDS = 30
 
 
 class Signer:
@@ -51,10 +54,13 @@ class Signer:
         """The wallet's address, which the enclave has proven. Every EVM chain is "ethereum"."""
         return str(self.call("derive-address", chain=chain, path=path)["address"])
 
-    def senders(self) -> list[str]:
-        """The addresses that can `pay`. The first one does, unless `sender` names another."""
-        if self._wallet is not None:
-            return [self.address()]
+    def senders(self, chain: str | None = None) -> list[str]:
+        """The addresses that can `pay`, by default on EVM chains. The first one does, unless `sender` names another.
+
+        On Solana and Tron, only that first address is listed.
+        """
+        if self._wallet is not None or family_of(chain) != "ethereum":
+            return [self.address(family_of(chain))]
         answer = self._connection.call("", {"jsonrpc": "2.0", "id": 1, "method": "eth_accounts", "params": []})
         if "result" not in answer:
             raise refusal(answer.get("error", {}).get("data", {}))
@@ -63,25 +69,36 @@ class Signer:
     def sign(
         self, chain: str, *, transaction: str | Mapping[str, Any] | None = None, message: str | bytes | None = None,
         typed_data: Mapping[str, Any] | None = None, path: str | None = None, note: str | None = None,
+        payment_id: str | None = None,
     ) -> Signed:
-        """Sign one transaction, message or typed data. Nothing is sent to a chain."""
+        """Sign one transaction, message or typed data. Nothing is sent to a chain.
+
+        Unlike the id of `pay`, `payment_id` doesn't stop a second payment. Check the result's `warning`.
+        """
         text = {"hex": bytes(message).hex()} if isinstance(message, bytes) else message
         return Signed.read(self.call(
-            "sign", chain=chain, transaction=transaction, message=text, typed_data=typed_data, path=path, note=note))
+            "sign", chain=chain, transaction=transaction, message=text, typed_data=typed_data, path=path, note=note,
+            payment_id=payment_id))
 
     def budgets(self) -> list[Budget]:
         """The budgets of the signer's caller, and what they have left."""
         return [Budget.read(each) for each in self._connection.call("budgets")["budgets"]]
 
-    def pay(self, amount: str, *, to: str, id: str, note: str | None = None, sender: str | None = None) -> Payment:
-        """Pay an amount such as "25 USDC" to an address or a name in the rules, on the signer's EVM chain.
+    def pay(
+        self, amount: str, *, to: str, id: str, note: str | None = None, sender: str | None = None,
+        chain: str | None = None,
+    ) -> Payment:
+        """Pay an amount such as "25 USDC" to an address or a name in the rules.
+
+        `chain` is required if the recipient and the asset fit several of the signer's chains. With a named wallet, it
+        is also required on Solana and Tron.
 
         An id is paid at most once, so after any exception, repeat the call with the same id. The payment that is
         returned is `waiting`, `sent`, `stuck` or `mined`. Use `wait` to know that it is paid.
         """
-        terms = _terms(amount, to, id, note)
+        terms = _terms(amount, to, id, note, chain)
         try:
-            payment = Payment.read(self._connection.call("payments", terms | {"from": self._sender(sender)}))
+            payment = Payment.read(self._connection.call("payments", terms | {"from": self._sender(sender, chain)}))
         except (IdConflict, OutcomeUnknown):
             raise
         except Unavailable as error:
@@ -92,11 +109,12 @@ class Signer:
         return _unless_ended(payment)
 
     def check(
-        self, amount: str, *, to: str, id: str | None = None, note: str | None = None, sender: str | None = None
+        self, amount: str, *, to: str, id: str | None = None, note: str | None = None, sender: str | None = None,
+        chain: str | None = None,
     ) -> Forecast:
         """Tell what `pay` would do, and pay nothing. It raises what is wrong with the terms, the id or the journal."""
-        terms = _terms(amount, to, str(uuid.uuid4()) if id is None else id, note)
-        answer = self._connection.call("payments/check", {"from": self._sender(sender), "payments": [terms]})
+        terms = _terms(amount, to, str(uuid.uuid4()) if id is None else id, note, chain)
+        answer = self._connection.call("payments/check", {"from": self._sender(sender, chain), "payments": [terms]})
         row = answer["payments"][0]
         if error := row.get("error") or answer.get("obstacle"):
             raise refusal(error)
@@ -118,8 +136,11 @@ class Signer:
         escaped = "".join(f"%{byte:02x}" for byte in id.encode(errors="surrogatepass"))
         return Payment.read(self._connection.call(f"payments/{escaped}"))
 
-    def wait(self, id: str, *, confirmations: int = 1, timeout: float = 300) -> Payment:
-        """Return the payment once it is mined. Raise why it has ended, or `StillPending` after `timeout` seconds."""
+    def wait(self, id: str, *, confirmations: int = 1, final: bool = False, timeout: float = 300) -> Payment:
+        """Return the payment once it is mined, and with `final`, once no reorg can undo that.
+
+        Raise why it has ended, or `StillPending` after `timeout` seconds.
+        """
         deadline = time.monotonic() + timeout
         while True:
             try:
@@ -127,15 +148,40 @@ class Signer:
             except Unavailable as error:
                 last_seen = error.message
             else:
-                if _unless_ended(payment).state == "mined" and payment.confirmations >= confirmations:
+                is_mined = _unless_ended(payment).state == "mined" and payment.confirmations >= confirmations
+                if is_mined and (payment.final or not final):
                     return payment
                 last_seen = f"The payment is {payment.state}, with {payment.confirmations} confirmations."
             if time.monotonic() >= deadline:
                 raise StillPending(last_seen)
             time.sleep(POLL_SECONDS)
 
-    def _sender(self, named: str | None) -> str | None:
-        return self.address() if named is None and self._wallet is not None else named
+    def events(self, *, after: str | None = None, limit: int = 100, wait: int = 0) -> EventPage:
+        """Up to `limit` events after a cursor, oldest first. If there are none, wait up to `wait` seconds for one."""
+        query = {"limit": limit, "wait": wait} | ({} if after is None else {"after": after})
+        return EventPage.read(self._connection.call(f"events?{urllib.parse.urlencode(query)}", wait=wait))
+
+    def follow_events(self, *, after: str | None = None, max_outage: float = 300) -> Iterator[Event]:
+        """Yield every event after a cursor, and wait for new ones. Store each event's `id` once it is handled.
+
+        It retries while the signer is unavailable, and raises `Unavailable` after `max_outage` seconds of that.
+        """
+        deadline = None
+        while True:
+            try:
+                # A retry doesn't wait for events, so that the end of an outage is noticed even if none come.
+                page = self.events(after=after, wait=LONG_POLL_SECONDS if deadline is None else 0)
+            except Unavailable:
+                deadline = time.monotonic() + max_outage if deadline is None else deadline
+                if time.monotonic() >= deadline:
+                    raise
+                time.sleep(POLL_SECONDS)
+            else:
+                deadline, after = None, page.cursor or after
+                yield from page.events
+
+    def _sender(self, named: str | None, chain: str | None) -> str | None:
+        return self.address(family_of(chain)) if named is None and self._wallet is not None else named
 
     def _require_unpaid(self, id: str, refused: RenclaveError) -> None:
         """The signer reads the terms before its journal. So new rules can refuse the repeat of what is already paid."""
@@ -145,17 +191,30 @@ class Signer:
             return
         except RenclaveError as error:
             raise OutcomeUnknown(f"{refused.message} The id cannot be looked up: {error.message}") from refused
-        if earlier.state not in ("rejected", *ENDED_UNPAID):
+        is_this_refusal = awaits_expiry(earlier) and earlier.reason == refused.reason and not earlier.transaction_id
+        if earlier.state not in ("rejected", *ENDED_UNPAID) and not is_this_refusal:
             raise OutcomeUnknown(f"{refused.message} But the payment with this id is {earlier.state}.") from refused
 
 
-def _terms(amount: str, to: str, id: str, note: str | None) -> dict[str, object]:
+def family_of(chain: str | None) -> str:
+    """The name that wallet calls use for a payment's chain: "solana-devnet" is "solana", and "base" is "ethereum"."""
+    family = (chain or "").lower().partition("-")[0]
+    return family if family in ("solana", "tron") else "ethereum"
+
+
+def awaits_expiry(payment: Payment) -> bool:
+    """Whether it was refused on Solana or Tron, and becomes `rejected` once its transaction has expired."""
+    is_held = payment.state == "waiting" and not payment.goes_on and payment.reason is not None
+    return is_held and family_of(payment.chain) != "ethereum"
+
+
+def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None) -> dict[str, object]:
     if not isinstance(amount, str):
         raise TypeError('The amount must be a text with its symbol, such as "25.5 USDC".')
     if not isinstance(id, str):
         raise TypeError('The id must be a text that is the same for each repeat, such as "invoice-4711".')
-    terms: dict[str, object] = {"id": id, "to": to, "amount": amount}
-    return terms if note is None else terms | {"note": note}
+    terms = {"id": id, "to": to, "amount": amount, "note": note, "chain": chain}
+    return {name: value for name, value in terms.items() if value is not None}
 
 
 def _unless_ended(payment: Payment) -> Payment:

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Both clients agree with the signer's own description, GET openapi.json."""
+
+import contextlib
+import dataclasses
+import re
+import urllib.parse
+
+import pytest
+import renclave_client as client
+from payer import ANN, Payer
+from renclave_client.errors import KINDS
+from renclave_client.results import State
+
+TERMS = {"id": "a", "to": ANN, "amount": "1 USDC", "note": "March", "chain": "base"}
+
+
+@pytest.fixture(scope="module")
+def document(office, shared_folder):
+    with contextlib.ExitStack() as stack:
+        status, document = Payer(office, shared_folder, stack).start().signer.ask("openapi.json")
+    assert status == 200
+    return document
+
+
+def resolved(document, node):
+    while "$ref" in node:
+        path, node = node["$ref"].split("/")[1:], document
+        for step in path:
+            node = node[step]
+    return node
+
+
+def schema(document, name):
+    return document["components"]["schemas"][name]
+
+
+def values(document, name, field):
+    return set(resolved(document, schema(document, name)["properties"][field])["enum"])
+
+
+def require_described(document, calls):
+    """Each call's path, method, query and body fields are in the document. Return the paths."""
+    paths = set()
+    for method, target, body in calls:
+        parts = urllib.parse.urlsplit(target)
+        path = re.sub(r"(%\w\w)+", "{}", parts.path)
+        item = {re.sub(r"\{\w+\}", "{}", name): each for name, each in document["paths"].items()}[path]
+        operation = item[method.lower()]
+        parameters = [resolved(document, each) for each in item.get("parameters", []) + operation.get("parameters", [])]
+        assert set(urllib.parse.parse_qs(parts.query)) <= {each["name"] for each in parameters}, target
+        if body and path != "/":
+            content = resolved(document, operation["requestBody"])["content"]["application/json"]
+            # The wallet calls may be described only as objects, since the gateway's document has their fields.
+            fields = resolved(document, content["schema"]).get("properties")
+            assert set(body) <= set(fields or ()) or not (fields or path.startswith("/payments")), target
+        paths.add(path)
+    return paths
+
+
+def test_every_call_of_the_python_client_is_described(document, payer, front):
+    signer, terms = client.Signer(front.url), TERMS | {"sender": payer.address}
+    for call in (signer.address, signer.senders, signer.budgets, lambda: signer.check(**terms),
+                 lambda: signer.pay(**terms), lambda: signer.payment("a"), lambda: signer.events(after="1"),
+                 lambda: signer.sign("ethereum", message="Hello", note="March", payment_id="b")):
+        with contextlib.suppress(client.RenclaveError):
+            call()
+    assert require_described(document, front.calls) == {
+        "/", "/derive-address", "/sign", "/budgets", "/events", "/payments", "/payments/check", "/payments/{}"}
+
+
+def test_every_call_of_the_typescript_client_is_described(document, typescript, payer, front):
+    typescript.run("""
+        for (const call of [
+          () => signer.address(), () => signer.budgets(), () => signer.check(given.terms),
+          () => signer.pay(given.terms), () => signer.payment("a"), () => signer.cancel("a"),
+          () => signer.payments({ state: "sent", before: 9, limit: 1 }), () => signer.events({ after: "1", limit: 1 }),
+          () => signer.sign({ chain: "ethereum", message: "Hello", note: "March", paymentId: "b" }),
+          () => signer.provider().request({ method: "eth_accounts" }),
+        ]) await failure(call);""", url=front.url, terms=TERMS | {"from": payer.address})
+    assert require_described(document, front.calls) == {
+        "/", "/derive-address", "/sign", "/budgets", "/events", "/payments", "/payments/check", "/payments/{}",
+        "/payments/{}/cancel"}
+
+
+@pytest.mark.parametrize(("name", "interface"), [("Payment", "Payment"), ("Event", "PaymentEvent")])
+def test_the_types_have_exactly_the_described_fields(document, typescript, name, interface):
+    described, fields = schema(document, name), dataclasses.fields(getattr(client, name))
+    python = {field.name.replace("sender", "from"): field.default is dataclasses.MISSING for field in fields}
+    source = (typescript.package / "dist/results.d.ts").read_text()
+    declared = re.findall(r"(?m)^ +(\w+)(\??):", re.search(rf"(?ms)^export interface {interface} .*?^}}", source)[0])
+    assert set(python) == set(dict(declared)) == set(described["properties"])
+    assert {field for field, is_required in python.items() if is_required} <= set(described["required"])
+    assert {field for field, optional in declared if not optional} <= set(described["required"])
+
+
+def test_the_types_have_exactly_the_described_states(document, typescript):
+    declared = re.search(r"type State =([^;]*)", (typescript.package / "dist/results.d.ts").read_text())[1]
+    assert set(State.__args__) == set(re.findall(r"\w+", declared)) == values(document, "Payment", "state")
+
+
+def test_every_described_reason_has_its_own_error_in_both_clients(document, typescript):
+    reasons = sorted(values(document, "Error", "reason"))
+    assert set(reasons) <= set(KINDS)
+    assert typescript.run("return given.reasons.map((reason) => client.refusal({ reason }).name);",
+                          reasons=reasons) == [KINDS[reason].__name__ for reason in reasons]

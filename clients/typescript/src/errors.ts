@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// A class for each kind of refusal. Two reasons share a class if the caller does the same about them.
+
+/** All fields of a refusal. Its strings can quote other people. */
+export type Details = Readonly<Record<string, unknown>>;
+
+/** A call has no result. A reason that this release doesn't know throws this class itself. */
+export class RenclaveError extends Error {
+  static readonly reasons: readonly string[] = [];
+  override readonly name: string = "RenclaveError";
+  /** The package's own advice. Unlike `message`, it never quotes other people. */
+  readonly nextStep: string = "Tell the operator. If you ask for a payment again, use the same id.";
+  readonly reason: string | undefined;
+  readonly field: string | undefined;
+  readonly hint: string | undefined;
+
+  constructor(message: string, readonly details: Details = {}) {
+    super(message);
+    this.reason = text(details.reason);
+    this.field = text(details.field);
+    this.hint = text(details.hint);
+  }
+}
+
+/** The request is malformed, or doesn't fit the wallet or the signer. `field` names the wrong field, if present. */
+export class InvalidRequest extends RenclaveError {
+  static override readonly reasons = [
+    "bad_request", "invalid_json", "duplicate_key", "unknown_field", "missing_field", "wrong_type", "out_of_range",
+    "bad_encoding", "not_found", "method_not_allowed", "body_too_large", "headers_too_large", "unsupported_media_type",
+    "unknown_account", "unknown_chain", "bad_curve", "bad_path", "path_too_deep", "path_not_hardened",
+    "wrong_coin_type", "not_supported", "bad_transaction", "already_signed", "trailing_bytes", "bad_chain_id",
+    "bad_typed_data", "bad_wallet", "bad_phrase", "missing_utxo", "wrong_utxo", "foreign_key", "bad_sighash",
+    "message_is_transaction", "sealed_seed_required", "bad_approval", "unknown_member", "bad_public_key",
+    "duplicate_member", "no_manifest", "no_genesis", "manifest_not_approved", "namespace_mismatch", "bad_share",
+    "share_still_encrypted", "sealed_share_required", "key_mismatch", "bad_commitments", "bad_manifest",
+    "pivot_mismatch", "measurement_mismatch", "not_enough_approvals", "manifest_mismatch", "lower_nonce",
+    "other_quorum_key", "other_namespace", "other_manifest_set", "share_set_changed", "bad_attestation",
+    "untrusted_attestation", "expired_attestation", "stale_attestation", "bad_nonce", "not_a_setup_document",
+    "debug_enclave", "bad_signature", "bad_ciphertext", "bad_rules", "unknown_request", "request_closed", "other_run",
+    "grant_used", "grant_ended", "grant_in_force", "handover_used", "handover_late", "handover_for_other_run",
+    "unlisted_machine", "other_level", "own_machine", "unknown_proposal", "proposal_closed", "inbox_full",
+  ];
+  override readonly name = "InvalidRequest";
+  override readonly nextStep = "Correct the request. For a payment, keep its id.";
+}
+
+/** The signer rejects the token in the URL, or the gateway or the enclave rejects the signer's credentials. */
+export class NotAuthorized extends RenclaveError {
+  static override readonly reasons = [
+    "token_required", "bad_token", "wrong_role", "caller_required", "bad_caller", "bad_origin",
+  ];
+  override readonly name = "NotAuthorized";
+  override readonly nextStep =
+    "Ask the operator to check the signer's URL, its token and its caller. For a payment, keep its id.";
+}
+
+/** No rule permits it. */
+export class NotPermitted extends RenclaveError {
+  static override readonly reasons = ["not_permitted"];
+  override readonly name = "NotPermitted";
+  override readonly nextStep =
+    "Do not repeat it, split it or try other terms. Tell a person: only the members can change the rules.";
+}
+
+/** A budget has too little left. */
+export class OverBudget extends RenclaveError {
+  static override readonly reasons = ["over_budget"];
+  override readonly name = "OverBudget";
+  override readonly nextStep =
+    "Wait until the budget has enough, then ask again; for a payment, with the same id. Or tell a person.";
+  readonly budget = text(this.details.budget);
+  readonly left = text(this.details.left);
+  /** Undefined if the whole limit is too little, or if the time isn't known. */
+  readonly retryAfterMs = typeof this.details.retry_after_ms === "number" ? this.details.retry_after_ms : undefined;
+}
+
+/** People must approve it first. */
+export class ApprovalRequired extends RenclaveError {
+  static override readonly reasons = ["approval_required"];
+  override readonly name = "ApprovalRequired";
+  override readonly nextStep = "Ask a person to approve it in the inbox. Then send the same request again.";
+  /** Its id in the inbox. */
+  readonly request = text(this.details.request);
+}
+
+/** An approver has rejected it, or it has waited too long for approvals. */
+export class Rejected extends RenclaveError {
+  static override readonly reasons = ["rejected"];
+  override readonly name = "Rejected";
+  override readonly nextStep =
+    "Do not ask again, unless a person tells you to. Then keep the id of a payment, and change its note.";
+}
+
+/** The enclave is locked or frozen, or lacks valid rules or the grant for their budgets. */
+export class SigningStopped extends RenclaveError {
+  static override readonly reasons = [
+    "frozen", "no_grant", "rules_required", "rules_expired", "older_rules", "wrong_state",
+  ];
+  override readonly name = "SigningStopped";
+  override readonly nextStep =
+    "Tell a person: the members must act. Afterwards, ask again; for a payment, with the same id.";
+}
+
+/** The wallet cannot pay the amount and the fee. */
+export class InsufficientFunds extends RenclaveError {
+  static override readonly reasons = ["insufficient_funds"];
+  override readonly name = "InsufficientFunds";
+  override readonly nextStep = "Ask a person to fund the wallet. Then ask again with the same id.";
+}
+
+/** The node expects the transaction to fail, as when the wallet has too few tokens. */
+export class NodeRefused extends RenclaveError {
+  static override readonly reasons = ["node_refused"];
+  override readonly name = "NodeRefused";
+  override readonly nextStep =
+    "Check the balance. If it is short, ask a person to fund the wallet. Then ask again with the same id.";
+}
+
+/** The id belongs to a payment with another chain, sender, recipient or amount. */
+export class IdConflict extends RenclaveError {
+  static override readonly reasons = ["id_conflict"];
+  override readonly name = "IdConflict";
+  override readonly nextStep =
+    "Look up the payment with this id. Use a new id only if you mean to make a second payment.";
+}
+
+/** The payment has ended: it is `failed`, `cancelled` or `replaced`. */
+export class PaymentClosed extends RenclaveError {
+  static override readonly reasons = ["payment_closed"];
+  override readonly name = "PaymentClosed";
+  override readonly nextStep =
+    "It is never paid under this id. Find out why it ended. If it is still owed, use a new id.";
+}
+
+/** The signer's journal has no such payment. */
+export class UnknownPayment extends RenclaveError {
+  static override readonly reasons = ["unknown_payment"];
+  override readonly name = "UnknownPayment";
+  override readonly nextStep = "Check the id. If a call to pay got no response, repeat that call with the same id.";
+}
+
+/** The signer's journal didn't write this event cursor, because the journal was lost or restored. */
+export class UnknownCursor extends RenclaveError {
+  static override readonly reasons = ["unknown_cursor"];
+  override readonly name = "UnknownCursor";
+  override readonly nextStep =
+    "Read the events again without a cursor. Expect events for payments that you have already handled.";
+}
+
+/** It may be paid. This isn't an `Unavailable`, so that code which gives up on that doesn't pay elsewhere. */
+export class OutcomeUnknown extends RenclaveError {
+  static override readonly reasons: readonly string[] = ["outcome_unknown"];
+  override readonly name: string = "OutcomeUnknown";
+  override readonly nextStep: string =
+    "It may be paid, so never pay it under a new id or in another way. Look up its state, or repeat the call with " +
+    "the same id, which is safe. If the outcome stays unknown, tell the operator.";
+}
+
+/** `wait` timed out, and the payment can still be mined. */
+export class StillPending extends OutcomeUnknown {
+  static override readonly reasons = [];
+  override readonly name = "StillPending";
+  override readonly nextStep =
+    "It can still be paid, so never pay it under a new id or in another way. Wait for it again.";
+}
+
+/** The signer's journal needs attention, or a server has failed. */
+export class OperatorNeeded extends RenclaveError {
+  static override readonly reasons = [
+    "needs_confirmation", "address_in_use", "journal_required", "journal_unavailable", "internal",
+  ];
+  override readonly name = "OperatorNeeded";
+}
+
+/** The gateway's response is not the enclave's. */
+export class ForgedAnswer extends RenclaveError {
+  static override readonly reasons = ["forged_answer"];
+  override readonly name = "ForgedAnswer";
+  override readonly nextStep =
+    "Stop, and tell the operator: this gateway cannot be trusted. Do not pay under a new id.";
+}
+
+/** The signer, the gateway, the enclave or the node is busy or unreachable. */
+export class Unavailable extends RenclaveError {
+  static override readonly reasons = [
+    "gateway_unavailable", "node_unavailable", "nonce_pending", "busy", "rate_limited", "request_timeout",
+    "enclave_unavailable", "enclave_timeout", "audit_unavailable", "entropy_failed", "out_of_secure_memory",
+    "clock_went_back", "state_unwritable", "floor_unknown",
+  ];
+  override readonly name = "Unavailable";
+  override readonly nextStep =
+    "Wait a few seconds, then ask again; for a payment, with the same id. If it lasts, tell the operator.";
+}
+
+const KINDS: readonly (typeof RenclaveError)[] = [
+  InvalidRequest, NotAuthorized, NotPermitted, OverBudget, ApprovalRequired, Rejected, SigningStopped,
+  InsufficientFunds, NodeRefused, IdConflict, PaymentClosed, UnknownPayment, UnknownCursor, OutcomeUnknown,
+  OperatorNeeded, ForgedAnswer, Unavailable,
+];
+
+/** The error for the body of a refusal. */
+export function refusal(body: Details): RenclaveError {
+  const Kind = KINDS.find((kind) => kind.reasons.includes(text(body.reason) ?? "")) ?? RenclaveError;
+  return new Kind(text(body.error) ?? "It is refused.", body);
+}
+
+/** The refusal inside an error from viem or ethers, which wrap the errors of a provider in their own. */
+export function findRefusal(error: unknown): RenclaveError | undefined {
+  type Wrapper = { cause?: unknown; error?: unknown; info?: { error?: unknown }; message?: unknown; data?: Details };
+  let inner = error;
+  // The limit ends a cycle of causes.
+  for (let depth = 0; depth < 16 && typeof inner === "object" && inner !== null; depth++) {
+    if (inner instanceof RenclaveError) return inner;
+    const { cause, error, info, message, data } = inner as Wrapper;
+    if (text(data?.reason) !== undefined) return refusal({ error: message, ...data });
+    inner = cause ?? error ?? info?.error;
+  }
+  return undefined;
+}
+
+function text(value: unknown): string | undefined {
+  return typeof value === "string" ? value : undefined;
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+export * from "./errors.js";
+export type { Provider, ProviderOptions } from "./provider.js";
+export * from "./results.js";
+export * from "./signer.js";
+export type { SolanaAddress, SolanaSignature, SolanaSigner, SolanaSignerOptions } from "./solana.js";
+export * from "./webhook.js";

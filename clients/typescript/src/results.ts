@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// Responses keep the signer's field names. An amount is a string such as "25.5 USDC", so nothing is rounded.
+
+export type State =
+  | "waiting" | "rejected" | "sent" | "stuck" | "mined" | "failed" | "cancelled" | "replaced" | "outcome_unknown";
+
+/** A payment in the signer's journal. Only the state `mined` means that it is paid. */
+export interface Payment {
+  /** Its position in the journal. */
+  number: number;
+  state: State;
+  /** Whether the state can no longer change. */
+  final: boolean;
+  /** Such as "base", "solana" or "tron". */
+  chain: string;
+  /** Decimal digits on an EVM chain. Otherwise the same as `chain`. */
+  chain_id: string;
+  from: string;
+  confirmations: number;
+  created: string;
+  id?: string;
+  to?: string;
+  /** The recipient's name in the rules. */
+  name?: string;
+  amount?: string;
+  note?: string;
+  /** Only on EVM chains. */
+  nonce?: number;
+  /** It can change until the payment is final, such as when an expired transaction is rebuilt. */
+  transaction_id?: string;
+  /** Whether the signer retries by itself while the payment is `waiting`. */
+  goes_on?: boolean;
+  /** Whether a cancellation is pending. Until it completes, the payment can still be mined. */
+  cancelling?: boolean;
+  /** Its id in the inbox, while it waits for approvals. */
+  request?: string;
+  reason?: string;
+  explanation?: string;
+}
+
+/** A change of a payment's `state`, `final` or `request`. */
+export interface PaymentEvent {
+  /** The cursor to store once the event is handled. */
+  id: string;
+  type: `payment.${State}`;
+  timestamp: string;
+  /** The payment at the time of the event. */
+  data: Payment;
+}
+
+export interface EventPage {
+  /** Oldest first. */
+  events: PaymentEvent[];
+  /** The `after` of the next call. Absent while the journal has no event. */
+  cursor?: string;
+}
+
+/** A budget that the signer's caller spends from. */
+export interface Budget {
+  name: string;
+  limit: string;
+  window: string;
+  /** Absent if no enclave holds the grant. Then nothing can be spent. */
+  left?: string;
+  /** Milliseconds until the whole limit is available again. */
+  full_in_ms?: number;
+}
+
+/** What would become of a payment. It only informs: the enclave decides. */
+export interface Forecast {
+  chain: string;
+  from: string;
+  to: string;
+  amount: string;
+  name?: string;
+  /** The token's contract or mint. */
+  token?: string;
+  /** Absent if the payment with this id is already signed or cancelled. */
+  forecast?: "permitted" | "approval_required" | "not_permitted" | "over_budget" | "no_grant";
+  explanation?: string;
+  /** Whether the balances cover the amount and the fee. Undefined if the amount is covered, but the fee is unknown. */
+  has_funds: boolean | undefined;
+  balance: string | undefined;
+  max_fee: string | undefined;
+  /** What the journal has for the id. */
+  payment?: Payment;
+}
+
+/** The response of `POST sign`. Which fields it has, and in which form, depends on the chain. */
+export interface Signed {
+  address?: string;
+  public_key?: string;
+  signature?: string;
+  signed_transaction?: string;
+  transaction_id?: string;
+  psbt?: string;
+  hint?: string;
+  /** Set if the payment id was signed before for another transaction. Sending both can pay twice. */
+  warning?: string;
+}

@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import { Connection } from "./connection.js";
+import {
+  type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal, RenclaveError,
+  StillPending, Unavailable, UnknownPayment,
+} from "./errors.js";
+import { createProvider, type Provider, type ProviderOptions } from "./provider.js";
+import type { Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
+import { createSolanaSigner, type SolanaSigner, type SolanaSignerOptions } from "./solana.js";
+
+export interface SignerOptions {
+  /** The name of one of the signer's wallets. Default: its first one for the chain. */
+  wallet?: string | undefined;
+  /** How long to wait for a response. Default: 60,000. */
+  timeoutMs?: number | undefined;
+}
+
+export interface PaymentTerms {
+  /** Names what is paid, such as "invoice-4711". An id is paid at most once. */
+  id: string;
+  /** An address, or a name in the rules. */
+  to: string;
+  /** Such as "25.5 USDC". */
+  amount: string;
+  /** Required if the recipient and the asset fit several chains. With `wallet`, also required on Solana and Tron. */
+  chain?: string | undefined;
+  /** For approvers and the audit log. */
+  note?: string | undefined;
+  /** The address that pays. Default: the signer's first one on the chain. */
+  from?: string | undefined;
+}
+
+export interface Abortable {
+  /** Stops the call, which then rejects with the signal's reason. */
+  signal?: AbortSignal | undefined;
+}
+
+export interface WaitOptions extends Abortable {
+  /** Default: 1. */
+  confirmations?: number | undefined;
+  /** Also wait until no reorg can undo the payment. */
+  final?: boolean | undefined;
+  /** Default: 300,000. */
+  timeoutMs?: number | undefined;
+}
+
+export interface ListOptions {
+  state?: State | undefined;
+  /** Only payments with a lower `number`. */
+  before?: number | undefined;
+  /** 1 to 1,000. Default: 100. */
+  limit?: number | undefined;
+}
+
+export interface EventsOptions extends Abortable {
+  /** The id of the last event that was handled. Default: start with the first event. */
+  after?: string | undefined;
+  /** 1 to 1,000. Default: 100. */
+  limit?: number | undefined;
+  /** How long to wait if there is no event yet: 0 to 60. Default: 0. */
+  waitSeconds?: number | undefined;
+}
+
+export interface FollowOptions extends Pick<EventsOptions, "after" | "signal"> {
+  /** How long to retry while the signer is unavailable. Default: 300,000. */
+  maxOutageMs?: number | undefined;
+}
+
+/** Give one of `transaction`, `message` and `typedData`. A bigint is sent as decimal digits. */
+export interface SignRequest extends Abortable {
+  /** Every EVM chain is "ethereum". */
+  chain: string;
+  transaction?: string | object | undefined;
+  message?: string | { hex: string } | undefined;
+  typedData?: object | undefined;
+  path?: string | undefined;
+  note?: string | undefined;
+  /** Unlike the id of `pay`, it doesn't stop a second payment. Check the result's `warning`. */
+  paymentId?: string | undefined;
+}
+
+interface CheckedList {
+  payments: [Omit<Forecast, "has_funds" | "balance" | "max_fee"> & { error?: Details }];
+  totals: { balance: string; enough: boolean }[];
+  fees?: { amount: string; enough: boolean };
+  obstacle?: Details;
+}
+
+const ENDED_UNPAID: readonly State[] = ["failed", "cancelled", "replaced"];
+const POLL_MS = 500;
+/** Below the idle timeout of common proxies, which is a minute. */
+const LONG_POLL_SECONDS = 30;
+
+/** The client of a running `renclave signer`. */
+export class Signer {
+  readonly #connection: Connection;
+  readonly #wallet: string | undefined;
+
+  /** @param url What the signer printed. Default: the environment variable RENCLAVE_SIGNER. */
+  constructor(url?: string, { wallet, timeoutMs = 60_000 }: SignerOptions = {}) {
+    url ??= (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env.RENCLAVE_SIGNER;
+    if (!url) throw new TypeError("No signer is named. Set RENCLAVE_SIGNER to the URL that renclave signer printed.");
+    this.#connection = new Connection(url, timeoutMs);
+    this.#wallet = wallet;
+  }
+
+  /**
+   * Pay at most once for an id. After any error, repeat the call with the same id.
+   *
+   * The result is `waiting`, `sent`, `stuck` or `mined`. Use `wait` or the events to learn that it is paid.
+   */
+  async pay(terms: PaymentTerms): Promise<Payment> {
+    const row = checked(terms);
+    let payment: Payment;
+    try {
+      const body = { ...row, from: await this.#sender(terms) };
+      payment = await this.#connection.call("payments", { body, expect: "state" });
+    } catch (error) {
+      if (error instanceof Unavailable) throw new OutcomeUnknown(error.message, error.details);
+      const isConclusive = error instanceof IdConflict || error instanceof OutcomeUnknown;
+      if (error instanceof RenclaveError && !isConclusive) await this.#requireUnpaid(terms.id, error);
+      throw error;
+    }
+    return unlessEnded(payment);
+  }
+
+  /** Return the payment once it is mined. Throw why it has ended, or `StillPending` after the timeout. */
+  async wait(id: string, options: WaitOptions = {}): Promise<Payment> {
+    const { confirmations = 1, final = false, timeoutMs = 300_000, signal } = options;
+    const deadline = performance.now() + timeoutMs;
+    for (;;) {
+      const seen = await this.payment(id, { signal }).catch(keepUnavailable);
+      if (!(seen instanceof Unavailable) && unlessEnded(seen).state === "mined") {
+        if (seen.confirmations >= confirmations && (seen.final || !final)) return seen;
+      }
+      if (performance.now() >= deadline) {
+        throw new StillPending(seen instanceof Unavailable
+          ? seen.message
+          : `The payment is ${seen.state}, with ${seen.confirmations} confirmations.`);
+      }
+      await pause();
+    }
+  }
+
+  /** The payment with this id or transaction ID, in any state. */
+  async payment(id: string, { signal }: Abortable = {}): Promise<Payment> {
+    return this.#connection.call(`payments/${escaped(id)}`, { expect: "state", signal });
+  }
+
+  /** List payments, newest first. */
+  async payments({ state, before, limit }: ListOptions = {}): Promise<Payment[]> {
+    const query = { state, before, limit };
+    return (await this.#connection.call<{ payments: Payment[] }>("payments", { query, expect: "payments" })).payments;
+  }
+
+  /** Ask to cancel a payment. It can still be mined until its state is `cancelled`. */
+  async cancel(id: string): Promise<Payment> {
+    return this.#connection.call(`payments/${escaped(id)}/cancel`, { body: {}, expect: "state" });
+  }
+
+  /** Tell what `pay` would do, and pay nothing. It throws what is wrong with the terms, the id or the journal. */
+  async check(terms: Omit<PaymentTerms, "id"> & { id?: string | undefined }): Promise<Forecast> {
+    const id = terms.id ?? `check-${Math.random().toString(36).slice(2)}`;
+    const body = { payments: [checked({ ...terms, id })], from: await this.#sender(terms) };
+    const { payments: [row], totals, fees, obstacle } =
+      await this.#connection.call<CheckedList>("payments/check", { body, expect: "totals" });
+    const error = row.error ?? obstacle;
+    if (error) throw refusal(error);
+    // Without `fees`, the node expects the payment to fail. Without `totals`, nothing is left to pay.
+    const hasFunds = totals.length === 0 || (totals.every((total) => total.enough) && fees?.enough);
+    return { ...row, has_funds: hasFunds, balance: totals[0]?.balance, max_fee: fees?.amount };
+  }
+
+  /** The budgets of the signer's caller, and what they have left. */
+  async budgets(): Promise<Budget[]> {
+    return (await this.#connection.call<{ budgets: Budget[] }>("budgets", { expect: "budgets" })).budgets;
+  }
+
+  /** One page of events, oldest first. */
+  async events({ after, limit, waitSeconds = 0, signal }: EventsOptions = {}): Promise<EventPage> {
+    const query = { after, limit, wait: waitSeconds };
+    return this.#connection.call("events", { query, expect: "events", waitMs: waitSeconds * 1000, signal });
+  }
+
+  /** Yield every event after a cursor, and wait for new ones. Store each event's `id` once it is handled. */
+  async *followEvents(options: FollowOptions = {}): AsyncGenerator<PaymentEvent, never, void> {
+    const { maxOutageMs = 300_000, signal } = options;
+    let after = options.after;
+    let deadline: number | undefined;
+    for (;;) {
+      // A retry doesn't wait for events, so that the end of an outage is noticed even if none come.
+      const waitSeconds = deadline === undefined ? LONG_POLL_SECONDS : 0;
+      const page = await this.events({ after, waitSeconds, signal }).catch(keepUnavailable);
+      if (page instanceof Unavailable) {
+        deadline ??= performance.now() + maxOutageMs;
+        if (performance.now() >= deadline) throw page;
+        await pause();
+        continue;
+      }
+      deadline = undefined;
+      after = page.cursor ?? after;
+      for (const event of page.events) {
+        signal?.throwIfAborted();
+        yield event;
+      }
+    }
+  }
+
+  /** The wallet's address, which the enclave has proven. Every EVM chain is "ethereum". */
+  async address(chain = "ethereum", { path }: { path?: string | undefined } = {}): Promise<string> {
+    const body = { wallet_name: this.#wallet, chain, path };
+    return (await this.#connection.call<{ address: string }>("derive-address", { body, expect: "address" })).address;
+  }
+
+  /** Sign one transaction, message or typed data. Nothing is sent to a chain. */
+  async sign({ chain, transaction, message, typedData, path, note, paymentId, signal }: SignRequest): Promise<Signed> {
+    const content = { transaction, message, typed_data: typedData };
+    const body = { wallet_name: this.#wallet, chain, ...content, path, note, payment_id: paymentId };
+    return this.#connection.call("sign", { body, signal });
+  }
+
+  /** A provider for viem or ethers, on the signer's first EVM chain. Create one for each payment. */
+  provider(options: ProviderOptions = {}): Provider {
+    requireIdIfNamed(options);
+    return createProvider(this.#connection, (id) => this.payment(id), options);
+  }
+
+  /** A signer for @solana/kit. With `paymentId`, create one for each payment. */
+  async solanaSigner(options: SolanaSignerOptions = {}): Promise<SolanaSigner> {
+    requireIdIfNamed(options);
+    const { paymentId, note, path } = options;
+    const sign = (transaction: string, signal: AbortSignal | undefined) =>
+      this.sign({ chain: "solana", transaction, paymentId, note, path, signal });
+    return createSolanaSigner(await this.address("solana", { path }), sign, options);
+  }
+
+  async #sender({ from, chain }: Pick<PaymentTerms, "from" | "chain">): Promise<string | undefined> {
+    return from ?? (this.#wallet === undefined ? undefined : this.address(familyOf(chain)));
+  }
+
+  /** The signer reads the terms before its journal, so new rules can refuse the repeat of what is already paid. */
+  async #requireUnpaid(id: string, refused: RenclaveError): Promise<void> {
+    let earlier: Payment;
+    try {
+      earlier = await this.payment(id);
+    } catch (error) {
+      if ([UnknownPayment, InvalidRequest, NotAuthorized].some((kind) => error instanceof kind)) return;
+      throw new OutcomeUnknown(`${refused.message} The id cannot be looked up: ${(error as Error).message}`);
+    }
+    // On Solana and Tron, a refused payment stays `waiting` until its transaction has expired.
+    const awaitsExpiry = familyOf(earlier.chain) !== "ethereum" && earlier.state === "waiting" && !earlier.goes_on;
+    if (awaitsExpiry && earlier.reason === refused.reason && !earlier.transaction_id) return;
+    if (earlier.state === "rejected" || ENDED_UNPAID.includes(earlier.state)) return;
+    throw new OutcomeUnknown(`${refused.message} But the payment with this id is ${earlier.state}.`);
+  }
+}
+
+/** The name that wallet calls use for a payment's chain: "solana-devnet" is "solana", and "base" is "ethereum". */
+function familyOf(chain = ""): string {
+  return /^(solana|tron)(?=-|$)/.exec(chain.toLowerCase())?.[0] ?? "ethereum";
+}
+
+/** Unknown fields are refused, because a misspelled `chain` or an imagined `dryRun` would otherwise pay. */
+function checked({ id, to, amount, chain, note, from: _from, ...unknown }: PaymentTerms) {
+  requireId(id);
+  if (typeof amount !== "string") throw new TypeError('The amount must be a string with a symbol, such as "25 USDC".');
+  const names = Object.keys(unknown);
+  if (names.length > 0) throw new TypeError(`Unknown fields in the payment: ${names.join(", ")}.`);
+  return { id, to, amount, chain, note };
+}
+
+function requireId(id: unknown): void {
+  if (typeof id !== "string" || id === "") {
+    throw new TypeError('The id must be a string that is the same for each repeat, such as "invoice-4711".');
+  }
+}
+
+function requireIdIfNamed({ paymentId }: { paymentId?: unknown }): void {
+  if (paymentId !== undefined) requireId(paymentId);
+}
+
+/** Every byte is escaped, so that no id, such as "check", reads as another path. */
+function escaped(id: string): string {
+  requireId(id);
+  // fetch resolves "." and ".." even when they are escaped. The signer trims the added space.
+  const bytes = new TextEncoder().encode(id === "." || id === ".." ? `${id} ` : id);
+  return Array.from(bytes, (byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
+}
+
+/** Code that doesn't read the state must not mistake a payment that has ended for one that is under way. */
+function unlessEnded(payment: Payment): Payment {
+  const { state, reason = "rejected", request, explanation = "" } = payment;
+  if (["waiting", "sent", "stuck", "mined"].includes(state)) return payment;
+  const message = `The payment is ${state}. ${explanation}`.trim();
+  if (ENDED_UNPAID.includes(state)) throw new PaymentClosed(message, { reason: "payment_closed" });
+  if (state === "rejected") throw refusal({ error: message, reason, request });
+  throw new OutcomeUnknown(message, { reason: "outcome_unknown" });
+}
+
+function keepUnavailable(error: unknown): Unavailable {
+  if (error instanceof Unavailable) return error;
+  throw error;
+}
+
+function pause(): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, POLL_MS));
+}
