@@ -128,6 +128,7 @@ let web: [Target] = [
     .module("Web/TAPNetwork", ["CNetwork", "URLText"]),
     .module("Web/CNetwork"),
     .module("Web/CTokenHash"),
+    .module("Web/WebhookSigning", ["CTokenHash", "TextFormats"]),
 ]
 
 /// The gateway. It links nothing from Keys or Signing.
@@ -136,7 +137,8 @@ let gateway: [Target] = [
         "HostGateway",
         [
             "CLinux", "CTokenHash", "Contract", "GatewayAPI", "HTTPClient", "Networks", "ProcessStart", "Prometheus",
-            "Protocol", "Settings", "StructuredLog", "TAPNetwork", "TextFormats", "URLText", .httpTypes, .logging,
+            "Protocol", "Settings", "StructuredLog", "TAPNetwork", "TextFormats", "URLText", "WebhookSigning",
+            .httpTypes, .logging,
             .metrics, .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
         ]),
     .program(
@@ -203,7 +205,8 @@ let tool: [Target] = [
         [
             "CMalloc", "CRecovery", "CSQLite", "Chains", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient",
             "Intent", "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum", "Rules",
-            "SecretMemory", "Session", "TextFormats", "Wallets", .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioPosix,
+            "SecretMemory", "Session", "TextFormats", "Wallets", "WebhookSigning", .coreMetrics, .logging, .nioCore,
+            .nioHTTP1, .nioPosix,
             .serviceLifecycle, .unixSignals,
         ]),
     .module("Tool/CRecovery", libraries: ["secp256k1"]),
@@ -231,7 +234,8 @@ let tool: [Target] = [
             "KeyImport", "Members",
             "Networks", "Operations", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory",
             "SeedWords",
-            "Session", "Settings", "Signer", "StructuredLog", "TextFormats", "Wallets", .argumentParser, .logging,
+            "Session", "Settings", "Signer", "StructuredLog", "TextFormats", "Wallets", "WebhookSigning",
+            .argumentParser, .logging,
         ], optimized: .never),
     .module(
         "Tool/Commands/ApproverCommands",
@@ -376,8 +380,8 @@ let tests: [Target] = [
     .tests(
         "Tool/SignerTests",
         [
-            "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "ProcessKit", "Session", "Signer",
-            "TextFormats", "VectorKit",
+            "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "Networks", "Primitives", "ProcessKit",
+            "Session", "Signer", "TextFormats", "VectorKit",
         ]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),

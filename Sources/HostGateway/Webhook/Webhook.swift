@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import CTokenHash
 import Contract
 import GatewayAPI
 import Glibc
@@ -14,6 +13,7 @@ import Protocol
 import ServiceLifecycle
 import Synchronization
 import TextFormats
+import WebhookSigning
 
 /// Posts events to `WEBHOOK_URL`, signed as Standard Webhooks describes. Nothing waits for it, and its queue is
 /// bounded.
@@ -57,7 +57,7 @@ final class Webhook: ServiceLifecycle.Service {
     )
         throws(FileProblem)
     {
-        _ = try settings.keys()
+        _ = try settings.secret()
         target = try settings.target()
         console = try settings.console.address()
         self.settings = settings
@@ -167,24 +167,16 @@ final class Webhook: ServiceLifecycle.Service {
             request.headers.add(name: "User-Agent", value: "renclave-host/\(Version.product)")
             request.headers.add(name: "webhook-id", value: event.identifier)
             request.headers.add(name: "webhook-timestamp", value: time)
-            let signed = Array("\(event.identifier).\(time).".utf8) + body
-            let signatures = try settings.keys().map { "v1,\(try Self.signature(of: signed, key: $0))" }
-            if !signatures.isEmpty {
-                request.headers.add(name: "webhook-signature", value: signatures.joined(separator: " "))
+            if let secret = try settings.secret() {
+                guard let signature = secret.signature(of: body, id: event.identifier, timestamp: time) else {
+                    throw FileProblem(WebhookSettings.secret, "cannot be used, for lack of memory")
+                }
+                request.headers.add(name: "webhook-signature", value: signature)
             }
             let reply = try await http.send(request, to: target.origin, within: Self.timeLimit)
             return (200...299).contains(reply.status) ? nil : DeliveryFailure(reply)
         } catch {
             return DeliveryFailure(error)
         }
-    }
-
-    private static func signature(of message: [UInt8], key: [UInt8]) throws(FileProblem) -> String {
-        var code = [UInt8](repeating: 0, count: 32)
-        // The arrays have their counts, and the code 32 bytes.
-        guard unsafe renclave_webhook_signature(key, key.count, message, message.count, &code) == 1 else {
-            throw FileProblem(WebhookSettings.secret, "cannot be used, for lack of memory")
-        }
-        return Base64.encode(code)
     }
 }

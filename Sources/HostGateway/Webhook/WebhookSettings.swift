@@ -4,7 +4,7 @@
 package import GatewayAPI
 import HTTPClient
 package import Settings
-import TextFormats
+import WebhookSigning
 
 /// Where events go.
 package struct WebhookSettings: Sendable {
@@ -52,23 +52,13 @@ package struct WebhookSettings: Sendable {
         return target
     }
 
-    /// The keys of the signatures: none, one, or two during a change. They are read for each event.
-    func keys() throws(FileProblem) -> [[UInt8]] {
-        guard let secretFile else { return [] }
-        let file = try Self.secret.read(secretFile)
-        let words = file.dropFirst(SavedText.markLength(file.span)).split(whereSeparator: SavedText.isWhiteSpace)
-        let keys = words.compactMap { word -> [UInt8]? in
-            let digits = Array(word.trimmingPrefix("whsec_".utf8))
-            return Base64.decode(digits.span)
+    /// nil if events are not signed. The file is read for each event.
+    func secret() throws(FileProblem) -> WebhookSecret? {
+        guard let secretFile else { return nil }
+        guard let secret = WebhookSecret(file: try Self.secret.read(secretFile)) else {
+            throw FileProblem(Self.secret, WebhookSecret.rule)
         }
-        guard keys.count == words.count, (1...2).contains(keys.count), keys.allSatisfy({ (24...64).contains($0.count) })
-        else {
-            throw FileProblem(
-                Self.secret,
-                "must hold whsec_ and 24 to 64 bytes in base64, such as from: openssl rand -base64 32; "
-                    + "or two such lines")
-        }
-        return keys
+        return secret
     }
 
     /// `WEBHOOK_URL`.

@@ -3,6 +3,7 @@
 
 import Contract
 package import GatewayAccess
+import Intent
 import LocalServer
 package import Logging
 import NIOCore
@@ -25,50 +26,43 @@ package struct Signer: Sendable {
     private let wallets: WalletProxy
     private let budgets: BudgetReport
     private let waiter: ApprovalWaiter
-    /// nil without a node.
+    /// Both are nil without a node.
     private let paymentCalls: PaymentCalls?
+    private let webhook: EventWebhook?
 
     /// Asks the enclave for the addresses, and opens the journal.
     private init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
         let accounts = try await Accounts(options, client: client, logger: logger)
-        guard options.nodes.isEmpty || !accounts.all.isEmpty else {
-            throw CommandFailure.failed(
-                "Payments through a node are for EVM chains, but no wallet here has a key for ethereum.",
-                hint: "Use another wallet, or a signer without a node.")
-        }
-        try await Self.proveKeysOfOtherChains(options.wallets, client: client, logger: logger)
-        let budget = AnswerBudget()
-        let all = options.nodes.map { Node($0, timeLimit: options.nodeTimeLimit, budget: budget) }
-        let nodes = all.isEmpty ? nil : Nodes(all, chainID: options.chainID)
-        let chain = ChainIdentity(named: options.chainID, nodes: nodes)
         token = options.token
         gateway = client.gateway
         waiter = ApprovalWaiter(limit: options.wait, logger: logger)
         monitor = Monitor(logger: logger)
-        let rules: VerifiedRules
-        if let nodes {
-            let journal = await Journal(in: options.sending.state, logger: logger)
-            rules = VerifiedRules(client: client, directory: journal.isDurable ? options.sending.state : nil)
-            let services = PaymentServices(
-                accounts: accounts, nodes: nodes, journal: journal, rules: rules, monitor: PaymentMonitor(monitor),
-                options: options.sending, maxFee: options.maxFee)
-            let payments = Payments(services, waiter: waiter, patience: options.nodeTimeLimit)
-            let terms = PaymentTerms(payments: payments, rules: rules, caller: options.caller)
-            paymentCalls = PaymentCalls(payments: payments, terms: terms)
+        let served = try await ServedChains(options, accounts: accounts, monitor: monitor)
+        try await Self.proveKeysOfOtherChains(options.wallets, client: client, logger: logger)
+        let rules = served.rules
+        paymentCalls = served.payments.map {
+            PaymentCalls(payments: $0, terms: PaymentTerms(payments: $0, rules: rules))
+        }
+        if let target = options.webhook, let journal = served.payments?.journal {
+            webhook = await EventWebhook(target, journal: journal, logger: logger)
         } else {
-            rules = VerifiedRules(client: client, directory: nil)
-            paymentCalls = nil
+            webhook = nil
+        }
+        let chain = ChainIdentity(named: options.chainID, nodes: served.firstEVM?.context.nodes)
+        let sender = served.firstEVM.map { [waiter] in
+            TransactionSender(chain: $0, waiter: waiter, patience: options.nodeTimeLimit)
         }
         rpc = RPCEndpoint(
             methods: EthereumMethods(
-                accounts: accounts, chain: chain, payments: paymentCalls?.payments, waiter: waiter,
-                result: options.result),
+                accounts: accounts, chain: chain, payments: sender, waiter: waiter, result: options.result),
             monitor: monitor)
         web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
-        let served = ServedWallets(all: options.wallets, rules: rules)
-        wallets = WalletProxy(client: client, wallets: served, accounts: accounts, chain: chain)
+        wallets = WalletProxy(
+            client: client, wallets: ServedWallets(all: options.wallets, rules: rules), accounts: accounts,
+            chain: chain,
+            signedIDs: SignedIDs(journal: served.journal, refusesRepeats: options.sending.requiresID))
         budgets = BudgetReport(rules: rules, caller: options.caller)
-        try await checkNode()
+        try await checkNodes()
         // With these, a payment can be accepted while the enclave is locked.
         if paymentCalls != nil { _ = try? await rules.recent() }
     }
@@ -93,10 +87,11 @@ package struct Signer: Sendable {
     ) async throws {
         let signer = try await Signer(options, client: client, logger: logger)
         let (listener, url) = try await signer.listen(on: options.address)
-        for account in signer.rpc.methods.accounts.all {
-            var facts: Logger.Metadata = ["address": "\(account.address)"]
-            facts["path"] = account.path.map { "\($0)" }
-            facts["wallet"] = account.wallet.name.map { "\($0.text)" }
+        let others = (signer.paymentCalls?.payments.accounts ?? []).map(\.payer).filter { $0.network != .ethereum }
+        for payer in signer.rpc.methods.accounts.all.map(\.payer) + others {
+            var facts: Logger.Metadata = ["address": "\(payer.address)"]
+            facts["path"] = payer.path.map { "\($0)" }
+            facts["wallet"] = payer.wallet.name.map { "\($0.text)" }
             logger.info("account", metadata: facts)
         }
         // The group handles signals before it starts a service.
@@ -138,16 +133,19 @@ package struct Signer: Sendable {
         guard let payments = paymentCalls?.payments else { return try await serve() }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await payments.run() }
+            group.addTask { await webhook?.run() }
             defer { group.cancelAll() }
             try await serve()
         }
     }
 
     /// A node on another chain is a mistake. One that is down may come back.
-    private func checkNode() async throws(CommandFailure) {
-        for error in await rpc.methods.chain.nodes?.verifyAll() ?? [] {
-            guard error.reason != Reason.badChainID.rawValue else { throw .failed(error.sentence) }
-            monitor.logger.warning("the node does not tell its chain", metadata: ["error": "\(error.sentence)"])
+    private func checkNodes() async throws(CommandFailure) {
+        for chain in paymentCalls?.payments.chains ?? [] {
+            for error in await chain.context.nodes.verifyAll() {
+                guard error.reason != Reason.badChainID.rawValue else { throw .failed(error.sentence) }
+                monitor.logger.warning("the node does not tell its chain", metadata: ["error": "\(error.sentence)"])
+            }
         }
     }
 
@@ -175,12 +173,21 @@ package struct Signer: Sendable {
         case .upcheck: SignerResponse(text: "OK")
         case .healthcheck: await web3Signer.health(of: gateway, rules: paymentCalls?.terms.rules)
         case .metrics: await metrics()
+        case .events(let selection):
+            await rest("GET /events") {
+                guard let journal = paymentCalls?.payments.journal else {
+                    throw EthereumMethods.needsNode("GET /events")
+                }
+                let feed = EventFeed(journal: journal, waiter: waiter)
+                return SignerResponse(try await feed.answer(selection, for: request.client))
+            }
+        case .openAPI: SignerResponse(SignerOpenAPI.json)
         case .budgets: await rest("GET /budgets") { try await budgets.answer() }
         }
     }
 
     private func metrics() async -> SignerResponse {
-        if let payments = paymentCalls?.payments { await payments.services.monitor.measure(payments) }
+        if let payments = paymentCalls?.payments { await payments.monitor.measure(payments, webhook: webhook) }
         return SignerResponse(text: monitor.exposition)
     }
 

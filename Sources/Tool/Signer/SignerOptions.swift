@@ -25,8 +25,8 @@ package struct SignerOptions: Sendable {
     package var path: DerivationPath?
     /// The addresses of each wallet.
     package var count = 1
-    /// The first is used until it fails.
-    package var nodes: [NodeAddress] = []
+    /// JSON-RPC serves the first EVM chain.
+    package var chains: [ChainNodes] = []
     package var nodeTimeLimit = Duration.seconds(20)
     package var chainID: Amount?
     package var result = ResultForm.string
@@ -37,11 +37,25 @@ package struct SignerOptions: Sendable {
     /// The caller's name in the rules, with which a list is checked.
     package var caller: String?
     package var sending = SendingOptions()
+    package var webhook: WebhookTarget?
 
     package init(wallets: [WalletSource], address: ListenAddress, token: String?) {
         self.wallets = wallets
         self.address = address
         self.token = token
+    }
+}
+
+/// The nodes of one chain.
+package struct ChainNodes: Sendable {
+    /// nil for an EVM chain that only its nodes name.
+    package let chain: ChainName?
+    /// The first is used until it fails.
+    package var nodes: [NodeAddress]
+
+    package init(_ chain: ChainName?, nodes: [NodeAddress]) {
+        self.chain = chain
+        self.nodes = nodes
     }
 }
 

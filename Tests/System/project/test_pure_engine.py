@@ -10,7 +10,8 @@ from instances import ROOT
 IMPURE = r"Moment\.now|\w*Clock|Task\.sleep|Mutex|Atomic|random|Database|Records|Logger|GatewayClient|Nodes?"
 
 
-@pytest.mark.parametrize(("part", "forbidden"), [("Engine", f"{IMPURE}|async|await"), ("EVM", IMPURE)])
+@pytest.mark.parametrize(("part", "forbidden"), [("Engine", f"{IMPURE}|async|await"), ("EVM", IMPURE),
+                                                 ("Expiring", IMPURE)])
 def test_the_engine_uses_nothing_impure(part, forbidden):
     files = list((ROOT / "Sources/Tool/Signer" / part).glob("*.swift"))
     code = {each.name: re.sub(r'//.*|".*"', "", each.read_text()) for each in files}

@@ -32,7 +32,13 @@ let plantedFault = Int(CommandLine.arguments[3]) ?? 0
 @main struct Seeds {
     static func main() async {
         for seed in (UInt64(CommandLine.arguments[1]) ?? 0)..<(UInt64(CommandLine.arguments[2]) ?? 0) {
-            do { try await Simulation(seed: seed).run() } catch {
+            do {
+                switch CommandLine.arguments.dropFirst(4).first {
+                case "solana": try await Simulation<SimulatedSolana>(seed: seed).run()
+                case "tron": try await Simulation<SimulatedTron>(seed: seed).run()
+                default: try await Simulation<SimulatedEVM>(seed: seed).run()
+                }
+            } catch {
                 print("RENCLAVE_PAYMENTS_SEED=\\(seed): \\(error)")
                 exit(3)
             }

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Intent
-import Networks
+package import Networks
 import Primitives
 
 /// An account in a message.
@@ -61,5 +61,12 @@ enum SolanaAccount: Hashable, Sendable, CustomStringConvertible {
             if !Ed25519.isPoint(hash) { return hash }
         }
         return nil
+    }
+}
+
+extension SolanaProgram {
+    /// An owner's associated account for a mint of this token program.
+    package func associatedAccount(of owner: [UInt8], mint: [UInt8]) -> [UInt8]? {
+        SolanaAccount.associatedAccount(of: owner, program: .key(Base58.usual.decode(rawValue) ?? []), mint: .key(mint))
     }
 }

@@ -3,26 +3,42 @@
 
 package import AuditLog
 import Intent
-import Networks
+package import Networks
 import Protocol
 package import TextFormats
 
-/// Collects from an audit log the transactions that some addresses have signed on one EVM chain, in the form that
-/// `POST payments/recover` of a signer takes.
+/// Collects from an audit log the transactions that a signer's addresses have signed, in the form that its
+/// `POST payments/recover` takes.
 package struct LoggedPayments: Sendable {
-    /// With their checksums.
-    package let addresses: [String]
+    /// One address on one chain.
+    package struct Account: Sendable {
+        fileprivate let network: Network
+        fileprivate let chainID: String
+        /// In its usual form.
+        package let address: String
+
+        /// - Parameter chainID: as the signer names the chain. The log has it only for EVM chains.
+        package init(network: Network, chainID: String, address: String) {
+            self.network = network
+            self.chainID = chainID
+            self.address = address
+        }
+
+        fileprivate func pays(_ movement: Movement) -> Bool {
+            movement.chain == network.name && movement.payer == address && movement.chainID ?? chainID == chainID
+        }
+    }
+
+    package let accounts: [Account]
     /// Of the newest entry, in milliseconds since 1970.
     package private(set) var lastTime: Int64?
-    private let chainID: String
+    /// Without a nonce, each has a number of its own.
     private var signatures: [(nonce: UInt64, time: Int64, json: JSONValue)] = []
     /// Whether earlier entries have the first actions of the next signature.
     private var hasMoreActions = false
 
-    /// - Parameter chainID: in decimal digits.
-    package init(chainID: String, addresses: [String]) {
-        self.chainID = chainID
-        self.addresses = addresses
+    package init(accounts: [Account]) {
+        self.accounts = accounts
     }
 
     /// How many signatures it has.
@@ -35,25 +51,29 @@ package struct LoggedPayments: Sendable {
         let isLong = hasMoreActions
         if event.kind != .approval { hasMoreActions = event.kind == .actions }
         let movements = entry.movements
-        guard event.kind == .signature, let first = movements.first, first.chain == Network.ethereum.name,
-            first.chainID == chainID, let from = first.payer, addresses.contains(from), let hash = facts.transaction,
-            let nonce = facts.replacementKey.flatMap(Self.nonce)
+        guard event.kind == .signature, let first = movements.first, let hash = facts.transaction,
+            let account = accounts.first(where: { $0.pays(first) })
         else { return }
+        let nonce = account.network == .ethereum ? facts.replacementKey.flatMap(Self.nonce) : nil
+        // Without a nonce, a transaction matters only for its id.
+        guard account.network == .ethereum ? nonce != nil : facts.paymentID != nil else { return }
         let actions = movements.filter { $0.action != "fee" }
-        let payment = isLong ? nil : Self.plainPayment(in: actions)
+        let payment = isLong ? nil : Self.plainPayment(in: actions, on: account.network)
         let cancels = actions.count == 1 && actions[0].paysNothingToItself
         let shown = payment ?? actions.first
         let plain = cancels ? nil : payment
         let json = JSONValue.fields([
-            "from": .string(from), "id": facts.paymentID.map(JSONValue.string),
+            "chain_id": .string(account.chainID), "from": .string(account.address),
+            "id": facts.paymentID.map(JSONValue.string),
             "note": facts.note.map(JSONValue.string),
-            "time_ms": .number(event.time), "nonce": .string("\(nonce)"), "transaction_id": .string(hash),
-            "cancels": .bool(cancels), "to": shown?.receiver.map(JSONValue.string),
+            "time_ms": .number(event.time), "nonce": nonce.map { .string("\($0)") }, "transaction_id": .string(hash),
+            "cancels": .bool(cancels), "to": (shown?.owner ?? shown?.receiver).map(JSONValue.string),
+            "credited": plain?.receiver.map(JSONValue.string),
             "name": shown?.name.map(JSONValue.string),
             "amount": shown?.money.map(JSONValue.string), "units": plain?.amount.map { .string($0.description) },
             "token": plain?.asset.flatMap { $0 == "coin" ? nil : .string($0) },
         ])
-        signatures.append((nonce, event.time, json))
+        signatures.append((nonce ?? UInt64(count), event.time, json))
     }
 
     /// In the order of the nonces. No page ends between two signatures for one nonce.
@@ -69,9 +89,10 @@ package struct LoggedPayments: Sendable {
     }
 
     /// nil unless the transaction only pays the coin, or only calls a token's `transfer`.
-    private static func plainPayment(in actions: [Movement]) -> Movement? {
+    private static func plainPayment(in actions: [Movement], on network: Network) -> Movement? {
         guard let last = actions.last, last.action == "pay" else { return nil }
-        if actions.count == 1 { return last.asset == "coin" ? last : nil }
+        let movesTokenItself = network.family.tokens == .byInstruction && last.asset != "token"
+        if actions.count == 1 { return last.asset == "coin" || movesTokenItself ? last : nil }
         let call = actions[0]
         let isTransfer = call.action == "call" && call.method == TokenMethod.transfer.rawValue && call.amount == nil
         return actions.count == 2 && isTransfer && call.receiver == last.asset ? last : nil

@@ -12,7 +12,9 @@ extension EVMFamily {
     /// Clients that number their transactions send them concurrently, so a lower nonce can arrive a moment later.
     private static let timeToFillGap = Duration.seconds(1)
 
-    func build(_ goal: Goal<Self>, from quote: EVMQuote, in book: Book<Self>) throws(SignerError) -> Draft<Self>? {
+    func build(
+        _ goal: Goal<Self>, from quote: EVMQuote, in book: Book<Self>, at now: Moment
+    ) throws(SignerError) -> Draft<Self>? {
         switch goal {
         case .pay(let order, let earlier, let age):
             let counts = newestReading ?? quote.reading
@@ -130,10 +132,8 @@ extension EVMFamily {
         for transaction: EVMTransaction, of order: Order<Self>, after earlier: Payment<Self>?
     ) -> String? {
         // Another limit would make another request, which no one has approved or rejected.
-        let refusal = earlier?.refusal
-        let isKnownToApprovers = refusal?.request != nil || refusal?.reason == Reason.rejected.rawValue
         var limit = settings.maxFee?.text
-        if limit == nil, isKnownToApprovers { limit = earlier?.maxFee }
+        if limit == nil, earlier?.isKnownToApprovers == true { limit = earlier?.maxFee }
         // A payment that waits by itself must outlive its nonce, and prices that rise meanwhile.
         if limit == nil, order.continues { limit = transaction.highestFee.times(4).description }
         return limit != nil && transaction.unsigned.canBeFlexible ? limit : nil

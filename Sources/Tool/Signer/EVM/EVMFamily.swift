@@ -57,9 +57,13 @@ struct EVMFamily: ChainFamily {
         self.stored = stored
     }
 
+    static var transactionsExpire: Bool { false }
+    var awaitsExpiry: Bool { false }
     var accountDescription: String { "\(address) on chain \(chainID)" }
 
     static func slot(namedIn transfer: EVMTransfer) -> Slot? { transfer.nonce }
+
+    func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot { attempt.slot }
 
     func isCancellation(_ transfer: EVMTransfer) -> Bool { transfer.template.cancels(for: address) }
 

@@ -5,7 +5,8 @@
 //
 // 1. Every transaction that could pay it is one of its attempts. The engine adds the attempt with `addAttempt`, and
 //    the shell commits that to the journal before it requests the signature.
-// 2. The chain executes at most one transaction in each slot.
+// 2. The chain executes at most one transaction in each slot. On EVM chains, a slot is a nonce. On Solana and Tron, a
+//    slot holds the bytes of one transaction, which the chain executes at most once.
 // 3. `addAttempt` accepts an attempt only if every earlier one is in the same slot, or is dead.
 // 4. An attempt is dead only if finalized blocks prove that it can never be mined. A refusal by the gateway, a timeout
 //    and a node that doesn't know the transaction are no such proof.
@@ -40,6 +41,8 @@ extension Payment {
     mutating func addAttempt(_ new: Attempt<Chain>) -> Bool {
         let permitted = permittedSlots
         guard permitted == .any || permitted == .only(new.slot) else { return false }
+        let isOtherTransaction = attempts.contains { $0.slot == new.slot && $0.transaction != new.transaction }
+        guard !(new.expires && isOtherTransaction) else { return false }
         // Of an unsigned attempt only the slot matters, and the new attempt keeps that on record.
         attempts.removeAll { $0.signature == .requested && $0.slot == new.slot }
         attempts.append(new)
@@ -47,8 +50,9 @@ extension Payment {
     }
 
     private func isDead(_ attempt: Attempt<Chain>) -> Bool {
-        switch attempt.status {
-        case .open, .unexplained, .abandoned:
+        if attempt.expires { return attempt.status == .expired }
+        return switch attempt.status {
+        case .open, .unexplained, .unprovable, .abandoned:
             false
         case .mined(let receipt):
             // A payment without an id has no such promise, and its client can't wait for finality.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
+
 /// A place on the chain that at most one transaction can take. On EVM chains, it is a nonce. On a chain whose
 /// transactions expire instead, each attempt has a slot of its own.
 typealias Slot = Int64
@@ -38,23 +40,32 @@ enum SlotStatus: Equatable, Sendable {
     case final(Receipt)
     /// Finalized blocks prove that the slot stayed empty until its transactions expired.
     case expired
+    /// Its transaction has expired, but the node can't prove that it was never mined.
+    case unprovable(reason: String)
     /// The signer no longer follows it, so its outcome stays unknown.
     case abandoned
 
     var receipt: Receipt? {
         switch self {
         case .mined(let receipt), .final(let receipt): receipt
-        case .open, .unexplained, .expired, .abandoned: nil
+        case .open, .unexplained, .expired, .unprovable, .abandoned: nil
         }
     }
 
     /// Whether the chain can still change it.
     var isWatched: Bool {
         switch self {
-        case .open, .unexplained, .mined: true
+        case .open, .unexplained, .mined, .unprovable: true
         case .final, .expired, .abandoned: false
         }
     }
+}
+
+/// How long an attempt can be mined.
+enum AttemptLifetime: Equatable, Sendable {
+    case untilSlotIsUsed
+    /// It has its slot to itself, for a short time.
+    case expires(requested: Moment)
 }
 
 /// One transaction for a payment. It counts from the moment its signature is requested: a refusal proves nothing,
@@ -69,7 +80,7 @@ struct Attempt<Chain: ChainTypes>: Sendable {
         case sent(TransactionID, bytes: [UInt8]?)
     }
 
-    let slot: Slot
+    var slot: Slot
     /// nil if it was recovered from the audit log.
     let transaction: Chain.Transaction?
     /// Whether it pays nothing, and only takes the slot away from the payment.
@@ -78,6 +89,9 @@ struct Attempt<Chain: ChainTypes>: Sendable {
     /// Orders the sent attempts in a slot, across payments. A higher one replaces a lower one in the node's pool.
     var rank: Int64 = 0
     var status = SlotStatus.open
+    var lifetime = AttemptLifetime.untilSlotIsUsed
+
+    var expires: Bool { lifetime != .untilSlotIsUsed }
 
     var id: TransactionID? {
         switch signature {

@@ -8,6 +8,8 @@ struct Book<Chain: ChainTypes>: Sendable {
         let payment: Payment<Chain>
         /// nil for a new payment.
         let stateBefore: StateName?
+        /// Whether clients get an event for it.
+        let isNews: Bool
     }
 
     /// An attempt with its payment.
@@ -32,7 +34,7 @@ struct Book<Chain: ChainTypes>: Sendable {
     /// Only payments whose transaction ID is known. Thousands that wait for approvals can share one slot.
     private var signedKeysBySlot: [Slot: Set<PaymentKey>] = [:]
     private var newestTransactions: [Slot: Chain.Transaction] = [:]
-    private var statesBefore: [PaymentKey: StateName?] = [:]
+    private var statesBefore: [PaymentKey: (name: StateName?, milestone: Milestone?)] = [:]
     private var closed: Set<PaymentKey> = []
 
     init(_ open: [Payment<Chain>], nextKey: PaymentKey) {
@@ -61,6 +63,9 @@ struct Book<Chain: ChainTypes>: Sendable {
         }
         return found.count > 1 ? found.sorted { $0.attempt.rank < $1.attempt.rank } : found
     }
+
+    /// Of the sent ones in a watched slot.
+    func newestTransaction(in slot: Slot) -> Chain.Transaction? { newestTransactions[slot] }
 
     /// The last one that was sent in each watched slot, in any order. A client can make the range very long.
     func newestTransactions(in slots: Range<Slot>) -> [Chain.Transaction] {
@@ -99,9 +104,7 @@ struct Book<Chain: ChainTypes>: Sendable {
     /// Adds or changes a payment.
     mutating func save(_ payment: Payment<Chain>) {
         let old = payments[payment.key]
-        if statesBefore.index(forKey: payment.key) == nil {
-            statesBefore.updateValue(old?.state.name, forKey: payment.key)
-        }
+        if statesBefore[payment.key] == nil { statesBefore[payment.key] = (old?.state.name, old?.milestone) }
         replace(old, with: payment)
     }
 
@@ -116,8 +119,10 @@ struct Book<Chain: ChainTypes>: Sendable {
     /// - Parameter isInUse: keeps a payment for a request that is still queued.
     mutating func takeChanges(keeping isInUse: (Payment<Chain>) -> Bool) -> [Change] {
         guard !statesBefore.isEmpty || !closed.isEmpty else { return [] }
-        let changes = statesBefore.sorted { $0.key < $1.key }.compactMap { key, state in
-            payments[key].map { Change(payment: $0, stateBefore: state) }
+        let changes = statesBefore.sorted { $0.key < $1.key }.compactMap { key, before -> Change? in
+            guard let payment = payments[key] else { return nil }
+            let isNews = payment.milestone.map { $0 != before.milestone } ?? false
+            return Change(payment: payment, stateBefore: before.name, isNews: isNews)
         }
         statesBefore = [:]
         for payment in payments(closed) where !isInUse(payment) { replace(payment, with: nil) }

@@ -23,6 +23,10 @@ protocol ChainFamily: ChainTypes {
     /// What a node says about the open slots.
     associatedtype Survey: Sendable
 
+    /// True if transactions expire, and false if they conflict by a nonce. Then each refused request for a signature
+    /// delays its payment until the expiry, and nothing can replace or cancel a transaction.
+    static var transactionsExpire: Bool { get }
+
     var stored: Stored { get }
     /// Such as "0x… on chain 1".
     var accountDescription: String { get }
@@ -36,7 +40,9 @@ protocol ChainFamily: ChainTypes {
     mutating func quoteRequest(for goal: Goal<Self>?, in book: Book<Self>, at now: Moment) -> QuoteRequest
     mutating func record(quote: Quote, in book: Book<Self>) -> [Finding]
     /// - Returns: nil if no new transaction would help.
-    func build(_ goal: Goal<Self>, from quote: Quote, in book: Book<Self>) throws(SignerError) -> Draft<Self>?
+    mutating func build(
+        _ goal: Goal<Self>, from quote: Quote, in book: Book<Self>, at now: Moment
+    ) throws(SignerError) -> Draft<Self>?
 
     // MARK: Classifying the node's reply
 
@@ -60,6 +66,13 @@ protocol ChainFamily: ChainTypes {
     func requireUnused(_ slot: Slot, by quote: Quote, in book: Book<Self>) throws(SignerError)
     /// Takes note of slots that the audit log accounts for.
     mutating func record(loggedSlots: Set<Slot>)
+
+    /// The slot of an attempt from the audit log, which has one only if transactions don't expire.
+    mutating func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot
+
+    /// Whether a transaction that an earlier signer has requested could be mined without leaving a trace in the
+    /// account, because it hasn't expired yet.
+    var awaitsExpiry: Bool { get }
     mutating func confirm(
         _ confirmation: Confirmation, by quote: Quote, in book: Book<Self>
     ) throws(SignerError)

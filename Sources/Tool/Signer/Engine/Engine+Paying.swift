@@ -64,12 +64,12 @@ extension Engine {
         guard !endsEarly(order) else { return }
         earlier = jobs[0].key.flatMap { book[$0] }
         try family.requireMatchingChain(forID: order.id != nil)
-        guard let draft = try family.build(.pay(order, earlier: earlier, age: retry.age), from: quote, in: book) else {
-            return giveUp(earlier)
-        }
+        let goal = Goal.pay(order, earlier: earlier, age: retry.age)
+        guard let draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
         if retry.awaitsApprovals, jobs[0].call != nil, let earlier, earlier.maxFee == nil {
             guard earlier.attempts.last?.slot == draft.slot else { throw .approvalsOvertaken }
         }
+        if Family.transactionsExpire, !jobs[0].hasPolled { return rehearse(draft, for: order, after: earlier) }
         try requestFirstSignature(of: draft, for: order, after: earlier)
     }
 
@@ -98,7 +98,9 @@ extension Engine {
             return .failure(.conflict(with: payment, of: family.accountDescription))
         }
         if let first = payment.firstTransaction { return .success(.transaction(first)) }
+        if payment.isCancelRequested { return order.continues ? .success(.recorded) : .failure(.cancelled) }
         switch payment.state {
+        case .sent where payment.hasExpiredTooOften: return nil
         case .waiting where order.continues && payment.continues(as: settings.caller): return .success(.recorded)
         case .waiting, .rejected: return nil
         case .outcomeUnknown: return .failure(.mayBePaid(payment))
@@ -114,8 +116,17 @@ extension Engine {
         else { return false }
         // Approvals of exact bytes are of no use once another payment has their slot.
         guard payment.maxFee != nil || last.status == .open && !book.isTaken(last.slot) else { return false }
-        poll(transaction, of: payment, maxFee: payment.maxFee)
+        poll(payment.order(for: transaction, in: last.slot, maxFee: payment.maxFee), of: payment.key)
         return true
+    }
+
+    /// Meets most refusals without making an attempt, which would have to expire before the next one.
+    private mutating func rehearse(_ draft: Draft<Family>, for order: Order<Family>, after earlier: Payment<Family>?) {
+        let note = earlier?.refusal?.request == nil ? order.note : earlier?.note
+        let request = SignatureOrder<Family>(
+            slot: draft.slot, transaction: draft.transaction, id: order.id, note: earlier?.marked(note) ?? note,
+            maxFee: draft.maxFee)
+        poll(request, of: earlier?.key)
     }
 
     /// Spares the node a quote while the payment can't make an attempt anyway.
@@ -173,7 +184,9 @@ extension Engine {
         let setback = error.setback
         if setback.rejects(isInInbox: isInInbox, hasID: order.id != nil) {
             if let earlier { book.update(earlier.key) { $0.phase = .rejected(Refusal(error, after: nil)) } }
-            return finish(.failure(error))
+            // An error would lead people to pay under a new id, while the gateway may hold a signature.
+            let mustExpire = earlier?.attempts.contains { $0.expires && $0.status.isWatched } ?? false
+            return finish(mustExpire ? .success(.recorded) : .failure(error))
         }
         let isAccepted = order.continues && (setback.passesByItself || isInInbox)
         let continues = isAccepted || earlier?.continues(as: settings.caller) == true

@@ -7,8 +7,9 @@ import TextFormats
 struct RecoveredPayment<Chain: ChainTypes>: Sendable {
     let id: String?
     let note: String?
-    /// nil if the log doesn't show all of its content.
-    let order: Order<Chain>?
+    /// Empty if the log doesn't show all of its content.
+    let effect: [UInt8]
+    let transfer: Chain.Transfer?
     let summary: PaymentSummary
     let created: Moment
     /// Those that the journal doesn't have, in the order of the log.
@@ -41,6 +42,7 @@ extension Engine {
 
     mutating func confirm(_ confirmation: Confirmation) throws(SignerError) {
         guard let quote = try quote(for: nil) else { return }
+        guard !(isRestored && family.awaitsExpiry) else { throw .awaitsExpiry }
         let result = try family.confirm(confirmation, by: quote, in: book)
         apply(result.findings)
         if result.stopsWaitingPayments || isRestored { stopWaitingPayments(after: confirmation) }
@@ -57,6 +59,10 @@ extension Engine {
             reason: SignerError.Cause.needsConfirmation.rawValue,
             explanation: "It waited while the journal did not fit the chain. Send it again if it is not paid.")
         for payment in book.payments.values {
+            // Its transaction has expired by now, and must not be rebuilt by itself either.
+            if Family.transactionsExpire, case .sent = payment.state, case .sending = payment.phase {
+                book.update(payment.key) { $0.stopSending() }
+            }
             guard case .waiting(let own, let continues) = payment.phase else { continue }
             switch confirmation {
             case .byOperator where payment.state.name == .waiting:
@@ -73,7 +79,9 @@ extension Engine {
         for recovered in payments {
             if let earlier = recovered.earlier { book.adopt(earlier) }
             var payment = recovered.id.flatMap(book.payment(withID:)) ?? newPayment(recovered)
-            payment.add(logged: recovered.attempts)
+            var logged = recovered.attempts
+            for place in logged.indices { logged[place].slot = family.slot(forLogged: logged[place], at: now) }
+            payment.add(logged: logged)
             let wasCancelled = recovered.attempts.last?.isCancellation == true
             if wasCancelled, [.waiting, .rejected].contains(payment.state.name) {
                 payment.phase = .cancelled(explanation: "The audit log shows that a cancellation was signed for it.")
@@ -90,8 +98,8 @@ extension Engine {
 
     private mutating func newPayment(_ recovered: RecoveredPayment<Family>) -> Payment<Family> {
         Payment(
-            key: book.newKey(), id: recovered.id, effect: recovered.order?.effect ?? [], created: recovered.created,
-            note: recovered.note, summary: recovered.summary, transfer: recovered.order?.transfer,
+            key: book.newKey(), id: recovered.id, effect: recovered.effect, created: recovered.created,
+            note: recovered.note, summary: recovered.summary, transfer: recovered.transfer,
             phase: recovered.id == nil ? .rejected(.onlyLogged) : .waiting(.onlyLogged, continues: false), since: now)
     }
 }
@@ -106,9 +114,13 @@ extension Payment {
     /// Without them, the payment is where a recovery from an empty journal would put it.
     fileprivate mutating func add(logged: [Attempt<Chain>]) {
         attempts += logged
-        guard let sent = attempts.last(where: \.isSent),
+        guard case .sending = phase, let sent = attempts.last(where: \.isSent),
             logged.contains(where: { $0.slot > sent.slot || $0.isCancellation && !sent.isCancellation })
         else { return }
+        stopSending()
+    }
+
+    fileprivate mutating func stopSending() {
         for place in attempts.indices {
             if case .sent(let id, _) = attempts[place].signature { attempts[place].signature = .logged(id) }
         }

@@ -40,7 +40,7 @@ extension Engine {
         }
         let waiting = payment.refusal?.request == nil ? nil : payment.attempts.last?.transaction
         broadcaster.postponeBump(in: slot, by: waiting == nil ? settings.bumpAfter : settings.resendAfter, at: now)
-        if let waiting, !jobs[0].hasPolled { return poll(waiting, of: payment, maxFee: nil) }
+        if let waiting, !jobs[0].hasPolled { return poll(payment.order(for: waiting, in: slot, maxFee: nil), of: key) }
         try signReplacement(for: .bump(payment, slot))
     }
 
@@ -50,6 +50,9 @@ extension Engine {
         switch payment.state {
         case .cancelled, .withdrawn:
             finish(.success(.recorded))
+        case .waiting where Family.transactionsExpire, .rejected where Family.transactionsExpire,
+            .sent where Family.transactionsExpire:
+            try letExpire(payment)
         case .waiting, .rejected:
             try withdraw(key)
         case .sent:
@@ -73,9 +76,22 @@ extension Engine {
         let open = payment.attempts.filter { $0.status == .open }
         for attempt in open { try family.requireUnused(attempt.slot, by: quote, in: book) }
         try family.requireMatchingChain(forID: true)
+        stop(payment, "The signer has not sent it.")
+    }
+
+    /// The signer stops sending and rebuilding it. Its state is `cancelled` only once every attempt has expired.
+    private mutating func letExpire(_ payment: Payment<Family>) throws(SignerError) {
+        guard !payment.attempts.contains(where: { $0.receipt != nil }) else {
+            throw .cannotCancel("Its transaction is mined")
+        }
+        if payment.isCancelRequested { return finish(.success(.recorded)) }
+        stop(payment, "No transaction for it was mined.")
+    }
+
+    private mutating func stop(_ payment: Payment<Family>, _ explanation: String) {
         let inbox = payment.refusal?.request.map { " Take it out of the inbox: renclave inbox reject \($0)" } ?? ""
-        book.update(key) { $0.phase = .cancelled(explanation: "The signer has not sent it.\(inbox)") }
-        schedule.forget(key)
+        book.update(payment.key) { $0.phase = .cancelled(explanation: explanation + inbox) }
+        schedule.forget(payment.key)
         finish(.success(.recorded))
     }
 
@@ -89,7 +105,7 @@ extension Engine {
         case .replace(_, let payment), .bump(let payment, _), .cancel(let payment, _, _): key = payment.key
         case .pay: throw .tooLate
         }
-        guard let draft = try family.build(goal, from: quote, in: book), let payment = book[key] else {
+        guard let draft = try family.build(goal, from: quote, in: book, at: now), let payment = book[key] else {
             return finish(.success(.recorded))
         }
         try signReplacement(draft, of: payment)
@@ -101,8 +117,7 @@ extension Engine {
         signing.draft.maxFee = draft.isCancellation ? nil : payment.maxFee
         guard let maxFee = signing.draft.maxFee else { return try requestSignature(signing, of: payment) }
         jobs[0].stage = .checkingApprovals(signing)
-        perform(
-            .dryRun(SignatureOrder(transaction: draft.transaction, id: payment.id, note: payment.note, maxFee: maxFee)))
+        perform(.dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: maxFee)))
     }
 
     mutating func noteRefusal(ofReplacement signing: Job<Family>.Signing, _ error: SignerError) {

@@ -14,28 +14,35 @@ extension Engine {
         var payment = payment
         let draft = signing.draft
         let attempt = Attempt<Family>(
-            slot: draft.slot, transaction: draft.transaction, isCancellation: draft.isCancellation)
+            slot: draft.slot, transaction: draft.transaction, isCancellation: draft.isCancellation,
+            lifetime: Family.transactionsExpire ? .expires(requested: now) : .untilSlotIsUsed)
         guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "is not decided yet") }
         book.save(payment)
         jobs[0].stage = .signing(signing)
-        perform(
-            .sign(
-                SignatureOrder(transaction: draft.transaction, id: payment.id, note: payment.note, maxFee: draft.maxFee)
-            ))
+        perform(.sign(payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)))
     }
 
-    mutating func poll(_ transaction: Family.Transaction, of payment: Payment<Family>, maxFee: String?) {
+    /// - Parameter key: nil for a new payment.
+    mutating func poll(_ order: SignatureOrder<Family>, of key: PaymentKey?) {
         jobs[0].hasPolled = true
-        jobs[0].stage = .polling(payment.key)
-        perform(.dryRun(SignatureOrder(transaction: transaction, id: payment.id, note: payment.note, maxFee: maxFee)))
+        jobs[0].stage = .polling(key)
+        perform(.dryRun(order))
     }
 
     mutating func dryRunEnded(_ result: Result<DryRun, SignerError>) throws(SignerError) {
         switch jobs[0].stage {
         case .polling(let key):
             // Without its entry, the request must be opened again.
-            guard case .needsApprovals(let entry?) = try result.get(), entry.request == book[key]?.refusal?.request
+            guard case .needsApprovals(let entry?) = try result.get(), let key,
+                entry.request == book[key]?.refusal?.request
             else {
+                jobs[0].stage = .ready
+                return
+            }
+            // A client's repeat must also make the payment continue by itself again.
+            if case .pay(let order, _) = jobs[0].task, order.continues,
+                book[key]?.continues(as: settings.caller) != true
+            {
                 jobs[0].stage = .ready
                 return
             }
@@ -195,6 +202,19 @@ extension Job.Signing {
 }
 
 extension Payment {
+    func order(for transaction: Chain.Transaction, in slot: Slot, maxFee: String?) -> SignatureOrder<Chain> {
+        SignatureOrder(slot: slot, transaction: transaction, id: id, note: marked(note), maxFee: maxFee)
+    }
+
+    /// Tells approvers why they see a payment again that they have approved before.
+    func marked(_ note: String?) -> String? {
+        guard expiredSignatures > 0 else { return note }
+        var text = "Replaces an expired transaction that was never mined (attempt \(expiredSignatures + 1))."
+        if let note { text += " \(note)" }
+        while text.utf8.count > SignatureOrder<Chain>.mostNoteBytes { text.removeLast() }
+        return text
+    }
+
     fileprivate mutating func forgetSignature(_ id: TransactionID) {
         for place in attempts.indices where attempts[place].id == id && attempts[place].status.isWatched {
             attempts[place].signature = .requested

@@ -55,6 +55,7 @@ extension Engine {
 
     /// nil if there is nothing to watch. Providers bill for each call, and finality can take half an hour.
     private var longestPause: Duration? {
+        if Family.transactionsExpire { return book.hasWatchedSlots ? .seconds(4) : nil }
         if !book.unmined.isEmpty { return .seconds(4) }
         if !book.mined.isEmpty { return .seconds(30) }
         return book.hasWatchedSlots ? .seconds(600) : nil
@@ -71,7 +72,8 @@ extension Engine {
         watch.failure = result.failure?.sentence
         for call in watch.listeners {
             let isUpToDate = result.findings.isEmpty && !result.isPartial
-            reply(result.failure.map { .failure($0) } ?? .success(.surveyed(isUpToDate: isUpToDate)), to: call)
+            let outcome: Reply = isRestored && family.awaitsExpiry ? .awaitsExpiry : .surveyed(isUpToDate: isUpToDate)
+            reply(result.failure.map { .failure($0) } ?? .success(outcome), to: call)
         }
         let unmined = book.unmined.sorted()
         for slot in unmined { describeDelay(in: slot) }
@@ -169,7 +171,7 @@ extension Engine {
     /// The newest transaction in the slot, or an earlier equal one if the node refuses a bump.
     private func occupant(for item: Broadcaster.Item) -> Book<Family>.Occupant? {
         let sent = book.occupants(of: item.slot).filter(\.attempt.isSent)
-        guard let newest = sent.last else { return nil }
+        guard let newest = sent.last, case .sending = book[newest.key]?.phase else { return nil }
         let equal = sent.filter { $0.key == newest.key && $0.attempt.isCancellation == newest.attempt.isCancellation }
         return equal.dropLast(item.fallbacks).last
     }
@@ -196,22 +198,48 @@ extension Engine {
 }
 
 extension Payment {
+    /// Each new transaction counts against the budget, and needs its approvals again.
+    private static var mostExpiriesInARow: Int { 3 }
+
+    private static var expired: Refusal {
+        Refusal(explanation: "Its transaction expired without being mined, so the signer builds a new one.")
+    }
+
+    private static var expiredTooOften: Sending {
+        let explanation =
+            "Its last \(mostExpiriesInARow) transactions expired without being mined, and nothing was paid. Check "
+            + "the node, then send it again with the same id."
+        return Sending(isStuck: true, replacement: Refusal(reason: Refusal.expiredReason, explanation: explanation))
+    }
+
+    /// How many of the transactions that the signer has sent for it have expired.
+    var expiredSignatures: Int { attempts.count { $0.expires && $0.isSent && $0.status == .expired } }
+
+    /// Whether only a new request with its id continues it.
+    var hasExpiredTooOften: Bool { sending.replacement?.reason == Refusal.expiredReason && permittedSlots == .any }
+
     mutating func record(_ finding: Finding, at now: Moment) {
         let wasUnknown = state.name == .outcomeUnknown
         for place in attempts.indices where attempts[place].slot == finding.slot && attempts[place].status.isWatched {
             attempts[place].status = finding.status
+            // Only the attempt's own transaction can be in such a slot, so the gateway has kept its signature.
+            if attempts[place].expires, attempts[place].id == nil, let receipt = finding.status.receipt {
+                attempts[place].signature = .logged(receipt.transaction)
+            }
             if !finding.status.isWatched, case .sent(let id, _) = attempts[place].signature {
                 attempts[place].signature = .sent(id, bytes: nil)
             }
         }
         switch (phase, finding.status) {
         case (.sending, .open):
-            phase = .sending(Sending(problem: "A reorg has undone the block that had its nonce."))
+            let place = attempts.contains(where: \.expires) ? "transaction" : "nonce"
+            phase = .sending(Sending(problem: "A reorg has undone the block that had its \(place)."))
             since = now
         case (.sending, .mined):
             phase = .sending(Sending())
         case (.sending, .expired) where permittedSlots == .any:
-            phase = .waiting(Refusal(explanation: "Its transaction has expired."), continues: true)
+            let isLast = expiredSignatures > 0 && expiredSignatures.isMultiple(of: Self.mostExpiriesInARow)
+            phase = isLast ? .sending(Self.expiredTooOften) : .waiting(Self.expired, continues: true)
             since = now
         case (.waiting(let refusal, _), .unexplained), (.waiting(let refusal, _), .abandoned):
             // People may now pay it under another id, so only a new request may continue it.

@@ -204,8 +204,8 @@ struct Job<Family: ChainFamily>: Sendable {
         case ready
         /// For the broadcaster, which finds out whether the node has dropped an equal payment.
         case detectingDrops
-        /// For a dry run of a transaction that is in the inbox.
-        case polling(PaymentKey)
+        /// For a dry run that shows whether a real request is of any use.
+        case polling(PaymentKey?)
         case quoting
         /// For a dry run that shows whether the payment's flexible approvals cover this replacement.
         case checkingApprovals(Signing)

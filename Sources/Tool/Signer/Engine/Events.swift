@@ -75,6 +75,8 @@ enum Reply: Equatable, Sendable {
     case confirmed(ended: String?)
     /// - Parameter isUpToDate: whether another survey would find nothing new.
     case surveyed(isUpToDate: Bool)
+    /// A survey has ended, and transactions from before a restore can still be mined.
+    case awaitsExpiry
 }
 
 /// What operators should read in the log, apart from changes of state.
@@ -88,6 +90,10 @@ enum Notice: Equatable, Sendable {
 
 /// A transaction, with what the enclave is told beside it.
 struct SignatureOrder<Chain: ChainTypes>: Sendable {
+    /// The enclave's limit.
+    static var mostNoteBytes: Int { 256 }
+
+    let slot: Slot
     let transaction: Chain.Transaction
     let id: String?
     let note: String?

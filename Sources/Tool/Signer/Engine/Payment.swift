@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import TextFormats
 
 /// Names a payment among those of its account. A later payment has a higher key.
@@ -45,6 +46,8 @@ struct Payment<Chain: ChainTypes>: Sendable {
         }
     }
 
+    var isKnownToApprovers: Bool { refusal?.request != nil || refusal?.reason == Reason.rejected.rawValue }
+
     /// Whether a signer with this caller requests the signature again by itself. Another caller can have wider rules,
     /// and would pay what the payment's own caller may not.
     func continues(as caller: String) -> Bool {
@@ -71,6 +74,9 @@ enum PaymentPhase: Equatable, Sendable {
 
 /// Why a transaction is not signed.
 struct Refusal: Equatable, Sendable {
+    /// Of a payment whose transactions keep expiring.
+    static let expiredReason = "expired"
+
     var reason: String?
     var explanation: String?
     /// The transaction's entry in the inbox.

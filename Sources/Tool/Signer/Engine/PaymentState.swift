@@ -66,7 +66,22 @@ enum PaymentState: Equatable, Sendable {
     }
 }
 
+/// The facts of a payment that clients act on. Each change of them is an event.
+struct Milestone: Equatable, Sendable {
+    let state: StateName
+    let isFinal: Bool
+    let inboxRequest: String?
+}
+
 extension Payment {
+    /// nil while its first signature is under way, because that takes only a moment.
+    var milestone: Milestone? {
+        let state = state
+        if case .waiting(nil, _) = state { return nil }
+        let isOpen = StateName.open.contains(state.name)
+        return Milestone(state: state.name, isFinal: isFinal, inboxRequest: isOpen ? refusal?.request : nil)
+    }
+
     /// `mined` is reported from the first block. Bad news waits for finality, because it leads people to pay again.
     var state: PaymentState {
         var own: Receipt?
@@ -78,14 +93,17 @@ extension Payment {
         if let explanation = uncertainty { return .outcomeUnknown(explanation: explanation) }
         let isSettled = !attempts.contains { $0.status.isWatched }
         if let own { return isSettled ? Self.state(afterOwn: own) : .sent(sending) }
+        for attempt in attempts {
+            if case .unprovable(let reason) = attempt.status { return .sent(Sending(isStuck: true, problem: reason)) }
+        }
         switch phase {
         case .waiting(let refusal, let continues): return .waiting(refusal, continues: continues)
         case .rejected(var refusal):
-            guard hasLiveSignature else { return .rejected(refusal) }
+            guard canStillBeMined else { return .rejected(refusal) }
             refusal.explanation = "\(refusal.explanation ?? "") An earlier transaction for it can still be mined."
             return .waiting(refusal, continues: false)
         case .cancelled(let explanation):
-            return hasLiveSignature ? .sent(Self.cancellingAfterRecovery) : .withdrawn(explanation: explanation)
+            return canStillBeMined ? stateWhileCancelling : .withdrawn(explanation: explanation)
         case .sending(let sending):
             guard isSettled, let other = attempts.last(where: \.isSent)?.status.receipt else { return .sent(sending) }
             return other.result == .cancellation ? .cancelled(by: other) : .replaced(by: other)
@@ -106,13 +124,19 @@ extension Payment {
         if case .sending(let sending) = phase { sending } else { Sending() }
     }
 
-    private var hasLiveSignature: Bool { attempts.contains { $0.id != nil && $0.status.isWatched } }
+    /// An unsigned attempt with a nonce doesn't count, because it stays open until some other payment is made.
+    private var canStillBeMined: Bool { attempts.contains { ($0.id != nil || $0.expires) && $0.status.isWatched } }
 
-    /// The audit log shows a signature, but the signer has no bytes to send or to outbid.
-    private static var cancellingAfterRecovery: Sending {
-        Sending(
-            isStuck: true,
-            problem: "It can be mined until another transaction with its nonce is final, such as the next new payment.")
+    private var stateWhileCancelling: PaymentState {
+        guard attempts.contains(where: \.expires) else {
+            // The audit log shows a signature, but the signer has no bytes to send or to outbid.
+            let end = "another transaction with its nonce is final, such as the next new payment"
+            return .sent(Sending(isStuck: true, problem: "It can be mined until \(end)."))
+        }
+        let explanation = "It is cancelled once its transaction has expired. Until then, it can still be mined."
+        let isSigned = attempts.contains { $0.id != nil && $0.status.isWatched }
+        return isSigned
+            ? .sent(Sending(problem: explanation)) : .waiting(Refusal(explanation: explanation), continues: false)
     }
 
     /// Whether a person has cancelled it, or the last transaction that was sent for it is a cancellation.

@@ -99,6 +99,13 @@ extension SignerError {
     /// Only a bump gets it, and its payment is then reported as stuck.
     static let feeLimitReached = SignerError(.failed, .outOfRange, "A higher price would cost more than --max-fee.")
 
+    /// The `field` of ``awaitsExpiry``.
+    static let expiryField = "expiry"
+
+    static let awaitsExpiry = SignerError(
+        .needsConfirmation, "Transactions from before the restore can still be mined, so they must expire first.",
+        hint: "try again in a few minutes", field: expiryField, mayPass: true)
+
     static let tooLate = SignerError(.paymentClosed, "The payment has ended meanwhile.")
 
     static let approvalsOvertaken = SignerError(
@@ -115,7 +122,12 @@ extension SignerError {
     }
 
     static func mustWait(for payment: Payment<some ChainTypes>, _ cause: String) -> SignerError {
-        SignerError(
+        guard !payment.attempts.contains(where: \.expires) else {
+            return SignerError(
+                .noncePending, "An earlier transaction for this payment can still be mined, so that must expire first.",
+                hint: "try again in a few minutes")
+        }
+        return SignerError(
             .noncePending,
             "This payment was last requested with the nonce \(payment.lastSlotText), which \(cause). With another "
                 + "nonce, it could be paid twice.",

@@ -29,7 +29,12 @@ struct EthereumKey {
         guard signature.count == 65 else { return nil }
         var signature = signature
         if kind == .message || kind == .typedData { signature[64] &-= 27 }
-        let digest = ChainHash.keccak256(kind == .message ? payload.asEthereumMessage : payload)
+        self.init(signing: ChainHash.keccak256(kind == .message ? payload.asEthereumMessage : payload), with: signature)
+    }
+
+    /// - Parameter signature: r ‖ s ‖ v, with v as 0 or 1.
+    init?(signing digest: [UInt8], with signature: [UInt8]) {
+        guard signature.count == 65, digest.count == 32 else { return nil }
         var point = [UInt8](repeating: 0, count: 65)
         guard unsafe renclave_recover_key(signature, digest, &point) else { return nil }
         bytes = point.suffix(64)

@@ -11,8 +11,6 @@ import TextFormats
 extension Node: EVMNode {
     private static let countBits = 61
     private static let priceBits = 128
-    private static let balanceSelector: [UInt8] = [0x70, 0xA0, 0x82, 0x31]
-    private static let transferTopic = Hex.decode("ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef")
     /// A transaction within the block gas limit can't emit more.
     private static let mostLogs = 1 << 17
 
@@ -57,7 +55,7 @@ extension Node: EVMNode {
     func balance(
         of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
     ) async throws(SignerError) -> Amount? {
-        let data = Self.balanceSelector + Amount(bytes: address.bytes).word
+        let data = TokenTransfer.balanceSelector + Amount(bytes: address.bytes).word
         let request = WrittenJSON.object([("from", address.json), ("to", token.json), ("data", .data(data))])
         do {
             let result = try await call("eth_call", .list([request, block.json]))
@@ -139,7 +137,7 @@ extension Node: EVMNode {
     private static func transferEvent(_ log: JSONNode) throws -> NodeReceipt.TransferEvent? {
         let fields = try log.members(["address", "topics", "data"])
         let topics = try fields.required("topics").elements(atMost: 4).map { try $0.hex(count: 32) }
-        guard topics.first == transferTopic else { return nil }
+        guard topics.first == TokenTransfer.eventTopic else { return nil }
         // Some early tokens index fewer arguments, and have them in the data instead.
         let words = Array(topics.dropFirst().joined()) + (try fields.required("data").hex())
         guard words.count == 96 else { return nil }

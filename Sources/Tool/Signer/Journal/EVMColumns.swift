@@ -29,7 +29,9 @@ extension EVMTransaction: ColumnValue {
     var column: Column { .blob(unsigned.encoded()) }
 }
 
-extension NonceLedger: ColumnValue {
+extension NonceLedger: StoredLedger {
+    func blocksPayments(withIDs: Bool) -> Bool { missing != nil || needsConfirmation && withIDs }
+
     init?(column: Column) {
         guard let text = String(column: column),
             let read = try? NonceLedger(JSONNode(parsing: Array(text.utf8)).object())

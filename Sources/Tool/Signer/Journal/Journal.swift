@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
+import Intent
 import Logging
 import NIOPosix
 import Synchronization
@@ -63,23 +63,34 @@ final class Journal: Sendable {
         logger.info("the journal can be written again")
     }
 
+    func requireDurable() throws(SignerError) {
+        guard !isDurable else { return }
+        throw SignerError(
+            .journalRequired, "The signer has no journal on a disk, so it cannot keep the promise of an id.",
+            hint: "start it with --state and a folder that it can write")
+    }
+
     /// Makes this process the only one that sends for an address on a chain from this journal.
-    func claim(_ address: EthereumAddress, on chain: String) throws(SignerError) {
-        guard let folder else { return }
-        let name = "\(chain)-\(address)"
-        let isOwn: Bool
+    func claim(_ address: Address, on chain: ChainName) throws(SignerError) {
+        guard try !lock("\(chain.id)-\(address)"), let folder else { return }
+        throw SignerError(
+            .addressInUse, "Another signer sends for \(address) on \(chain) from the journal in \(folder.path).",
+            hint: "send through that signer, or stop it first")
+    }
+
+    /// Takes a lock that ends with this process.
+    ///
+    /// - Returns: false if another process has it.
+    func lock(_ name: String) throws(SignerError) -> Bool {
+        guard let folder else { return true }
         do {
-            isOwn = try locks.withLock { locks throws(JournalFault) in
+            return try locks.withLock { locks throws(JournalFault) in
                 if !locks.contains(name), try folder.lock(name) { locks.insert(name) }
                 return locks.contains(name)
             }
         } catch {
             throw refusal(for: error)
         }
-        guard !isOwn else { return }
-        throw SignerError(
-            .addressInUse, "Another signer sends for \(address) on chain \(chain) from the journal in \(folder.path).",
-            hint: "send through that signer, or stop it first")
     }
 
     /// The disk may be slow, so the work runs on a thread that serves no connections. It is never cancelled.

@@ -3,7 +3,7 @@
 
 import Chains
 
-/// Brings a journal of version 1 or 2 to the present one, in one transaction.
+/// Brings a journal of an earlier version to the present one, in one transaction.
 ///
 /// The old tables are dropped, so a signer of an earlier release that shares the folder stops sending.
 enum JournalMigration {
@@ -84,6 +84,7 @@ enum JournalMigration {
                 let version = try JournalSchema.requireOwn(database)
                 if version == 1 { try database.execute(script: "ALTER TABLE payments ADD COLUMN caller TEXT") }
                 if version <= 2 { try migrateVersion2(database) }
+                if version == 3 { try database.execute(script: JournalSchema.additions) }
             }
         } catch {
             throw error as? JournalFault ?? .damaged("it cannot be brought to version \(JournalSchema.version)")
@@ -111,7 +112,7 @@ enum JournalMigration {
             throw JournalFault.damaged("a payment has no sender")
         }
         try restoreNamedNonces(in: database)
-        try database.execute(script: dropping + "PRAGMA user_version = 3")
+        try database.execute(script: dropping + JournalSchema.additions)
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {

@@ -3,11 +3,11 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 3
+    static let version: Int64 = 4
     /// "rncl".
     private static let application: Int64 = 0x726E_636C
 
-    /// A payment's `state` and `is_open` follow from its other columns and its attempts. They are there for queries.
+    /// Those of version 3. A payment's `state` and `is_open` follow from its other columns and its attempts. They are there for queries.
     static let tables = """
         CREATE TABLE accounts (
             number INTEGER PRIMARY KEY, chain_id TEXT NOT NULL, address BLOB NOT NULL, head INTEGER NOT NULL,
@@ -31,15 +31,22 @@ enum JournalSchema {
         CREATE INDEX final_attempts ON attempts (account, slot) WHERE status = 'final';
         """
 
+    /// What version 4 adds. An attempt has `requested_ms` if it expires.
+    static let additions = """
+        ALTER TABLE attempts ADD COLUMN requested_ms INTEGER;
+        CREATE TABLE events (
+            number INTEGER PRIMARY KEY AUTOINCREMENT, tag BLOB NOT NULL, payment INTEGER NOT NULL,
+            time_ms INTEGER NOT NULL, state TEXT NOT NULL, body BLOB NOT NULL);
+        CREATE TABLE webhooks (url BLOB PRIMARY KEY, delivered INTEGER NOT NULL);
+        CREATE TABLE signed_ids (id TEXT NOT NULL, claim BLOB NOT NULL, PRIMARY KEY (id, claim));
+        PRAGMA user_version = 4;
+        """
+
     /// Each is a transaction of its own, so that the pages reach the disk.
     static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
 
     static func create(in database: Database) throws(JournalFault) {
-        try database.execute(
-            script: """
-                BEGIN; \(tables)
-                PRAGMA application_id = \(application); PRAGMA user_version = \(version); COMMIT;
-                """)
+        try database.execute(script: "BEGIN; \(tables) \(additions) PRAGMA application_id = \(application); COMMIT;")
     }
 
     /// Refuses other files and newer versions, and changes neither.

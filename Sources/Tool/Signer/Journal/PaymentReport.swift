@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
+import Intent
 import Session
 import TextFormats
 
@@ -23,11 +23,8 @@ struct PaymentReport: Sendable {
         continues = entry.payment.continues(as: caller ?? entry.payment.caller ?? "")
     }
 
-    /// The address that pays.
-    var sender: String { (try? EthereumAddress(account.address).description) ?? Hex.encode(account.address) }
-
     /// Whether a request with its id changes nothing.
-    var isSettled: Bool { payment.firstTransaction != nil || payment.state.name == .cancelled }
+    var isSettled: Bool { payment.firstTransaction != nil || payment.isCancelRequested }
 
     /// Of its own transaction, if the state rests on it.
     var receipt: Receipt? {
@@ -43,7 +40,7 @@ struct PaymentReport: Sendable {
         func flag(_ isSet: Bool) -> WrittenJSON? { isSet ? WrittenJSON(.bool(true)) : nil }
         let (state, receipt, summary) = (payment.state, receipt, payment.summary)
         let mined = payment.attempts.first { $0.receipt != nil }
-        let signed = payment.attempts.last { $0.id != nil && !$0.isCancellation }
+        let signed = payment.attempts.last { $0.id != nil && !$0.isCancellation && $0.status != .expired }
         let attempt = mined ?? signed ?? (state.name == .outcomeUnknown ? payment.attempts.last : nil)
         let isOpen = [.waiting, .rejected, .sent, .stuck].contains(state.name)
         let isCancelling = isOpen && payment.isCancelRequested
@@ -53,11 +50,12 @@ struct PaymentReport: Sendable {
         return .object([
             ("number", number(self.number)), ("id", payment.id.map(WrittenJSON.text)),
             ("note", payment.note.map(WrittenJSON.text)), ("state", .text(state.name.rawValue)),
-            ("final", WrittenJSON(.bool(payment.isFinal))), ("chain_id", .text(account.chainID)),
-            ("from", .text(sender)),
+            ("final", WrittenJSON(.bool(payment.isFinal))), ("chain", .text(account.chain.word)),
+            ("chain_id", .text(account.chain.id)), ("from", .text(account.sender.description)),
             ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
-            ("amount", summary.amount.map(WrittenJSON.text)), ("nonce", attempt.map { number($0.slot) }),
-            ("transaction_id", (receipt?.transaction ?? signed?.id).map(WrittenJSON.data)),
+            ("amount", summary.amount.map(WrittenJSON.text)),
+            ("nonce", attempt.flatMap { $0.expires ? nil : number($0.slot) }),
+            ("transaction_id", (receipt?.transaction ?? signed?.id).map { .text(account.chain.text(of: $0)) }),
             ("confirmations", number(receipt.map { max(head, $0.block) - $0.block + 1 } ?? 0)),
             ("cancelling", flag(isCancelling)), ("goes_on", flag(continues)),
             ("request", refusal?.request.map(WrittenJSON.text)), ("reason", reason.map(WrittenJSON.text)),
@@ -80,7 +78,9 @@ extension Records {
     /// - Parameter name: an id, or the hash of one of its transactions.
     func entry<Chain: StoredChain>(knownAs name: String) throws -> JournalEntry<Chain> {
         if let named: JournalEntry<Chain> = try entry(withID: PaymentID(name)) { return named }
-        if let hash = Hex.decode(name), let found: JournalEntry<Chain> = try entry(withTransaction: hash) {
+        if let hash = ChainName.transactionID(in: name),
+            let found: JournalEntry<Chain> = try entry(withTransaction: hash)
+        {
             return found
         }
         throw SignerError(

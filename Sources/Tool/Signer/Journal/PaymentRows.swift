@@ -49,17 +49,32 @@ extension Records {
         }
         try database.run("DELETE FROM attempts WHERE payment = ?", [number])
         for (position, attempt) in payment.attempts.enumerated() {
-            var raw: [UInt8]?
-            if case .sent(_, let bytes) = attempt.signature { raw = bytes }
-            let receipt = attempt.status.receipt
-            try database.run(
-                "INSERT INTO attempts VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                [
-                    number, Int64(position), account, attempt.slot, attempt.transaction, attempt.isCancellation,
-                    attempt.id, attempt.isSent, raw, attempt.rank, attempt.status.name, receipt?.transaction,
-                    receipt?.block, receipt?.blockHash, receipt?.result,
-                ])
+            try insert(attempt, at: position, of: number, account: account)
         }
+    }
+
+    private func insert<Chain: StoredChain>(
+        _ attempt: Attempt<Chain>, at position: Int, of payment: Int64, account: Int64
+    ) throws {
+        var (raw, requested): ([UInt8]?, Moment?) = (nil, nil)
+        if case .sent(_, let bytes) = attempt.signature { raw = bytes }
+        if case .expires(let time) = attempt.lifetime { requested = time }
+        // One transaction must never count for two payments. With a nonce, the engine sees to that.
+        if attempt.expires, let id = attempt.id,
+            try !database.run("SELECT 1 FROM attempts WHERE hash = ? AND payment != ?", [id, payment]).isEmpty
+        {
+            throw JournalFault.constraint
+        }
+        let receipt = attempt.status.receipt
+        var result = receipt?.result.rawValue
+        if case .unprovable(let reason) = attempt.status { result = reason }
+        try database.run(
+            "INSERT INTO attempts VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+            [
+                payment, Int64(position), account, attempt.slot, attempt.transaction, attempt.isCancellation,
+                attempt.id, attempt.isSent, raw, attempt.rank, attempt.status.name, receipt?.transaction,
+                receipt?.block, receipt?.blockHash, result, requested,
+            ])
     }
 
     /// - Parameter condition: all that follows the table's name.
@@ -125,6 +140,7 @@ extension Records {
     /// For a journal in memory, which has no ids: forgets what has ended and is older than the newest payments.
     func forgetEnded(keeping count: Int64) throws {
         let ended = "SELECT number FROM payments WHERE NOT is_open AND number <= (SELECT max(number) FROM payments) - ?"
+        try database.run("DELETE FROM events WHERE payment IN (\(ended))", [count])
         try database.run("DELETE FROM attempts WHERE payment IN (\(ended))", [count])
         try database.run("DELETE FROM payments WHERE number IN (\(ended))", [count])
     }
@@ -187,7 +203,8 @@ extension Attempt where Chain: StoredChain {
         try self.init(
             slot: row["slot"], transaction: row["unsigned"], isCancellation: row["is_cancellation"],
             signature: signature,
-            rank: row["rank"], status: SlotStatus(row))
+            rank: row["rank"], status: SlotStatus(row),
+            lifetime: (row["requested_ms"] as Moment?).map(AttemptLifetime.expires) ?? .untilSlotIsUsed)
     }
 }
 
@@ -204,6 +221,7 @@ extension SlotStatus {
         case "mined": self = .mined(try receipt())
         case "final": self = .final(try receipt())
         case "expired": self = .expired
+        case "unprovable": self = .unprovable(reason: try row["result"])
         case "abandoned": self = .abandoned
         default: throw JournalFault.damaged("the column status has an invalid value")
         }
@@ -216,6 +234,7 @@ extension SlotStatus {
         case .mined: "mined"
         case .final: "final"
         case .expired: "expired"
+        case .unprovable: "unprovable"
         case .abandoned: "abandoned"
         }
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Intent
+
 /// The tables of the journal, within one of its transactions.
 struct Records {
     let database: Database
@@ -18,16 +20,19 @@ enum UnreadChain: StoredChain {
 /// One address on one chain.
 struct AccountRow: Sendable {
     let number: Int64
-    let chainID: String
-    let address: [UInt8]
+    let chain: ChainName
+    let sender: Address
     let head: Int64
     let isRestored: Bool
     private let family: Column
 
     fileprivate init(_ row: Row) throws {
         number = try row["number"]
-        chainID = try row["chain_id"]
-        address = try row["address"]
+        guard let chain = ChainName(try row["chain_id"] as String) else {
+            throw JournalFault.damaged("the column chain_id has an invalid value")
+        }
+        self.chain = chain
+        sender = chain.address(try row["address"])
         head = try row["head"]
         isRestored = try row["is_restored"]
         family = row.column("family") ?? .null

@@ -8,11 +8,13 @@ struct LoggedSignature<Chain: ChainTypes>: Sendable {
     let id: String?
     let note: String?
     let time: Moment
-    let slot: Slot
+    /// nil on a chain whose transactions expire. The engine then gives it one.
+    let slot: Slot?
     let transaction: TransactionID
     let isCancellation: Bool
     /// nil if the log doesn't show all of its content, and for a cancellation.
-    let order: Order<Chain>?
+    let effect: [UInt8]?
+    let transfer: Chain.Transfer?
     let summary: PaymentSummary
 }
 
@@ -41,11 +43,14 @@ extension Records {
             let isOwner =
                 holder == nil && owners[signature.transaction] == signature.id
                 && taken.insert(signature.transaction).inserted
+            // An expiring transaction holds no slot that another payment could need.
+            guard isOwner && signature.id != nil || signature.slot != nil else { continue }
             var attempt = Attempt<Chain>(
-                slot: signature.slot, transaction: nil, isCancellation: signature.isCancellation)
+                slot: signature.slot ?? 0, transaction: nil, isCancellation: signature.isCancellation,
+                lifetime: signature.slot == nil ? .expires(requested: signature.time) : .untilSlotIsUsed)
             if isOwner { attempt.signature = .logged(signature.transaction) }
-            if signature.slot < finalCount {
-                attempt.status = try finalStatus(of: signature.slot, in: account) ?? .open
+            if let slot = signature.slot, slot < finalCount {
+                attempt.status = try finalStatus(of: slot, in: account) ?? .open
             }
             guard let id = signature.id else {
                 if isOwner, attempt.status == .open {
@@ -85,13 +90,14 @@ extension Records {
 extension RecoveredPayment {
     fileprivate init(_ signature: LoggedSignature<Chain>, _ attempts: [Attempt<Chain>], _ earlier: Payment<Chain>?) {
         self.init(
-            id: earlier?.id ?? signature.id, note: signature.note, order: signature.order, summary: signature.summary,
+            id: earlier?.id ?? signature.id, note: signature.note, effect: signature.effect ?? [],
+            transfer: signature.transfer, summary: signature.summary,
             created: signature.time, attempts: attempts, earlier: earlier)
     }
 
     /// False if the signature has this id, but pays something else.
     fileprivate func agrees(with signature: LoggedSignature<Chain>) -> Bool {
-        guard let logged = signature.order?.effect, let known = earlier?.effect ?? order?.effect else { return true }
-        return known.isEmpty || known == logged
+        let known = earlier?.effect ?? effect
+        return known.isEmpty || signature.effect ?? known == known
     }
 }

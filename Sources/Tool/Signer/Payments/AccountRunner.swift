@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
 import Contract
 import Intent
 import LocalServer
@@ -10,9 +9,10 @@ import TextFormats
 
 /// The shell around the engine of one account. It feeds the engine one event at a time, commits each step to the
 /// journal, and only then starts its actions.
-final class AccountRunner: Sendable {
+final class AccountRunner<Service: ChainService>: Sendable {
+    typealias Family = Service.Family
     /// Makes a request from the journal's present rows. No event comes between that and the request.
-    typealias RequestMaker = @Sendable (Records, _ account: AccountRow, NonceLedger) throws -> EngineRequest<EVMFamily>
+    typealias RequestMaker = @Sendable (Records, _ account: AccountRow, Family.Stored) throws -> EngineRequest<Family>
 
     private struct Call {
         let client: SignerRequest.Client?
@@ -21,43 +21,47 @@ final class AccountRunner: Sendable {
     }
 
     private enum Input {
-        case request(chainID: Amount, RequestMaker, Call)
-        case open(chainID: Amount)
+        case request(chain: ChainName, RequestMaker, Call)
+        case open(chain: ChainName)
         /// - Parameter generation: an engine that was replaced gets no results.
-        case event(Event<EVMFamily>, generation: Int, done: CheckedContinuation<Void, Never>? = nil)
+        case event(Event<Family>, generation: Int, done: CheckedContinuation<Void, Never>? = nil)
         case tick
     }
 
     /// All that the loop owns.
     private struct State {
-        var engine: Engine<EVMFamily>?
+        var engine: Engine<Family>?
         var row: AccountRow?
         /// Set while an engine should run, also if the journal has failed.
-        var chainID: Amount?
+        var chain: ChainName?
         var generation = 0
         var calls: [CallID: Call] = [:]
         var lastCall = 0
         var clock = EngineClock()
     }
 
-    private static let stopping = SignerError(.failed, .busy, "The signer is stopping.", hint: "try again")
+    private static var stopping: SignerError {
+        SignerError(.failed, .busy, "The signer is stopping.", hint: "try again")
+    }
 
-    let account: Accounts.Account
-    private let services: PaymentServices
+    private let payer: Payer
+    private let service: Service
     private let inputs = AsyncStream.makeStream(of: Input.self)
     private let wantsTick = Atomic(false)
 
-    init(_ account: Accounts.Account, services: PaymentServices) {
-        self.account = account
-        self.services = services
+    init(_ payer: Payer, service: Service) {
+        self.payer = payer
+        self.service = service
     }
+
+    private var context: ChainContext { service.context }
 
     /// The signer must have claimed the account.
     func ask(
-        on chainID: Amount, for client: SignerRequest.Client? = nil, _ make: @escaping RequestMaker
+        on chain: ChainName, for client: SignerRequest.Client? = nil, _ make: @escaping RequestMaker
     ) async throws(SignerError) -> Reply {
         try await withCheckedContinuation { continuation in
-            let input = Input.request(chainID: chainID, make, Call(client: client, continuation: continuation))
+            let input = Input.request(chain: chain, make, Call(client: client, continuation: continuation))
             if case .terminated = inputs.continuation.yield(input) {
                 continuation.resume(returning: .failure(Self.stopping))
             }
@@ -65,7 +69,7 @@ final class AccountRunner: Sendable {
     }
 
     /// Continues the account's open payments. The signer must have claimed it.
-    func open(on chainID: Amount) { inputs.continuation.yield(.open(chainID: chainID)) }
+    func open(on chain: ChainName) { inputs.continuation.yield(.open(chain: chain)) }
 
     func tick() {
         if wantsTick.exchange(false, ordering: .relaxed) { inputs.continuation.yield(.tick) }
@@ -77,13 +81,15 @@ final class AccountRunner: Sendable {
         await withDiscardingTaskGroup { group in
             for await input in inputs.stream {
                 for action in await handle(input, &state) {
-                    let (generation, chainID) = (state.generation, state.chainID)
+                    let (generation, chain) = (state.generation, state.chain)
                     group.addTask { [self] in
-                        guard let event = await services.perform(action, for: account, on: chainID) else { return }
+                        guard let chain, let event = await service.perform(action, for: payer, on: chain) else {
+                            return
+                        }
                         inputs.continuation.yield(.event(event, generation: generation))
                     }
                 }
-                wantsTick.store(state.engine?.needsTicks ?? (state.chainID != nil), ordering: .relaxed)
+                wantsTick.store(state.engine?.needsTicks ?? (state.chain != nil), ordering: .relaxed)
             }
             group.cancelAll()
         }
@@ -93,27 +99,27 @@ final class AccountRunner: Sendable {
     // MARK: The loop
 
     /// - Returns: the actions that need I/O.
-    private func handle(_ input: Input, _ state: inout State) async -> [EngineAction<EVMFamily>] {
+    private func handle(_ input: Input, _ state: inout State) async -> [EngineAction<Family>] {
         defer { if case .event(_, _, let done) = input { done?.resume() } }
-        var events: [Event<EVMFamily>] = []
+        var events: [Event<Family>] = []
         do {
             switch input {
-            case .request(let chainID, let make, let call):
-                guard let event = await request(make, call, on: chainID, &state) else { return [] }
+            case .request(let chain, let make, let call):
+                guard let event = await request(make, call, on: chain, &state) else { return [] }
                 events = [event]
-            case .open(let chainID):
-                try await load(chainID, &state)
+            case .open(let chain):
+                try await load(chain, &state)
                 events = [.tick]
             case .event(let event, let generation, _):
                 guard generation == state.generation else { return [] }
                 if case .delivered(let call) = event { state.calls[call] = nil }
                 events = [event]
             case .tick:
-                if let chainID = state.chainID, services.journal.isUsable { try await load(chainID, &state) }
+                if let chain = state.chain, context.journal.isUsable { try await load(chain, &state) }
                 events = [.tick]
             }
-            if state.engine?.isStarted == false, services.options.isStarted { events.insert(.started, at: 0) }
-            var actions: [EngineAction<EVMFamily>] = []
+            if state.engine?.isStarted == false, context.options.isStarted { events.insert(.started, at: 0) }
+            var actions: [EngineAction<Family>] = []
             for event in departures(&state) + events { actions += try await step(event, &state) }
             return actions
         } catch {
@@ -126,12 +132,12 @@ final class AccountRunner: Sendable {
     }
 
     private func request(
-        _ make: @escaping RequestMaker, _ call: Call, on chainID: Amount, _ state: inout State
-    ) async -> Event<EVMFamily>? {
+        _ make: @escaping RequestMaker, _ call: Call, on chain: ChainName, _ state: inout State
+    ) async -> Event<Family>? {
         do {
-            try await load(chainID, &state)
+            try await load(chain, &state)
             guard let row = state.row, let ledger = state.engine?.family.stored else { throw Self.stopping }
-            let request = try await services.journal.read { try make($0, row, ledger) }
+            let request = try await context.journal.read { try make($0, row, ledger) }
             state.lastCall += 1
             state.calls[state.lastCall] = call
             return .request(state.lastCall, request)
@@ -141,37 +147,39 @@ final class AccountRunner: Sendable {
         }
     }
 
-    private func load(_ chainID: Amount, _ state: inout State) async throws {
-        if state.chainID != chainID { discardEngine(&state, after: Self.stopping) }
-        state.chainID = chainID
+    private func load(_ chain: ChainName, _ state: inout State) async throws {
+        if state.chain != chain { discardEngine(&state, after: Self.stopping) }
+        state.chain = chain
         guard state.engine == nil else { return }
-        let (address, settings) = (account.address, services.familySettings)
-        let (row, book) = try await services.journal.write { records in
-            let row = try records.account(
-                address.bytes, on: chainID.description, startingWith: NonceLedger(nodes: settings.nodes))
-            return (row, try records.book(of: row.number) as Book<EVMFamily>)
+        let (address, ledger) = (payer.address.bytes, service.newLedger)
+        let (row, book) = try await context.journal.write { records in
+            let row = try records.account(address, on: chain.id, startingWith: ledger)
+            return (row, try records.book(of: row.number) as Book<Family>)
         }
-        let stored: AccountState<NonceLedger> = try row.state()
-        let family = EVMFamily(address: address, chainID: chainID, settings: settings, stored: stored.family)
+        let (stored, now): (AccountState<Family.Stored>, Moment) = (try row.state(), state.clock.now())
         state.row = row
         state.engine = Engine(
-            services.options.engineSettings(caller: account.caller), family: family, account: stored, book: book,
-            at: state.clock.now())
+            context.options.engineSettings(caller: context.caller, transactionsExpire: Family.transactionsExpire),
+            family: try service.family(of: payer, on: chain, stored: stored.family, at: now), account: stored,
+            book: book, at: now)
     }
 
-    private func step(_ event: Event<EVMFamily>, _ state: inout State) async throws -> [EngineAction<EVMFamily>] {
+    private func step(_ event: Event<Family>, _ state: inout State) async throws -> [EngineAction<Family>] {
         let (now, before) = (state.clock.now(), state.engine?.family.stored)
-        guard let step = state.engine?.step(event, at: now), let number = state.row?.number else { return [] }
-        if step.hasChanges { try await services.journal.write { try $0.commit(step, of: number) } }
-        for change in step.payments { services.monitor.log(change) }
-        if step.account != nil, let before, let family = state.engine?.family {
-            services.monitor.log(family, after: before, isDurable: services.journal.isDurable)
+        guard let step = state.engine?.step(event, at: now), let row = state.row else { return [] }
+        if step.hasChanges {
+            try await context.journal.write { [head = state.engine?.head ?? 0] records in
+                try records.commit(step, of: row.number)
+                try records.addEvents(for: step.payments, of: row, head: head, at: now)
+            }
         }
-        var rest: [EngineAction<EVMFamily>] = []
+        for change in step.payments { context.monitor.log(change, on: row.chain) }
+        if step.account != nil, let before, let family = state.engine?.family { service.log(family, after: before) }
+        var rest: [EngineAction<Family>] = []
         for action in step.actions {
             switch action {
             case .reply(let call, let result, let awaitsDelivery): reply(result, to: call, awaitsDelivery, &state)
-            case .notify(let notice): services.monitor.log(notice, of: account.address)
+            case .notify(let notice): context.monitor.log(notice, of: row)
             default: rest.append(action)
             }
         }
@@ -196,8 +204,8 @@ final class AccountRunner: Sendable {
     }
 
     /// The engine hears of each client that has gone before it hears of anything else, such as that client's repeat.
-    private func departures(_ state: inout State) -> [Event<EVMFamily>] {
-        var events: [Event<EVMFamily>] = []
+    private func departures(_ state: inout State) -> [Event<Family>] {
+        var events: [Event<Family>] = []
         for (id, call) in state.calls where call.client?.hasMissedResponse == true {
             state.calls[id] = call.continuation.map { Call(client: nil, continuation: $0) }
             events.append(.clientLeft(id))

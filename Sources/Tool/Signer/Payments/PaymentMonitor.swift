@@ -1,44 +1,35 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
 import Intent
 import Logging
 import Session
-import Synchronization
 import TextFormats
 
 /// Tells operators what becomes of payments, in the log and as metrics.
 final class PaymentMonitor: Sendable {
     private static let countedStates: [StateName] = [.waiting, .sent, .stuck, .outcomeUnknown]
 
-    private let logger: Logger
+    let logger: Logger
     private let monitor: Monitor
-    /// What each wallet that cannot pay needs, in wei.
-    private let needs = Mutex<[EthereumAddress: Amount]>([:])
 
     init(_ monitor: Monitor) {
         self.monitor = monitor
         logger = monitor.logger
     }
 
-    var shortages: [EthereumAddress: Amount] { needs.withLock { $0 } }
-
-    /// - Parameter onlyIfShort: true if `needed` is for one transaction, and says nothing about an earlier shortage.
-    func note(_ balance: Amount, of address: EthereumAddress, needed: Amount, onlyIfShort: Bool = false) {
-        let isShort = balance < needed
-        guard isShort || !onlyIfShort else { return }
-        let wasShort = needs.withLock { exchange(&$0[address], with: isShort ? needed : nil) != nil }
-        guard isShort != wasShort else { return }
-        logger.log(
-            level: isShort ? .warning : .info, isShort ? "a wallet cannot pay its fees" : "a wallet can pay again",
-            metadata: ["address": "\(address)", "balance_wei": "\(balance)", "needed_wei": "\(needed)"])
-    }
-
     // MARK: The log
 
+    func log(signed transaction: TransactionID, in slot: Slot, by payer: Payer, on chain: ChainName) {
+        var metadata: Logger.Metadata = [
+            "from": "\(payer.address)", "transaction_id": "\(chain.text(of: transaction))",
+        ]
+        metadata["nonce"] = chain.evmID.map { _ in "\(slot)" }
+        logger.info("signed a transaction", metadata: metadata)
+    }
+
     /// The call that signs a payment, or is refused, has its own line.
-    func log(_ change: Book<EVMFamily>.Change) {
+    func log(_ change: Book<some ChainTypes>.Change, on chain: ChainName) {
         let (payment, state) = (change.payment, change.payment.state)
         guard let before = change.stateBefore, before != state.name, before != .waiting || state.name != .sent else {
             return
@@ -52,43 +43,28 @@ final class PaymentMonitor: Sendable {
         guard level >= logger.logLevel else { return }
         let transaction = payment.attempts.lazy.compactMap(\.receipt).first?.transaction ?? payment.firstTransaction
         var metadata: Logger.Metadata = [:]
-        metadata["nonce"] = payment.attempts.last.map { "\($0.slot)" }
+        metadata["nonce"] = payment.attempts.last.flatMap { $0.expires ? nil : "\($0.slot)" }
         metadata["id"] = payment.id.map { "\($0)" }
-        metadata["transaction_id"] = transaction.map { "0x\(Hex.encode($0))" }
+        metadata["transaction_id"] = transaction.map { "\(chain.text(of: $0))" }
         metadata["cause"] = state.explanation.map { "\($0.cut(toScalars: 300))" }
         logger.log(level: level, "a payment is \(state.name.rawValue)", metadata: metadata)
     }
 
-    func log(_ notice: Notice, of address: EthereumAddress) {
+    func log(_ notice: Notice, of account: AccountRow) {
+        let address = account.sender
         switch notice {
         case .replacementSigned(let id, let nonce, let transaction, let isCancellation):
             var metadata: Logger.Metadata = ["nonce": "\(nonce)", "transaction_id": "0x\(Hex.encode(transaction))"]
             metadata["id"] = id.map { "\($0)" }
             logger.info(isCancellation ? "sends a cancellation" : "sends a bump", metadata: metadata)
         case .frozen(let outstanding):
-            let hashes = outstanding.map { "0x\(Hex.encode($0))" }.joined(separator: " ")
+            let hashes = outstanding.map(account.chain.text(of:)).joined(separator: " ")
             logger.warning(
                 "signing is frozen, so nothing is broadcast; transactions that are already signed can still be mined",
                 metadata: ["address": "\(address)", "count": "\(outstanding.count)", "transaction_ids": "\(hashes)"])
         case .unfrozen: logger.info("signing is no longer frozen", metadata: ["address": "\(address)"])
         case .surveyFailed(let sentence):
             logger.warning("payments cannot be watched", metadata: ["error": "\(sentence)"])
-        }
-    }
-
-    /// Logs a new discrepancy between the journal and the chain.
-    func log(_ family: EVMFamily, after before: NonceLedger, isDurable: Bool) {
-        let ledger = family.stored
-        if let missing = ledger.missing, missing != before.missing {
-            logger.warning(
-                "payments are refused until renclave payments confirm",
-                metadata: ["cause": "\(family.words(for: missing))"])
-        }
-        let isNew = ledger.discrepancy != before.discrepancy || ledger.suspects.isEmpty != before.suspects.isEmpty
-        if isNew, isDurable, let cause = family.discrepancySentence {
-            logger.warning(
-                "ids are refused until renclave payments confirm",
-                metadata: ["cause": "\(cause)", "hint": "renclave payments recover finds them in the audit log"])
         }
     }
 
@@ -105,19 +81,17 @@ final class PaymentMonitor: Sendable {
     // MARK: Metrics
 
     /// Brings the metrics up to date. If the journal cannot be read, its last figures stay.
-    func measure(_ payments: Payments) async {
+    func measure(_ payments: Payments, webhook: EventWebhook?) async {
         await payments.journal.recheck()
-        let (chainID, isDurable) = (payments.nodes.knownChainID, payments.journal.isDurable)
         let found = try? await payments.journal.read { records in
-            let own = try records.accounts().filter { payments.isOwn($0, on: chainID) }
+            let own = try records.accounts().filter { row in payments.chains.contains { $0.owns(row) } }
             let blocked = try own.filter { row in
-                let ledger = (try row.state() as AccountState<NonceLedger>).family
-                return row.isRestored || ledger.missing != nil || ledger.needsConfirmation && isDurable
+                try payments.chains.contains { try $0.owns(row) && $0.blocksPayments(row) }
             }
             let counts = try Self.countedStates.map { state in
                 try own.reduce(0) { try $0 + records.countOfPayments(in: state, of: $1.number) }
             }
-            return (blocked: blocked.map(\.address), counts: counts)
+            return (blocked: blocked.map(\.sender), counts: counts)
         }
         monitor.set(
             "renclave_signer_journal_usable", to: payments.journal.isUsable ? 1 : 0,
@@ -127,15 +101,19 @@ final class PaymentMonitor: Sendable {
                 "renclave_signer_payments", ("state", state.rawValue), to: count,
                 help: "The payments in the journal that are open, or whose outcome is unknown.")
         }
-        let shortages = shortages
-        for address in payments.accounts.all.map(\.address) {
+        if let backlog = await webhook?.backlog() {
+            monitor.set(
+                "renclave_signer_undelivered_events", to: backlog, help: "The events that the webhook has yet to take.")
+        }
+        let short = payments.chains.flatMap(\.shortPayers)
+        for address in Set(payments.accounts.map(\.payer.address)) {
             let label = ("address", address.description)
             monitor.set(
-                "renclave_signer_lacks_fees", label, to: shortages[address] == nil ? 0 : 1,
+                "renclave_signer_lacks_fees", label, to: short.contains(address) ? 1 : 0,
                 help: "1 while the wallet cannot pay the fee of a transaction.")
             guard let blocked = found?.blocked else { continue }
             monitor.set(
-                "renclave_signer_needs_confirmation", label, to: blocked.contains(address.bytes) ? 1 : 0,
+                "renclave_signer_needs_confirmation", label, to: blocked.contains(address) ? 1 : 0,
                 help: "1 while ids are refused, because the journal does not fit the chain.")
         }
     }

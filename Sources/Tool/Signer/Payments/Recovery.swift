@@ -1,92 +1,94 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
 import Contract
 import Intent
-import Synchronization
 import TextFormats
+
+/// A signature that `POST payments/recover` has received.
+struct ImportedSignature: Sendable {
+    private static let fields = [
+        "chain_id", "from", "id", "note", "time_ms", "nonce", "transaction_id", "cancels", "to", "name", "amount",
+        "credited", "token", "units",
+    ]
+
+    let chain: ChainName
+    let sender: Address
+    let id: String?
+    let note: String?
+    let time: Moment
+    /// nil on a chain without nonces.
+    let nonce: Slot?
+    let transaction: TransactionID
+    let isCancellation: Bool
+    /// nil unless it is a plain payment.
+    let transfer: LoggedTransfer?
+    let summary: PaymentSummary
+
+    init(_ node: JSONNode) throws {
+        let fields = try node.object(Self.fields)
+        let (chainID, hash) = (try fields.required("chain_id"), try fields.required("transaction_id"))
+        guard let chain = ChainName(try chainID.string()) else { throw chainID.refusal(.outOfRange, "is no chain") }
+        guard let transaction = ChainName.transactionID(in: try hash.string()) else {
+            throw hash.refusal(.badEncoding, "is not the ID of a transaction")
+        }
+        self.chain = chain
+        self.transaction = transaction
+        sender = try chain.network.address(in: fields.required("from"))
+        id = try fields["id"]?.string()
+        note = try fields["note"]?.note()
+        time = Moment(milliseconds: Int64(try fields.required("time_ms").amount(bits: 48).low))
+        nonce = chain.evmID == nil ? nil : Int64(try fields.required("nonce").amount(bits: 61).low)
+        isCancellation = try fields["cancels"]?.truth() == true
+        summary = try PaymentSummary(
+            recipient: fields["to"]?.string(), name: fields["name"]?.string(), amount: fields["amount"]?.string())
+        transfer = try fields["units"].map { units in
+            try LoggedTransfer(
+                recipient: chain.network.address(in: fields["credited"] ?? fields.required("to")),
+                amount: units.amount(), token: fields["token"].map(chain.network.address))
+        }
+    }
+}
 
 /// Answers `POST payments/recover`. `renclave payments recover` verifies the audit log, and sends its signatures here
 /// in pages. A client of the signer can already confirm the journal, so this trusts it with nothing new.
 struct Recovery: Sendable {
     /// The most signatures in one call, unless one nonce has more.
     static let pageSize = 1000
-    private static let fields = [
-        "from", "id", "note", "time_ms", "nonce", "transaction_id", "cancels", "to", "name", "amount", "token", "units",
-    ]
 
     let payments: Payments
 
     func answer(_ body: [UInt8]) async throws -> WrittenJSON {
-        try payments.requireDurableJournal()
+        try payments.journal.requireDurable()
         let object = try JSONNode(body: body).object(["signatures", "complete"])
-        let chainID = try await payments.nodes.chainID()
-        let signatures = try (object["signatures"]?.elements(atMost: 20 * Self.pageSize) ?? []).map {
-            try read($0, on: chainID)
-        }
+        let signatures = try (object["signatures"]?.elements(atMost: 20 * Self.pageSize) ?? []).map(
+            ImportedSignature.init)
         let isComplete = try object["complete"]?.truth() == true
-        var (conflicts, obstacles, isUpToDate) = ([String](), [WrittenJSON](), true)
-        for account in payments.accounts.all {
-            let own = signatures.filter { $0.from == account.address }.map(\.signature)
+        for signature in signatures {
+            guard let chain = try await payments.chain(named: signature.chain) else {
+                throw RequestError(.outOfRange, "signatures", "has one for a chain that the signer has no node for")
+            }
+            _ = try chain.context.payer(signature.sender)
+        }
+        var (accounts, obstacles) = ([WrittenJSON](), [WrittenJSON]())
+        var (conflicts, surveys) = ([String](), [Reply]())
+        for (chain, payer) in payments.accounts {
+            let name = try await chain.context.nodes.chain()
+            accounts.append(.object([("chain_id", .text(name.id)), ("address", .text(payer.address.description))]))
             do {
-                // Also without signatures, because this is what stops the account until its recovery is complete.
-                conflicts += try await add(own, to: account)
-                if try await payments.ask(account, { _, _, _ in .survey }) != .surveyed(isUpToDate: true) {
-                    isUpToDate = false
-                }
-                if isComplete { _ = try await payments.confirm(account, .byAuditLog) }
+                let own = signatures.filter { $0.chain == name && $0.sender == payer.address }
+                conflicts += try await chain.recover(own, of: payer)
+                surveys.append(try await chain.survey(payer))
+                if isComplete { _ = try await chain.confirm(payer, .byAuditLog) }
             } catch let error as SignerError where error.isOf(.needsConfirmation) || error.isOf(.addressInUse) {
                 guard isComplete || error.isOf(.addressInUse) else { throw error }
                 obstacles.append(error.body)
             }
         }
         return .object([
-            ("chain_id", .text(chainID.description)),
-            ("addresses", .list(payments.accounts.all.map { .text($0.address.description) })),
-            ("up_to_date", WrittenJSON(.bool(isUpToDate))), ("conflicts", .list(conflicts.map(WrittenJSON.text))),
-            ("obstacles", .list(obstacles)),
+            ("accounts", .list(accounts)), ("awaits_expiry", WrittenJSON(.bool(surveys.contains(.awaitsExpiry)))),
+            ("up_to_date", WrittenJSON(.bool(surveys.allSatisfy { $0 == .surveyed(isUpToDate: true) }))),
+            ("conflicts", .list(conflicts.map(WrittenJSON.text))), ("obstacles", .list(obstacles)),
         ])
     }
-
-    /// - Returns: the ids that the journal gives to other payments.
-    private func add(_ signatures: [LoggedSignature<EVMFamily>], to account: Accounts.Account) async throws -> [String]
-    {
-        let conflicts = Conflicts()
-        _ = try await payments.ask(account) { records, row, ledger in
-            let plan = try records.plan(recovering: signatures, into: row.number, finalCount: ledger.finalCount)
-            conflicts.ids.withLock { $0 = plan.conflicts }
-            return .recover(plan.payments, loggedSlots: Set(signatures.map(\.slot)))
-        }
-        return conflicts.ids.withLock { $0 }
-    }
-
-    private func read(
-        _ node: JSONNode, on chainID: Amount
-    ) throws -> (from: EthereumAddress, signature: LoggedSignature<EVMFamily>) {
-        let fields = try node.object(Self.fields)
-        let (id, note) = (try fields["id"]?.string(), try fields["note"].map(PaymentOrder.note))
-        let summary = try PaymentSummary(
-            recipient: fields["to"]?.string(), name: fields["name"]?.string(), amount: fields["amount"]?.string())
-        var order: Order<EVMFamily>?
-        if let units = try fields["units"]?.quantity() {
-            let recipient = try EthereumAddress(fields.required("to"))
-            let token = try fields["token"].map { try EthereumAddress($0) }
-            let transfer = try EVMTransfer(chainID: chainID, paying: units, of: token, to: recipient)
-            order = Order(
-                id: id, note: note, transfer: transfer, effect: transfer.template.effect, summary: summary,
-                continues: false)
-        }
-        let signature = try LoggedSignature(
-            id: id, note: note, time: Moment(milliseconds: Int64(fields.required("time_ms").quantity(bits: 61).low)),
-            slot: Int64(fields.required("nonce").quantity(bits: 61).low),
-            transaction: fields.required("transaction_id").hex(count: 32),
-            isCancellation: fields["cancels"]?.truth() == true, order: order, summary: summary)
-        return (try payments.accounts.account(fields.required("from")).address, signature)
-    }
-}
-
-/// Carries a result out of the runner's loop.
-private final class Conflicts: Sendable {
-    let ids = Mutex<[String]>([])
 }

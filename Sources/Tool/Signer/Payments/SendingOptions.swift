@@ -24,9 +24,11 @@ package struct SendingOptions: Sendable {
     /// Whether it may sign and send what no call has just requested.
     var isStarted: Bool { gate?.isOpen ?? true }
 
-    func engineSettings(caller: String) -> EngineSettings {
+    /// - Parameter transactionsExpire: then there is only a minute to deliver one, and no way to bump it.
+    func engineSettings(caller: String, transactionsExpire: Bool) -> EngineSettings {
         EngineSettings(
-            caller: caller, requiresID: requiresID, bumps: bumps, resendAfter: resendAfter, bumpAfter: bumpAfter,
+            caller: caller, requiresID: requiresID, bumps: bumps && !transactionsExpire,
+            resendAfter: transactionsExpire ? min(resendAfter, .seconds(2)) : resendAfter, bumpAfter: bumpAfter,
             stuckAfter: stuckAfter)
     }
 }

@@ -14,7 +14,7 @@ package struct PaymentList: Sendable {
         package let to: String
         package let amount: String
         package let note: String?
-        /// The chain, if the list names one. It must be the signer's.
+        /// The chain, if the list names one. It must be one of the signer's.
         package var network: String?
         /// The paying address, if the list names one.
         package var sender: String?
@@ -54,6 +54,17 @@ package struct PaymentList: Sendable {
     package init(id: String, to: String, amount: String, note: String?) {
         // The signer trims the id, after it has looked this spelling up: earlier releases stored it as given.
         rows = [Row(number: 1, id: id, to: to.trimmed, amount: amount, note: note)]
+    }
+
+    /// Gives a chain to each row. A row that names another one is a fault.
+    package mutating func require(chain: String) {
+        for place in rows.indices {
+            if let own = rows[place].network, ChainName(own) != ChainName(chain) {
+                faults.append(
+                    Fault(row: rows[place].number, "It names the chain \(own.shown), but --chain is another."))
+            }
+            rows[place].network = chain
+        }
     }
 
     /// Reads a file.

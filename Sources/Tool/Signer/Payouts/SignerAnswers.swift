@@ -34,7 +34,13 @@ package struct ReportedPayment: Sendable {
     package var goesOn: Bool { json.member("goes_on") == .bool(true) }
 
     /// Whether its end is still to come.
-    package var isOpen: Bool { goesOn || StateName.open.contains(state) }
+    package var isOpen: Bool { goesOn || StateName.open.contains(state) && !hasExpiredTooOften }
+
+    /// Whether it is stuck until it is sent again.
+    package var hasExpiredTooOften: Bool { state == .stuck && json.text("reason") == Refusal.expiredReason }
+
+    /// For people, such as `Base`. A signer of an earlier release tells only the id.
+    package var chain: ChainName? { json.text("chain_id").flatMap(ChainName.init) }
 }
 
 /// A signer's error.
@@ -63,6 +69,9 @@ package struct SignerRefusal: Error, Sendable {
         reason == SignerError.Cause.needsConfirmation.rawValue && json.text("field") != LackingTransactions.field
     }
 
+    /// Whether a confirmation must wait until the transactions from before a restore have expired.
+    package var awaitsExpiry: Bool { json.text("field") == SignerError.expiryField }
+
     /// Whether the other payments of a list can still pass.
     package var isOfOnePayment: Bool {
         let ofRules: [Reason?] = [.notPermitted, .overBudget, .noGrant, .rejected, .approvalRequired, .outOfRange]
@@ -89,6 +98,9 @@ package struct CheckedList: Sendable {
         package let to: String
         package let name: String?
         package let amount: String
+        package let chain: ChainName
+        /// The address that pays.
+        package let from: String
         /// The token's contract; nil for the coin, and for a row that is not to pay.
         package let token: String?
         /// What the rules would say; nil if the payment is signed or cancelled.
@@ -99,7 +111,6 @@ package struct CheckedList: Sendable {
     }
 
     package let json: JSONValue
-    package let from: String
     /// In the order of the request.
     package let entries: [Result<Entry, SignerRefusal>]
     /// Why the signer takes no new ids.
@@ -109,15 +120,18 @@ package struct CheckedList: Sendable {
         let rows = json.list("payments")
         guard let from = json.text("from"), rows.count == count else { throw .unexpectedAnswer }
         self.json = json
-        self.from = from
         obstacle = SignerRefusal(json.member("obstacle"))
         entries = try rows.map { row throws(CommandFailure) in
             if let refusal = SignerRefusal(row.member("error")) { return .failure(refusal) }
-            guard let to = row.text("to"), let amount = row.text("amount") else { throw .unexpectedAnswer }
+            // A signer of an earlier release has one chain, and doesn't repeat it in each row.
+            guard let to = row.text("to"), let amount = row.text("amount"),
+                let chain = (row.text("chain") ?? json.text("chain_id")).flatMap(ChainName.init)
+            else { throw .unexpectedAnswer }
             let payment = try row.member("payment").map { json throws(CommandFailure) in try ReportedPayment(json) }
             return .success(
                 Entry(
-                    to: to, name: row.text("name"), amount: amount, token: row.text("token"),
+                    to: to, name: row.text("name"), amount: amount, chain: chain, from: row.text("from") ?? from,
+                    token: row.text("token"),
                     forecast: row.text("forecast"),
                     explanation: row.text("explanation"), payment: payment))
         }

@@ -34,13 +34,13 @@ package struct SignerClient: Sendable {
     package var isExposed: Bool { !address.isEncrypted && !address.isLoopback }
 
     /// The open payments that ``carryOn()`` would take up. A running signer has done that already, so it has none.
-    package func paymentsAtRest(from sender: String) async throws -> [ReportedPayment] {
+    package func paymentsAtRest(from senders: [String]) async throws -> [ReportedPayment] {
         guard gate != nil else { return [] }
         var open: [ReportedPayment] = []
         for state in StateName.open {
             open += try await list(state: state.rawValue, before: nil, limit: Self.longestPage)
         }
-        return open.filter { $0.json.text("from") == sender && ($0.goesOn || $0.state != .waiting) }
+        return open.filter { senders.contains($0.json.text("from") ?? "") && ($0.goesOn || $0.state != .waiting) }
     }
 
     /// Lets a signer inside this process sign and send the journal's open payments.
@@ -92,6 +92,7 @@ package struct SignerClient: Sendable {
         .fields([
             "id": .string(row.id), "to": .string(row.to), "amount": .string(row.amount),
             "note": row.note.map(JSONValue.string), "from": sender.map(JSONValue.string),
+            "chain": row.network.map(JSONValue.string),
         ])
     }
 

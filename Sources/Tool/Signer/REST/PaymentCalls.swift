@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
+import Intent
 import Contract
 import NIOHTTP1
 import TextFormats
@@ -61,7 +61,7 @@ struct PaymentCalls: Sendable {
         switch route {
         case .submit: try await terms.submit(body).json
         case .list(let selection):
-            try await payments.journal.read { try $0.list(selection, caller: payments.accounts.caller) }
+            try await payments.journal.read { try $0.list(selection, caller: payments.caller) }
         case .show(let name): try await payments.report(on: name).json
         case .cancel(let name): try await payments.cancel(name).json
         case .check: try await terms.check(body)
@@ -82,14 +82,19 @@ struct PaymentCalls: Sendable {
         }
         var confirmed: [WrittenJSON] = []
         var inUse: SignerError?
-        for account in payments.accounts.all {
+        // These must be waited out, and the other addresses needn't wait with them.
+        var awaitsExpiry = false
+        for (chain, payer) in payments.accounts {
             do {
-                guard let doubt = try await payments.confirm(account, .byOperator(lacking: lacking)) else { continue }
-                confirmed.append(.object([("address", .text(account.address.description)), ("doubt", .text(doubt))]))
+                guard let doubt = try await chain.confirm(payer, .byOperator(lacking: lacking)) else { continue }
+                confirmed.append(.object([("address", .text(payer.address.description)), ("doubt", .text(doubt))]))
             } catch let error as SignerError where error.isOf(.addressInUse) {
                 inUse = error
+            } catch let error as SignerError where error.sentence == SignerError.awaitsExpiry.sentence {
+                awaitsExpiry = true
             }
         }
+        if awaitsExpiry { throw SignerError.awaitsExpiry }
         if let inUse, confirmed.isEmpty { throw inUse }
         return .object([("confirmed", .list(confirmed))])
     }
@@ -112,20 +117,8 @@ extension PaymentSelection {
     }
 
     fileprivate init(query: Substring) throws(RequestError) {
-        var given: [Substring: String] = [:]
-        for pair in query.split(separator: "&") {
-            let name = pair.prefix { $0 != "=" }
-            guard ["state", "before", "limit"].contains(name) else {
-                throw RequestError(.unknownField, message: "The query takes only state, before and limit.")
-            }
-            given[name] = String(pair[name.endIndex...].dropFirst())
-        }
-        func number(_ name: Substring) throws(RequestError) -> Int64? {
-            guard let text = given[name] else { return nil }
-            guard let number = Int64(text) else { throw RequestError(.wrongType, String(name), "must be a number") }
-            return number
-        }
-        try self.init(state: given["state"], before: number("before"), limit: number("limit"))
+        let given = try Query(query, names: ["state", "before", "limit"])
+        try self.init(state: given["state"], before: given.number("before"), limit: given.number("limit"))
     }
 }
 

@@ -18,6 +18,7 @@ struct WalletProxy: Sendable {
     let wallets: ServedWallets
     let accounts: Accounts
     let chain: ChainIdentity
+    let signedIDs: SignedIDs
 
     private let keys = WalletCalls.answer
 
@@ -30,7 +31,7 @@ struct WalletProxy: Sendable {
         let fields = try JSONBody(given.isEmpty ? Array("{}".utf8) : given, call.declaration.request)
         let completed = try await complete(fields, for: call)
         let body = WrittenJSON.object(completed.members).bytes
-        if call == .sign { try await requireOwnChain(in: fields) }
+        let entry = call == .sign ? try await admit(fields, ofWallet: completed.members) : nil
         let exchange = try await client.granted(call, body)
         switch call {
         case .create, .export: try await client.check(exchange[keys.wallet], of: exchange)
@@ -42,14 +43,15 @@ struct WalletProxy: Sendable {
         let answer = try exchange.answer.read(call.declaration, from: client.gateway.address) { $0 }
         // The proof of a new wallet covers only its sealed text, and a client could fund the address beside it.
         let unproven = call == .create ? [keys.addressOfKey.name, keys.chainOfKey.name] : []
-        return SignerResponse(.object(answer.written.filter { !unproven.contains($0.name) }))
+        return SignerResponse(
+            .object(answer.written.filter { !unproven.contains($0.name) } + (try await record(entry))))
     }
 
     /// `POST /sign/batch`. Each request gets the checks of `POST /sign`, and one that fails them is not sent.
     func answerBatch(_ given: [UInt8]) async throws -> SignerResponse {
         let fields = try JSONBody(given, SignBatch.call.request)
         let shared = try await wallets.complete(fields, on: nil)
-        let requests = try await requests(of: fields, sharing: shared.place)
+        let requests = try await requests(of: fields, sharing: shared)
         let answer: BatchAnswer
         do {
             answer = try await client.signBatch(
@@ -58,7 +60,10 @@ struct WalletProxy: Sendable {
         } catch let refusal as WalletClient.BatchRefusal {
             throw SignerError(refused: refusal.answer, by: client.gateway.address)
         }
-        let results = try zip(requests, answer.results).map { try checked($1, asked: $0) }
+        var results: [[UInt8]] = []
+        for (request, result) in zip(requests, answer.results) {
+            results.append(try await checked(result, asked: request))
+        }
         return SignerResponse(answer.json(results: results), mediaType: "application/json", status: 200)
     }
 
@@ -71,6 +76,7 @@ struct WalletProxy: Sendable {
         let body: [UInt8]
         /// The place of its wallet among the signer's; nil for any other wallet.
         let place: Int?
+        let entry: SignedIDs.Entry?
     }
 
     private func complete(_ fields: JSONBody, for call: WalletRequest.Call) async throws -> ServedWallets.Completed {
@@ -81,20 +87,28 @@ struct WalletProxy: Sendable {
         return ServedWallets.Completed(members: try fields.written(adding: added.finished()), place: nil)
     }
 
-    /// - Parameter shared: the place of the batch's wallet.
-    private func request(_ fields: JSONBody, of batch: JSONBody, sharing shared: Int?) async throws -> BatchRequest {
+    /// - Parameter shared: the batch, with its wallet.
+    private func request(
+        _ fields: JSONBody, of batch: JSONBody, sharing shared: ServedWallets.Completed
+    ) async throws -> BatchRequest {
         let network = try fields[WalletCalls.request.chain]
         let namesNoWallet = !fields.hasSourceField && !batch.hasSourceField
-        let needsOtherDefault = namesNoWallet && wallets.defaultPlace(on: network) != shared
+        let needsOtherDefault = namesNoWallet && wallets.defaultPlace(on: network) != shared.place
         guard fields.has(WalletCalls.source.name) || needsOtherDefault else {
-            return BatchRequest(fields: fields, body: fields.node.written, place: fields.hasSourceField ? nil : shared)
+            let entry = try await admit(
+                fields, ofWallet: fields.hasSourceField ? fields.written : shared.members, inBatch: true)
+            return BatchRequest(
+                fields: fields, body: fields.node.written, place: fields.hasSourceField ? nil : shared.place,
+                entry: entry)
         }
         let completed = try await wallets.complete(fields, on: network)
-        return BatchRequest(fields: fields, body: WrittenJSON.object(completed.members).bytes, place: completed.place)
+        return BatchRequest(
+            fields: fields, body: WrittenJSON.object(completed.members).bytes, place: completed.place,
+            entry: try await admit(fields, ofWallet: completed.members, inBatch: true))
     }
 
     private func requests(
-        of batch: JSONBody, sharing shared: Int?
+        of batch: JSONBody, sharing shared: ServedWallets.Completed
     ) async throws -> [Result<BatchRequest, RequestError>] {
         let (list, limits) = (try batch.required(SignBatch.requests.name), Limits.batchRequests)
         guard let nodes = try? list.elements(atMost: limits.upperBound), limits.contains(nodes.count) else {
@@ -104,7 +118,6 @@ struct WalletProxy: Sendable {
         for node in nodes {
             do {
                 let fields = try JSONBody(node.written, WalletRequest.Call.sign.declaration.request)
-                try await requireOwnChain(in: fields)
                 requests.append(.success(try await request(fields, of: batch, sharing: shared)))
             } catch let error as RequestError {
                 requests.append(.failure(error))
@@ -119,10 +132,31 @@ struct WalletProxy: Sendable {
         call == .sign && (try? JSONNode(body: body).object()[WalletCalls.request.flexible.name]) == nil
     }
 
-    private func requireOwnChain(in fields: JSONBody) async throws {
+    /// Refuses a transaction for another chain, or one that `--require-id` forbids.
+    ///
+    /// - Parameters:
+    ///   - members: those that name the wallet, among others.
+    ///   - inBatch: then only its result is refused, because earlier requests of the batch count too.
+    private func admit(
+        _ fields: JSONBody, ofWallet members: WrittenJSON.Members, inBatch: Bool = false
+    ) async throws -> SignedIDs.Entry? {
         let request = try SigningRequest(fields)
-        guard request.network == Accounts.network, request.kind == .transaction else { return }
-        try await chain.require(EthereumTransaction(request.content).chainID)
+        if request.network == Accounts.network, request.kind == .transaction {
+            try await chain.require(EthereumTransaction(request.content).chainID)
+        }
+        guard fields.has(WalletCalls.request.paymentID) else { return nil }
+        // The passphrase stays out of the journal, even as a hash.
+        let names = WalletCalls.sourceFields.names.filter { $0 != WalletCalls.source.passphrase.name }
+        let source = members.filter { names.contains($0.name) }.sorted { $0.name < $1.name }
+        guard let entry = try SignedIDs.Entry(fields, wallet: WrittenJSON.object(source).bytes) else { return nil }
+        if !inBatch { try await signedIDs.check(entry) }
+        return entry
+    }
+
+    /// - Returns: the field `warning`, if the response needs it.
+    private func record(_ entry: SignedIDs.Entry?) async throws -> WrittenJSON.Members {
+        guard let entry else { return [] }
+        return [("warning", try await signedIDs.record(entry).map(WrittenJSON.text))]
     }
 
     // MARK: The answer
@@ -130,7 +164,7 @@ struct WalletProxy: Sendable {
     /// One result of a batch, with only its declared fields.
     private func checked(
         _ result: WalletClient.Exchange, asked request: Result<BatchRequest, RequestError>
-    ) throws -> [UInt8] {
+    ) async throws -> [UInt8] {
         let status = [(SignBatch.status.name, WrittenJSON?(WrittenJSON(.number(result.answer.status))))]
         guard result.answer.status == 200 else {
             guard GatewayRefusal(result.answer) != nil else { throw SignerError.forged }
@@ -139,7 +173,12 @@ struct WalletProxy: Sendable {
         let sent = try request.get()
         try checkSignature(of: result, asked: sent.fields, ofWalletAt: sent.place)
         let answer = try result.answer.read(result.call.declaration, from: client.gateway.address) { $0 }
-        return WrittenJSON.object(status + answer.written).bytes
+        do {
+            return WrittenJSON.object(status + answer.written + (try await record(sent.entry))).bytes
+        } catch let error as SignerError {
+            let refused = (SignBatch.status.name, WrittenJSON?(WrittenJSON(.number(error.status))))
+            return WrittenJSON.object([refused] + (try error.body.node(named: "").object().written)).bytes
+        }
     }
 
     private func checkAddresses(of exchange: WalletClient.Exchange, asked fields: JSONBody) async throws {
@@ -175,7 +214,7 @@ struct WalletProxy: Sendable {
         // The signer knows whose signature to expect only for its own addresses.
         let own = accounts.all.filter { $0.walletPlace == place }
         guard request.network == Accounts.network,
-            let account = own.first(where: { $0.wallet.isImportedKey || $0.path == request.path })
+            let account = own.first(where: { $0.payer.wallet.isImportedKey || $0.payer.path == request.path })
         else { return }
         let signature = texts.signature.flatMap(Hex.decode) ?? []
         guard EthereumKey(signing: request.kind, signable.payload, with: signature)?.address == account.address,

@@ -38,7 +38,7 @@ struct Web3SignerCalls: Sendable {
     /// `GET /api/v1/eth1/publicKeys`
     func publicKeys() async throws -> SignerResponse {
         var keys: [WrittenJSON] = []
-        for account in accounts.all { keys.append(.data(try await accounts.publicKey(of: account).bytes)) }
+        for account in accounts.all { keys.append(.data(try await accounts.client.publicKey(of: account.payer).bytes)) }
         return SignerResponse(.list(keys))
     }
 

@@ -49,7 +49,7 @@ struct EthereumMethods: Sendable {
     let accounts: Accounts
     let chain: ChainIdentity
     /// nil without a node.
-    let payments: Payments?
+    let payments: TransactionSender?
     let waiter: ApprovalWaiter
     let result: SignerOptions.ResultForm
 
@@ -68,7 +68,7 @@ struct EthereumMethods: Sendable {
         case .sendTransaction:
             guard let payments else { throw Self.needsNode(method.rawValue) }
             let fields = try TransactionFields(call.arguments("transaction")[0])
-            let order = try await PaymentOrder(fields, key: call.key, among: accounts, on: chain)
+            let order = try await TransactionOrder(fields, key: call.key, among: accounts, on: chain)
             return .data(try await payments.send(order, for: client))
         }
     }
@@ -125,9 +125,9 @@ struct EthereumMethods: Sendable {
     private static func forNode(_ parameters: JSONNode?, of method: String) -> WrittenJSON? {
         guard trials.contains(method), let list = try? parameters?.elements(atMost: 8),
             let members = try? list.first?.object().written,
-            members.contains(where: { PaymentOrder.ownFields.contains($0.name) })
+            members.contains(where: { TransactionOrder.ownFields.contains($0.name) })
         else { return parameters.map(WrittenJSON.init) }
-        let transaction = WrittenJSON.object(members.filter { !PaymentOrder.ownFields.contains($0.name) })
+        let transaction = WrittenJSON.object(members.filter { !TransactionOrder.ownFields.contains($0.name) })
         return .list([transaction] + list.dropFirst().map(WrittenJSON.init))
     }
 

@@ -20,7 +20,7 @@ struct SignerError: Error, Sendable {
     }
 
     /// The reasons that the gateway's API does not have.
-    enum Cause: String {
+    enum Cause: String, CaseIterable {
         case unknownAccount = "unknown_account"
         case gatewayUnavailable = "gateway_unavailable"
         case forgedAnswer = "forged_answer"
@@ -37,11 +37,13 @@ struct SignerError: Error, Sendable {
         case insufficientFunds = "insufficient_funds"
         case unknownPayment = "unknown_payment"
         case paymentClosed = "payment_closed"
+        case unknownCursor = "unknown_cursor"
 
         fileprivate var status: Int {
             switch self {
             case .unknownAccount, .unknownPayment: 404
-            case .idConflict, .needsConfirmation, .addressInUse, .journalRequired, .insufficientFunds, .paymentClosed:
+            case .idConflict, .needsConfirmation, .addressInUse, .journalRequired, .insufficientFunds, .paymentClosed,
+                .unknownCursor:
                 409
             case .gatewayUnavailable, .forgedAnswer, .nodeUnavailable, .nodeRefused, .outcomeUnknown: 502
             case .journalUnavailable, .noncePending: 503
@@ -148,6 +150,17 @@ struct SignerError: Error, Sendable {
         nodeCode = code
         original = WrittenJSON(error)
     }
+
+    /// A node's refusal that has no error object.
+    init(nodeMessage message: String) {
+        let text = message.cut(toScalars: 200)
+        self.init(.nodeRefused, "The node refused the call. It says \(text.quoted).")
+        nodeMessage = text
+        original = .object([("code", WrittenJSON(.number(Code.failed.rawValue))), ("message", .text(text))])
+    }
+
+    /// - Parameter cause: the node's words, after it has tried the transaction.
+    init(expectedToFail cause: String) { self.init(nodeMessage: "execution would fail: \(cause)") }
 
     init(_ error: any Error) {
         switch error {

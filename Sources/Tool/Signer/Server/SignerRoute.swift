@@ -21,6 +21,8 @@ enum SignerRoute: Route {
     case healthcheck
     case metrics
     case budgets
+    case events(EventSelection)
+    case openAPI
 
     private static let signPrefix = "/api/v1/eth1/sign/"
 
@@ -38,7 +40,8 @@ enum SignerRoute: Route {
         }
         let query = head.uri.drop { $0 != "?" }.dropFirst()
         let payments = try PaymentRoute(path, query: query, method: head.method).map(SignerRoute.payments)
-        guard var route = payments ?? Self.named(path) else {
+        let events = path == "/events" ? SignerRoute.events(try EventSelection(query: query)) : nil
+        guard var route = payments ?? events ?? Self.named(path) else {
             throw RequestError(.notFound, message: "There is no such path.", hint: "send JSON-RPC to the signer's URL")
         }
         guard head.method == route.method || head.method == .HEAD && route.isOpen else {
@@ -52,7 +55,7 @@ enum SignerRoute: Route {
         switch self {
         case .payments(let route): route.method
         case .rpc, .wallet, .signBatch, .signBytes: .POST
-        case .publicKeys, .upcheck, .healthcheck, .metrics, .budgets: .GET
+        case .publicKeys, .upcheck, .healthcheck, .metrics, .budgets, .events, .openAPI: .GET
         }
     }
 
@@ -60,7 +63,7 @@ enum SignerRoute: Route {
     var isOpen: Bool {
         switch self {
         case .upcheck, .healthcheck: true
-        case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics, .budgets: false
+        case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics, .budgets, .events, .openAPI: false
         }
     }
 
@@ -71,6 +74,7 @@ enum SignerRoute: Route {
         case "/healthcheck": .healthcheck
         case "/metrics": .metrics
         case "/budgets": .budgets
+        case "/openapi.json": .openAPI
         // It would give the addresses of wallets that the signer does not serve.
         case WalletRequest.Call.namedAddress.declaration.path[...]: nil
         case "/api/v1/eth1/publicKeys": .publicKeys

@@ -6,87 +6,112 @@ import Contract
 import GatewayAccess
 import Intent
 import Networks
-import Protocol
 import Rules
 import Session
 import TextFormats
 import Wallets
 
-/// Compares a list of payments with the journal, the rules, the balances and the budgets. The node is asked once for
-/// each asset, however long the list is.
+/// Compares a list of payments with the journal, the rules, the balances and the budgets. A node is asked for fees
+/// and balances once for each asset, however long the list is.
 struct ListCheck: Sendable {
-    private typealias Currency = ChainNames.Currency
+    /// A row whose chain, recipient and asset are known.
+    fileprivate struct Payable: Sendable {
+        let place: Int
+        let named: NamedTransfer
+        let resolved: ResolvedTransfer
+    }
 
     /// What the journal knows of a row. Only written JSON is kept of its payment, because a list can be long.
     private enum Row {
         case invalid(SignerError)
         /// With its payment, if it was requested before.
-        case toPay(NamedTransfer, earlier: WrittenJSON?)
+        case toPay(Payable, earlier: WrittenJSON?)
         /// It is signed or cancelled, so a request changes nothing.
-        case settled(PaymentSummary, WrittenJSON)
-    }
-
-    /// The gas and the prices of the first payment of an asset, which stand for those of the others.
-    private struct Costs {
-        let sample: EthereumTransaction
-        /// False if the node expects the payment to fail, as it does when the balance is short.
-        let isEstimated: Bool
+        case settled(PaymentSummary, AccountRow, WrittenJSON)
     }
 
     let terms: PaymentTerms
-    let account: Accounts.Account
     let rules: SigningRules
-    let names: ChainNames
-    let chainID: Amount
+    let choice: ChainChoice
+    /// The field `from`.
+    let sender: JSONNode?
 
     private var payments: Payments { terms.payments }
 
-    func answer(for nodes: [JSONNode]) async throws -> WrittenJSON {
-        let rows = try await rows(nodes)
-        var (transfers, hasNewIDs): ([NamedTransfer], Bool) = ([], false)
-        for case .toPay(let transfer, let earlier) in rows {
-            transfers.append(transfer)
-            hasNewIDs = hasNewIDs || earlier == nil
+    func answer(for written: [Result<WrittenPayment, SignerError>]) async throws -> WrittenJSON {
+        var parts: [Int: ChainPart] = [:]
+        let rows = try await rows(written, resolved: resolve(written, into: &parts))
+        if parts.isEmpty {
+            let chosen = try choice.defaultChoice(from: sender)
+            parts[chosen.place] = ChainPart(payments.chains[chosen.place], chosen)
         }
-        var costs: [Currency: Costs] = [:]
-        for transfer in transfers where costs[transfer.asset] == nil {
-            costs[transfer.asset] = try await self.costs(of: transfer)
+        for case .toPay(let payable, let earlier) in rows {
+            try await parts[payable.place]?.add(payable, isNew: earlier == nil)
         }
         let holder = rules.budgets.isEmpty ? nil : try await terms.rules.runs().holder
-        var forecast = RulesForecast(rules, caller: terms.caller ?? "", holder: holder)
-        let walletID = try await payments.accounts.walletID(of: account)
-        let written = try rows.map { row -> WrittenJSON in
-            switch row {
-            case .invalid(let error): return .object([("error", error.body)])
-            case .settled(let summary, let payment): return Self.json(summary, token: nil, payment, nil)
-            case .toPay(let transfer, let earlier):
-                let use = try use(of: transfer, like: costs[transfer.asset]?.sample, walletID: walletID)
-                return Self.json(transfer.summary, token: transfer.asset.contract, earlier, forecast.add(use))
+        var forecast = RulesForecast(rules, caller: payments.caller, holder: holder)
+        let entries = try rows.map { try json($0, parts, &forecast) }
+        var (chains, totals): ([WrittenJSON.Members], [WrittenJSON]) = ([], [])
+        var obstacle: SignerError?
+        for part in parts.values.sorted(by: { $0.firstRow < $1.firstRow }) {
+            if obstacle == nil { obstacle = await part.obstacle() }
+            totals += try await part.totals()
+            chains.append(part.identity + [("fees", try await part.fees())])
+        }
+        return .object(
+            chains[0] + [
+                ("rules_version", WrittenJSON(.number(rules.version))), ("payments", .list(entries)),
+                ("totals", .list(totals)), ("chains", .list(chains.map(WrittenJSON.object))),
+                ("budgets", forecast.budgets), ("obstacle", obstacle?.body),
+            ])
+    }
+
+    /// Each chain resolves all of its rows together.
+    private func resolve(
+        _ written: [Result<WrittenPayment, SignerError>], into parts: inout [Int: ChainPart]
+    ) async throws -> [Result<Payable, SignerError>] {
+        var results = [Result<Payable, SignerError>](repeating: .failure(.tooLate), count: written.count)
+        var named: [Int: [(row: Int, transfer: NamedTransfer)]] = [:]
+        for (row, each) in written.enumerated() {
+            do {
+                let payment = try each.get()
+                let chosen = try choice.choose(for: payment, from: sender)
+                if parts[chosen.place] == nil {
+                    parts[chosen.place] = ChainPart(payments.chains[chosen.place], chosen, firstRow: row)
+                }
+                named[chosen.place, default: []].append(
+                    (row, try chosen.names.transfer(to: payment.to, amount: payment.amount)))
+            } catch {
+                let error = SignerError(error)
+                // These are no faults of the row.
+                guard !error.isOf(.nodeUnavailable), !error.isOf(.unknownAccount) else { throw error }
+                results[row] = .failure(error)
             }
         }
-        let obstacle = transfers.isEmpty ? nil : await obstacle(hasNewIDs: hasNewIDs)
-        let (totals, fees) = try await (totals(of: transfers), fees(of: transfers, costs))
-        return .object([
-            ("chain_id", .text("\(chainID)")), ("from", .text(account.address.description)),
-            ("rules_version", WrittenJSON(.number(rules.version))), ("payments", .list(written)), ("totals", totals),
-            ("fees", fees), ("budgets", forecast.budgets), ("obstacle", obstacle?.body),
-        ])
+        for (place, rows) in named {
+            guard let part = parts[place] else { continue }
+            for (each, result) in zip(rows, try await part.chain.resolve(rows.map(\.transfer), from: part.payer)) {
+                results[each.row] = result.map { Payable(place: place, named: each.transfer, resolved: $0) }
+            }
+        }
+        return results
     }
 
     // MARK: The journal
 
-    private func rows(_ nodes: [JSONNode]) async throws -> [Row] {
-        let listed = Set(nodes.compactMap { try? PaymentTerms.row($0).id.text })
+    private func rows(
+        _ written: [Result<WrittenPayment, SignerError>], resolved: [Result<Payable, SignerError>]
+    ) async throws -> [Row] {
+        let listed = Set(written.compactMap { try? $0.get().id.text })
         return try await payments.journal.read { records in
             var seen: Set<String> = []
             var similar: [[UInt8]: SimilarIDs] = [:]
-            return try nodes.map { node in
+            return try zip(written, resolved).map { written, resolved in
                 do {
-                    let written = try PaymentTerms.row(node)
-                    guard seen.insert(written.id.text).inserted else {
+                    guard try seen.insert(written.get().id.text).inserted else {
                         throw RequestError(.duplicateKey, "id", "is that of an earlier payment in the list")
                     }
-                    return try row(written, in: records) { effect in
+                    return try row(written.get(), resolved, in: records) { effect in
                         if let known = similar[effect] { return known }
                         let others = SimilarIDs(
                             try records.idsOfPayments(withEffect: effect).filter { !listed.contains($0) })
@@ -105,27 +130,15 @@ struct ListCheck: Sendable {
 
     /// The id is looked up first, so that a paid row stays paid whatever has become of its name.
     private func row(
-        _ written: PaymentTerms.Written, in records: Records, others: ([UInt8]) throws -> SimilarIDs
+        _ written: WrittenPayment, _ resolved: Result<Payable, SignerError>, in records: Records,
+        others: ([UInt8]) throws -> SimilarIDs
     ) throws -> Row {
-        let report = try records.report(withID: written.id, caller: account.caller)
-        let resolved = Result { try names.transfer(to: written.to, amount: written.amount) }
-        let order = try? resolved.map { named in
-            try? PaymentOrder(
-                id: written.id, note: nil, account: account, transfer: named.transfer(on: chainID),
-                summary: named.summary)
-        }.get()
-        let conflict = order.flatMap { report?.conflict(with: $0, on: chainID) }
-        if let report, order == nil || conflict != nil, written.repeats(report, from: account, on: chainID) {
-            return .settled(report.payment.summary, report.json)
-        }
-        let named = try resolved.get()
-        if let conflict { throw conflict }
-        if let report {
-            // A payment with an unknown outcome is never signed again, so it must not count against the balance.
-            let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
-            return isSettled ? .settled(named.summary, report.json) : .toPay(named, earlier: report.json)
-        }
-        if let effect = order?.order.effect, let earlier = try others(effect).first(like: written.id.text) {
+        guard let report = try records.report(withID: written.id, caller: payments.caller) else {
+            let payable = try resolved.get()
+            try records.requireUnsigned(written.id)
+            guard let earlier = try others(payable.resolved.effect).first(like: written.id.text) else {
+                return .toPay(payable, earlier: nil)
+            }
             throw SignerError(
                 .idConflict,
                 "The journal has the same payment with the similar id \(earlier.quoted). "
@@ -133,13 +146,100 @@ struct ListCheck: Sendable {
                 hint: "restore the id, and format its column as text; if this is another payment, give it a clearly "
                     + "different id")
         }
-        return .toPay(named, earlier: nil)
+        do {
+            let (payable, payer) = (try resolved.get(), try choice.choose(for: written, from: sender).payer)
+            if let conflict = report.conflict(withEffect: payable.resolved.effect, from: payer, on: payable.named.chain)
+            {
+                throw conflict
+            }
+            // A payment with an unknown outcome is never signed again, so it must not count against the balance.
+            let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
+            return isSettled
+                ? .settled(payable.named.summary, report.account, report.json) : .toPay(payable, earlier: report.json)
+        } catch {
+            guard written.repeats(report, from: sender, among: payments) else { throw error }
+            return .settled(report.payment.summary, report.account, report.json)
+        }
+    }
+
+    private func json(_ row: Row, _ parts: [Int: ChainPart], _ forecast: inout RulesForecast) throws -> WrittenJSON {
+        func understood(_ summary: PaymentSummary, _ chain: ChainName, _ sender: Address?) -> WrittenJSON.Members {
+            [
+                ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
+                ("amount", summary.amount.map(WrittenJSON.text)), ("chain", .text(chain.word)),
+                ("from", sender.map { .text($0.description) }),
+            ]
+        }
+        switch row {
+        case .invalid(let error): return .object([("error", error.body)])
+        case .settled(let summary, let account, let payment):
+            return .object(understood(summary, account.chain, account.sender) + [("payment", payment)])
+        case .toPay(let payable, let earlier):
+            let (named, part) = (payable.named, parts[payable.place])
+            let outcome = try part.map { forecast.add(try $0.use(of: payable)) }
+            return .object(
+                understood(named.summary, named.chain, part?.payer.address) + [
+                    ("token", named.asset.contract.map { .text($0.description) }),
+                    ("forecast", .text(outcome?.reason?.rawValue ?? "permitted")),
+                    ("explanation", outcome?.explanation.map(WrittenJSON.text)), ("payment", earlier),
+                ])
+        }
+    }
+}
+
+/// The rows of a list that are still to pay on one chain.
+private struct ChainPart {
+    /// All rows of one asset.
+    private struct Sum {
+        let sample: FeeSample
+        var amount = Amount.zero
+        var count: UInt64 = 0
+    }
+
+    let chain: any PayingChain
+    let payer: Payer
+    let firstRow: Int
+    private let names: ChainNames
+    private var sums: [Currency: Sum] = [:]
+    private var hasNewIDs = false
+    private var walletID: [UInt8]?
+
+    init(_ chain: any PayingChain, _ chosen: ChainChoice.Chosen, firstRow: Int = 0) {
+        self.chain = chain
+        self.firstRow = firstRow
+        payer = chosen.payer
+        names = chosen.names
+    }
+
+    var identity: WrittenJSON.Members {
+        [("chain", .text(names.chain.word)), ("chain_id", .text(names.chain.id)), ("from", .text("\(payer.address)"))]
+    }
+
+    mutating func add(_ payable: ListCheck.Payable, isNew: Bool) async throws {
+        if sums.isEmpty { walletID = try await chain.context.client.walletID(of: payer) }
+        let asset = payable.named.asset
+        var sum = if let known = sums[asset] { known } else { Sum(sample: try await payable.resolved.feeSample()) }
+        sum.amount = sum.amount + payable.named.amount
+        sum.count += 1
+        sums[asset] = sum
+        hasNewIDs = hasNewIDs || isNew
+    }
+
+    func use(of payable: ListCheck.Payable) throws -> WalletUse {
+        let content = payable.resolved.content(sums[payable.named.asset]?.sample ?? FeeSample(highestFee: nil))
+        let request = try SigningRequest(
+            .transaction, content.node(named: "transaction"), on: payer.network, path: payer.path)
+        var use = WalletUse(origin: payer.wallet.origin, walletID: walletID, .sign(try request.read().intent))
+        use.isImported = payer.wallet.isImportedKey
+        use.hasPassphrase = use.origin != nil && payer.wallet.passphrase != nil
+        return use
     }
 
     /// Why the signer takes no new ids.
-    private func obstacle(hasNewIDs: Bool) async -> SignerError? {
+    func obstacle() async -> SignerError? {
+        guard !sums.isEmpty else { return nil }
         do {
-            try await payments.requireNewIDs(from: account)
+            try await chain.check(payer)
             return nil
         } catch {
             let error = SignerError(error)
@@ -147,83 +247,35 @@ struct ListCheck: Sendable {
         }
     }
 
-    private static func json(
-        _ summary: PaymentSummary, token: EthereumAddress?, _ payment: WrittenJSON?, _ outcome: RulesForecast.Outcome?
-    ) -> WrittenJSON {
-        .object([
-            ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
-            ("amount", summary.amount.map(WrittenJSON.text)), ("token", token.map { .text($0.description) }),
-            ("forecast", outcome.map { .text($0.reason?.rawValue ?? "permitted") }),
-            ("explanation", outcome?.explanation.map(WrittenJSON.text)), ("payment", payment),
-        ])
-    }
-
-    // MARK: The rules
-
-    private func use(
-        of transfer: NamedTransfer, like sample: EthereumTransaction?, walletID: [UInt8]?
-    ) throws -> WalletUse {
-        var transaction = try transfer.transfer(on: chainID).template.with(
-            Prices(most: sample?.price ?? .zero, tip: .zero))
-        transaction.gas = sample?.gas ?? .zero
-        let request = try SigningRequest(.transaction, transaction.content, on: Accounts.network, path: account.path)
-        var use = WalletUse(origin: account.wallet.origin, walletID: walletID, .sign(try request.read().intent))
-        use.isImported = account.wallet.isImportedKey
-        use.hasPassphrase = use.origin != nil && account.wallet.passphrase != nil
-        return use
-    }
-
-    // MARK: The node
-
-    private func costs(of named: NamedTransfer) async throws -> Costs {
-        let transfer = try named.transfer(on: chainID)
-        return try await payments.nodes.withFailover { node throws(SignerError) in
-            let market = try await node.market(at: node.header(of: .latest), forType: transfer.template.type)
-            var estimate: Amount?
-            do throws(SignerError) {
-                estimate = try await node.estimateGas(of: transfer.template, from: account.address)
-            } catch {
-                guard error.isOfNode, error.isOfExecution || error.lacksFunds else { throw error }
-            }
-            let sample = transfer.transaction(nonce: 0, estimate: estimate ?? Gas.ofPlainTransfer, market: market)
-            return Costs(sample: sample, isEstimated: estimate != nil)
-        }
-    }
-
-    private func totals(of transfers: [NamedTransfer]) async throws -> WrittenJSON {
-        var sums: [Currency: Amount] = [:]
-        for transfer in transfers { sums[transfer.asset] = sums[transfer.asset, default: .zero] + transfer.amount }
+    func totals() async throws -> [WrittenJSON] {
         var totals: [WrittenJSON] = []
         for (asset, sum) in sums.sorted(by: { $0.key.symbol < $1.key.symbol }) {
-            totals.append(Self.comparison(sum, with: try await balance(of: asset), of: asset))
+            let comparison = Self.comparison(sum.amount, with: try await balance(of: asset), of: asset)
+            totals.append(.object(comparison + identity.filter { $0.name != "chain_id" }))
         }
-        return .list(totals)
+        return totals
     }
 
     /// The highest fees, against the coins that the payments leave; nil without an estimate.
-    private func fees(of transfers: [NamedTransfer], _ costs: [Currency: Costs]) async throws -> WrittenJSON? {
-        guard !costs.isEmpty, costs.values.allSatisfy(\.isEstimated) else { return nil }
-        let each = costs.mapValues { $0.sample.highestFee }
-        let fees = transfers.compactMap { each[$0.asset] }.reduce(.zero, +)
-        let paid = transfers.filter { $0.asset.contract == nil }.map(\.amount).reduce(.zero, +)
-        return Self.comparison(fees, with: try await balance(of: names.coin).reduced(by: paid), of: names.coin)
+    func fees() async throws -> WrittenJSON? {
+        let each = sums.values.compactMap { sum in sum.sample.highestFee?.times(sum.count) }
+        guard !sums.isEmpty, each.count == sums.count else { return nil }
+        let fees = each.reduce(.zero, +).reduced(by: sums.values.map(\.sample.credit).max() ?? .zero)
+        let left = try await balance(of: names.coin).reduced(by: sums[names.coin]?.amount ?? .zero)
+        return .object(Self.comparison(fees, with: left, of: names.coin))
     }
 
-    private static func comparison(_ amount: Amount, with balance: Amount, of asset: Currency) -> WrittenJSON {
-        .object([
+    private static func comparison(_ amount: Amount, with balance: Amount, of asset: Currency) -> WrittenJSON.Members {
+        [
             ("amount", .text(asset.text(amount))), ("balance", .text(asset.text(balance))),
             ("enough", WrittenJSON(.bool(amount <= balance))),
-        ])
+        ]
     }
 
     private func balance(of asset: Currency) async throws -> Amount {
-        let balance = try await payments.nodes.withFailover { node throws(SignerError) -> Amount? in
-            guard let token = asset.contract else { return try await node.balance(of: account.address, at: .latest) }
-            return try await node.balance(of: account.address, in: token, at: .latest)
-        }
-        guard let balance else {
+        guard let balance = try await chain.balance(of: asset, held: payer) else {
             throw SignerError(
-                .nodeUnavailable, "The contract of \(asset.symbol) tells no balance on chain \(chainID).",
+                .nodeUnavailable, "The contract of \(asset.symbol) tells no balance on \(names.chain).",
                 hint: "compare its \"contract\" and \"chain_id\" in the rules with the node's chain")
         }
         return balance

@@ -1,93 +1,145 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
 import Contract
 import Intent
+import Networks
 import Rules
 import TextFormats
 
-/// Reads payments in people's terms, such as `{"to":"Northwind","amount":"25 USDC"}`.
-struct PaymentTerms: Sendable {
-    /// A payment as a client has written it, before its name and its symbol are resolved.
-    struct Written: Sendable {
-        let id: PaymentID
-        let note: String?
-        let to: JSONNode
-        let amount: JSONNode
+/// A payment as a client has written it, before its name and its symbol are resolved.
+struct WrittenPayment: Sendable {
+    static let fields = ["id", "to", "amount", "note", "chain"]
 
-        init(_ object: JSONBody) throws {
-            id = try PaymentID(object.required("id"))
-            note = try object["note"].map { try PaymentOrder.note($0) }
-            to = try object.required("to")
-            amount = try object.required("amount")
-        }
+    let id: PaymentID
+    let note: String?
+    let to: JSONNode
+    let amount: JSONNode
+    let chain: JSONNode?
 
-        /// Whether it repeats a payment in the words that this had, whatever the rules make of them today.
-        func repeats(_ report: PaymentReport, from account: Accounts.Account, on chainID: Amount) -> Bool {
-            let summary = report.payment.summary
-            guard report.isFrom(account.address, on: chainID), let to = try? to.string(),
-                let amount = try? amount.string(),
-                report.isSettled || report.payment.continues(as: account.caller)
-            else { return false }
-            let isSameRecipient = to == summary.name || to.lowercased() == summary.recipient?.lowercased()
-            return isSameRecipient && Self.plain(amount) != nil
-                && Self.plain(amount) == summary.amount.flatMap(Self.plain)
-        }
-
-        /// Without leading and trailing zeros.
-        private static func plain(_ amount: String) -> String? {
-            let words = amount.split(separator: " ")
-            guard words.count == 2, let number = Amount(String(words[0]), decimals: 36) else { return nil }
-            return "\(number) \(words[1])"
-        }
+    init(_ object: JSONBody) throws {
+        id = try PaymentID(object.required("id"))
+        note = try object["note"]?.note()
+        to = try object.required("to")
+        amount = try object.required("amount")
+        chain = object["chain"]
     }
 
-    private static let fields = ["id", "to", "amount", "note"]
+    /// A row of a list. Read on its own, it gets the errors that `POST payments` would give.
+    init(row: JSONNode) throws { try self.init(JSONNode(body: row.written).object(Self.fields)) }
 
+    /// nil if the amount is malformed.
+    var symbol: String? {
+        let words = (try? amount.string())?.split(separator: " ") ?? []
+        return words.count == 2 ? String(words[1]) : nil
+    }
+
+    /// Whether it repeats a payment in the words that this had, whatever the rules and the nodes make of them today.
+    ///
+    /// - Parameter sender: the field `from`.
+    func repeats(_ report: PaymentReport, from sender: JSONNode?, among payments: Payments) -> Bool {
+        let (summary, account) = (report.payment.summary, report.account)
+        guard let served = payments.chains.first(where: { $0.owns(account) }),
+            chain.map({ (try? $0.string()).flatMap(ChainName.init) == account.chain }) ?? true,
+            (sender.map { try? account.chain.network.address(in: $0) } ?? served.context.payers[0].address)
+                == account.sender,
+            report.isSettled || report.payment.continues(as: payments.caller), let text = try? to.string(),
+            let amount = (try? amount.string()).flatMap(Self.plain)
+        else { return false }
+        let address = try? account.chain.network.address(in: to).description
+        let isSameRecipient = text == summary.name || address != nil && address == summary.recipient
+        return isSameRecipient && amount == summary.amount.flatMap(Self.plain)
+    }
+
+    /// Without leading and trailing zeros.
+    private static func plain(_ amount: String) -> String? {
+        let words = amount.split(separator: " ")
+        guard words.count == 2, let number = Amount(String(words[0]), decimals: 36) else { return nil }
+        return "\(number) \(words[1])"
+    }
+}
+
+/// Reads payments in people's terms, such as `{"to":"Northwind","amount":"25 USDC"}`.
+struct PaymentTerms: Sendable {
     let payments: Payments
     let rules: VerifiedRules
-    /// The name under which the signer calls the enclave.
-    let caller: String?
 
-    /// Answers `POST payments`.
+    /// Answers `POST payments`. If this returns, the payment is signed, has ended, or continues by itself.
     func submit(_ body: [UInt8]) async throws -> PaymentReport {
-        let object = try JSONNode(body: body).object(Self.fields + ["from"])
-        let (written, account) = (try Written(object), try sender(object["from"]))
-        let chainID = try await payments.nodes.chainID()
+        let object = try JSONNode(body: body).object(WrittenPayment.fields + ["from"])
+        let (written, sender) = (try WrittenPayment(object), object["from"])
         do {
-            let named = try await rules.names(on: chainID, acceptsLast: true).transfer(
-                to: written.to, amount: written.amount)
-            return try await payments.submit(
-                PaymentOrder(
-                    id: written.id, note: written.note, account: account, transfer: named.transfer(on: chainID),
-                    summary: named.summary))
+            try await pay(written, from: sender)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
-                written.repeats(report, from: account, on: chainID)
+                written.repeats(report, from: sender, among: payments)
             else { throw error }
-            return await payments.withConfirmations(report)
+        }
+        guard let report = try await payments.report(withID: written.id) else {
+            throw SignerError(.failed, .internal, "The journal has lost the payment.")
+        }
+        return await payments.withConfirmations(report)
+    }
+
+    private func pay(_ written: WrittenPayment, from sender: JSONNode?) async throws {
+        let choice = await choice(under: try await rules.recentOrLast(), needing: [written])
+        let (place, payer, names) = try choice.choose(for: written, from: sender)
+        let named = try names.transfer(to: written.to, amount: written.amount)
+        do {
+            let resolved = try await payments.chains[place].resolve([named], from: payer)[0].get()
+            try await resolved.pay(written.id, written.note, named.summary)
+        } catch let error as SignerError where error.isOfNode && error.lacksFunds {
+            // People get the way out. Programs get the node's own error, which their libraries know.
+            throw SignerError(.insufficientFunds, error.sentence, hint: "fund \(payer.address), also for the fee")
         }
     }
 
     /// Answers `POST payments/check`, which pays nothing.
     func check(_ body: [UInt8]) async throws -> WrittenJSON {
         let object = try JSONNode(body: body).object(["from", "payments"])
-        let rows = try object.required("payments").elements(atMost: PaymentList.mostRows)
-        let account = try sender(object["from"])
-        let (rules, chainID) = try await (self.rules.fresh(), payments.nodes.chainID())
-        try payments.requireDurableJournal()
-        let names = try ChainNames(rules.names, chainID: chainID)
-        let check = ListCheck(terms: self, account: account, rules: rules, names: names, chainID: chainID)
-        return try await check.answer(for: rows)
+        let rows = try object.required("payments").elements(atMost: PaymentList.mostRows).map { row in
+            Result { try WrittenPayment(row: row) }.mapError(SignerError.init)
+        }
+        let rules = try await self.rules.fresh()
+        try payments.journal.requireDurable()
+        let choice = await choice(under: rules, needing: rows.compactMap { try? $0.get() })
+        return try await ListCheck(terms: self, rules: rules, choice: choice, sender: object["from"]).answer(for: rows)
     }
 
-    /// A row of a list. Read on its own, it gets the errors that `POST payments` would give.
-    static func row(_ node: JSONNode) throws -> Written { try Written(JSONNode(body: node.written).object(fields)) }
+    /// A node without a name is asked for its chain only if a payment may need it, because it may be down.
+    private func choice(under rules: SigningRules, needing written: [WrittenPayment]) async -> ChainChoice {
+        var options: [ChainChoice.Option] = []
+        for context in payments.chains.map(\.context) {
+            let (nodes, names) = (context.nodes, rules.names)
+            func isNeeded(by payment: WrittenPayment) -> Bool {
+                let text = (try? payment.to.string()) ?? ""
+                let named = names.addresses.lazy.filter { $0.name == text }.map(\.network)
+                guard named.isEmpty else { return named.contains(nodes.network.name) }
+                return !Network.all.contains { $0 != nodes.network && $0.mayHaveAddress(text) }
+            }
+            var result = Result<ChainNames, SignerError>.failure(
+                SignerError(.nodeUnavailable, "The EVM node has not told its chain yet."))
+            if nodes.expectedChain != nil || written.isEmpty || payments.chains.count == 1
+                || written.contains(where: isNeeded)
+            {
+                do {
+                    result = .success(self.rules.names(on: try await nodes.name(), in: rules))
+                } catch {
+                    result = .failure(error)
+                }
+            }
+            options.append(ChainChoice.Option(network: nodes.network, payers: context.payers, names: result))
+        }
+        return ChainChoice(options: options, names: rules.names)
+    }
+}
 
-    /// By default the signer's first address.
-    private func sender(_ node: JSONNode?) throws -> Accounts.Account {
-        try node.map { try payments.accounts.account($0) } ?? payments.accounts.first()
+extension JSONNode {
+    /// The note of a payment.
+    func note() throws(RequestError) -> String {
+        let (text, limit) = (try string(), SignatureOrder<UnreadChain>.mostNoteBytes)
+        guard text.utf8.count <= limit else { throw refusal(.outOfRange, "must have at most \(limit) bytes") }
+        return text
     }
 }

@@ -28,7 +28,7 @@ final class VerifiedRules: Sendable {
     /// Keeps the highest version across restarts; nil if the signer has no place for its journal.
     private let directory: String?
     private let last = Mutex<Sight?>(nil)
-    private let lastNames = Mutex<(mark: RulesMark, names: ChainNames)?>(nil)
+    private let lastNames = Mutex<[ChainName: (mark: RulesMark, names: ChainNames)]>([:])
 
     init(client: WalletClient, directory: String?) {
         self.client = client
@@ -42,25 +42,26 @@ final class VerifiedRules: Sendable {
         return sight.rules
     }
 
-    /// The names of ``recent()``.
-    ///
-    /// - Parameter acceptsLast: whether the last rules that the signer has verified will do while the enclave is locked
-    ///   or away. A payment that they resolve must be checked against newer ones before it is signed.
-    func names(on chainID: Amount, acceptsLast: Bool = false) async throws -> ChainNames {
-        let rules: SigningRules
+    /// While the enclave is locked or away, the last rules that the signer has verified. A payment that they resolve
+    /// must be checked against newer ones before it is signed.
+    func recentOrLast() async throws -> SigningRules {
         do {
-            rules = try await recent()
+            return try await recent()
         } catch {
-            guard acceptsLast, SignerError(error).setback == .outage, let known = last.withLock({ $0?.rules }) else {
-                throw error
-            }
+            guard SignerError(error).setback == .outage, let known = last.withLock({ $0?.rules }) else { throw error }
             try known.requireValid(at: Moment.now.milliseconds)
-            rules = known
+            return known
         }
-        return try lastNames.withLock { last in
-            if let last, last.mark == rules.mark { return last.names }
-            let names = try ChainNames(rules.names, chainID: chainID)
-            last = (rules.mark, names)
+    }
+
+    /// The names of ``recent()``.
+    func names(on chain: ChainName) async throws -> ChainNames { names(on: chain, in: try await recent()) }
+
+    func names(on chain: ChainName, in rules: SigningRules) -> ChainNames {
+        lastNames.withLock { last in
+            if let known = last[chain], known.mark == rules.mark { return known.names }
+            let names = ChainNames(rules.names, on: chain)
+            last[chain] = (rules.mark, names)
             return names
         }
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
-import Intent
 import TextFormats
 
 @testable import Signer
@@ -13,18 +11,13 @@ struct Violation: Error, CustomStringConvertible {
 }
 
 /// The client's list, what the signer has reported about it, and the checks of those reports against the chain.
-final class Invoices {
-    private static let recipient = EthereumAddress(filledWith: 0xB2)
-    private static let token = EthereumAddress(filledWith: 0x7C)
-    /// Built once, because reading JSON would take most of a simulation's time. Each has its own amount.
-    static let transfers = (1...Simulation.paymentCount).compactMap { amount in
-        try? EVMTransfer(
-            chainID: Amount(1), paying: Amount(UInt64(amount)), of: amount % 3 == 0 ? token : nil, to: recipient)
-    }
-    private static let effects = transfers.map(\.template.effect)
+final class Invoices<World: SimulatedWorld> {
+    typealias Family = World.Family
+
+    static var usualCount: Int { 200 }
 
     private(set) var ids: [String] = []
-    private(set) var orders: [String: Order<EVMFamily>] = [:]
+    private(set) var orders: [String: Order<Family>] = [:]
     /// The last state that a client could read.
     private(set) var reported: [String: StateName] = [:]
     /// The ids that were last reported to continue by themselves.
@@ -38,12 +31,12 @@ final class Invoices {
 
     func add(amount: UInt64, continues: Bool) -> String {
         let id = "INV-\(ids.count)"
-        let place = Int(amount) - 1
+        let (transfer, effect) = World.transfer(of: amount)
         ids.append(id)
         amounts[id] = amount
         allowances[amount, default: 0] += 1
         orders[id] = Order(
-            id: id, note: nil, transfer: Self.transfers[place], effect: Self.effects[place], summary: PaymentSummary(),
+            id: id, note: nil, transfer: transfer, effect: effect, summary: PaymentSummary(),
             continues: continues)
         return id
     }
@@ -51,8 +44,8 @@ final class Invoices {
     func forgetReports() { reported = [:] }
 
     /// No id is mined twice, and none that was reported as unpaid for good is mined at all.
-    func checkNewestBlock(of chain: SimulatedChain) throws {
-        for transaction in chain.head.transactions where transaction.result == .paid {
+    func check(_ block: SimulatedChain.Block, of chain: SimulatedChain) throws {
+        for transaction in block.transactions where transaction.result == .paid {
             try checkAllowance(transaction.amount, chain)
         }
     }
@@ -67,16 +60,19 @@ final class Invoices {
     ///
     /// - Parameter mayForget: whether the journal is being recovered, and doesn't have all of the past yet.
     func check(
-        _ payment: Payment<EVMFamily>, on chain: SimulatedChain, _ gateway: SimulatedGateway, mayForget: Bool
+        _ payment: Payment<Family>, on chain: SimulatedChain, mayForget: Bool
     ) throws {
         guard let id = payment.id, let amount = amounts[id] else { return }
         let state = payment.state
         reported[id] = state.name
         if case .waiting(_, continues: true) = state { continuing.insert(id) } else { continuing.remove(id) }
         if case .mined(let receipt) = state,
-            gateway.signed[receipt.transaction].map({ $0.amount == amount && $0.result == .paid }) != true
+            chain.signed[receipt.transaction].map({ $0.amount == amount && $0.result == .paid }) != true
         {
             throw Violation(description: "\(id) is reported as mined, but its transaction pays nothing")
+        }
+        if Family.transactionsExpire, [.rejected, .cancelled].contains(state.name), !mayForget {
+            try requireNoLiveTransaction(for: id, on: chain)
         }
         guard payment.isFinal else {
             if [.failed, .replaced].contains(state.name) {
@@ -103,6 +99,13 @@ final class Invoices {
         guard before == nil, state.name != .mined else { return }
         allowances[amount, default: 0] -= 1
         try checkAllowance(amount, chain)
+    }
+
+    private func requireNoLiveTransaction(for id: String, on chain: SimulatedChain) throws {
+        let final = chain.blocks[Int(chain.finalized)]
+        let own = chain.signed.values.filter { $0.paymentID == id }
+        guard own.contains(where: { chain.places[$0.id] != nil || $0.canFollow(final) }) else { return }
+        throw Violation(description: "\(id) is reported as unpaid, but a transaction for it is mined or still can be")
     }
 
     /// The ids that are reported as paid are exactly those that the chain has paid.

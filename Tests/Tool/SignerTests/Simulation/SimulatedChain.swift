@@ -3,6 +3,7 @@
 
 import Chains
 import Intent
+import TextFormats
 import VectorKit
 
 @testable import Signer
@@ -25,27 +26,52 @@ struct Dice {
 /// A transaction that the enclave has signed.
 struct ChainTransaction {
     let id: TransactionID
-    let nonce: Int64
-    let price: UInt64
     /// Its amount tells which ids it can pay. It is zero for a cancellation.
     let amount: UInt64
-    let token: TokenTransfer?
+    let isToken: Bool
+    /// On a chain without nonces, it only tells transactions apart.
+    var nonce: Int64 = 0
+    var price = UInt64.max
+    /// nil on a chain with nonces.
+    var expiry: Expiry?
+    /// The accounts by which a node finds it.
+    var keys: [[UInt8]] = []
+    var paymentID: String?
     /// What happens when it is mined.
-    let result: Receipt.Result
+    var result = Receipt.Result.paid
+
+    enum Expiry {
+        /// The last height at which it can be mined.
+        case height(Int64)
+        /// The parent of its block must be earlier.
+        case time(Int64)
+    }
+
+    func canFollow(_ parent: SimulatedChain.Block) -> Bool { canFollow(parent.number, at: parent.time) }
+
+    func canFollow(_ number: Int64, at time: Int64) -> Bool {
+        switch expiry {
+        case .height(let last): number < last
+        case .time(let end): time < end
+        case nil: true
+        }
+    }
 }
 
-/// One account's view of an EVM chain: blocks that can be undone until they are final, and a pool.
+/// One account's view of a chain: blocks that can be undone until they are final, and a pool.
 final class SimulatedChain {
     struct Block {
         let number: Int64
         let hash: [UInt8]
+        /// In milliseconds.
+        let time: Int64
         let baseFee: UInt64
         let transactions: [ChainTransaction]
         /// Of the account's transactions, after this block.
         let count: Int64
     }
 
-    private(set) var blocks = [Block(number: 0, hash: [0], baseFee: 10, transactions: [], count: 0)]
+    private(set) var blocks = [Block(number: 0, hash: [0], time: 0, baseFee: 10, transactions: [], count: 0)]
     private(set) var finalized: Int64 = 0
     /// The chain before the last reorg, which a node may still be on. It ends once the fork is below a final block.
     private(set) var staleFork: (blocks: [Block], commonBlock: Int64)?
@@ -53,11 +79,19 @@ final class SimulatedChain {
     private(set) var places: [TransactionID: Int64] = [:]
     /// How often each amount was paid on the canonical chain.
     private(set) var timesPaid: [UInt64: Int] = [:]
+    /// All that the enclave has signed, and the same by their accounts.
+    private(set) var signed: [TransactionID: ChainTransaction] = [:]
+    private(set) var signedByKey: [[UInt8]: [TransactionID]] = [:]
     var pool: [Int64: ChainTransaction] = [:]
     var baseFee: UInt64 = 10
     private var serial: UInt64 = 0
 
     var head: Block { blocks[blocks.count - 1] }
+
+    func noteSignature(of transaction: ChainTransaction) {
+        guard signed.updateValue(transaction, forKey: transaction.id) == nil else { return }
+        for key in transaction.keys { signedByKey[key, default: []].append(transaction.id) }
+    }
 
     /// - Parameter direct: transactions that reach the block without the pool, as those of a hostile gateway do.
     func mine(atMost limit: Int, direct: [ChainTransaction] = []) {
@@ -67,15 +101,32 @@ final class SimulatedChain {
         {
             included.append(next)
             pool[count] = nil
-            places[next.id] = head.number + 1
-            if next.result == .paid { timesPaid[next.amount, default: 0] += 1 }
             count += 1
+        }
+        append(included, at: head.time)
+    }
+
+    /// The same on a chain without nonces.
+    func mine(atMost limit: Int, direct: [ChainTransaction], at time: Int64) {
+        var included: [ChainTransaction] = []
+        for next in direct + pool.sorted(by: { $0.key < $1.key }).prefix(limit).map(\.value) {
+            pool[next.nonce] = nil
+            let isDuplicate = places[next.id] != nil || included.contains { $0.id == next.id }
+            if next.canFollow(head), !isDuplicate { included.append(next) }
+        }
+        append(included, at: time)
+    }
+
+    private func append(_ transactions: [ChainTransaction], at time: Int64) {
+        for transaction in transactions {
+            places[transaction.id] = head.number + 1
+            if transaction.result == .paid { timesPaid[transaction.amount, default: 0] += 1 }
         }
         serial += 1
         blocks.append(
             Block(
-                number: head.number + 1, hash: Amount(serial).bytes, baseFee: baseFee, transactions: included,
-                count: count))
+                number: head.number + 1, hash: Amount(serial).bytes, time: time, baseFee: baseFee,
+                transactions: transactions, count: head.count + Int64(transactions.count)))
     }
 
     func finalize(_ number: Int64) {

@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
-import Intent
 import TextFormats
 
 @testable import Signer
 
 /// The shell of the simulation: the real engine and the real journal, in a process that can crash at any write.
-final class SimulatedSigner {
-    static let settings = EngineSettings(
-        caller: "payouts", bumps: true, resendAfter: .seconds(6), bumpAfter: .seconds(15), stuckAfter: .seconds(40),
-        mostUnmined: 16)
-    private static let familySettings = EVMFamily.Settings(
-        nodes: ["node"], stuckAfter: .seconds(40), maxFee: FeeCap("1000000000"))
+final class SimulatedSigner<World: SimulatedWorld> {
+    typealias Family = World.Family
 
-    private(set) var engine: Engine<EVMFamily>?
+    private(set) var engine: Engine<Family>?
     /// Counts the starts. An earlier process gets no results.
     private(set) var generation = 0
+    var settings = EngineSettings(
+        caller: "payouts", bumps: !Family.transactionsExpire, resendAfter: .seconds(Family.transactionsExpire ? 2 : 6),
+        bumpAfter: .seconds(15), stuckAfter: .seconds(40), mostUnmined: 16)
     private var database: Database
     private var backup: Database?
     private var account: Int64 = 0
@@ -35,12 +32,12 @@ final class SimulatedSigner {
     }
 
     func start(at now: Moment) throws {
-        let row = try records.account(Simulation.address.bytes, on: "1", startingWith: NonceLedger(nodes: ["node"]))
-        let state: AccountState<NonceLedger> = try row.state()
-        let family = EVMFamily(
-            address: Simulation.address, chainID: Amount(1), settings: Self.familySettings, stored: state.family)
+        let row = try records.account([UInt8](repeating: 1, count: 20), on: World.name, startingWith: World.newLedger)
+        let state: AccountState<Family.Stored> = try row.state()
         account = row.number
-        engine = Engine(Self.settings, family: family, account: state, book: try records.book(of: account), at: now)
+        engine = Engine(
+            settings, family: World.family(state.family, at: now), account: state, book: try records.book(of: account),
+            at: now)
     }
 
     func crash() {
@@ -48,20 +45,20 @@ final class SimulatedSigner {
         generation += 1
     }
 
-    func step(_ event: Event<EVMFamily>, at now: Moment) -> Step<EVMFamily>? { engine?.step(event, at: now) }
+    func step(_ event: Event<Family>, at now: Moment) -> Step<Family>? { engine?.step(event, at: now) }
 
-    func commit(_ step: Step<EVMFamily>) throws {
+    func commit(_ step: Step<Family>) throws {
         guard step.hasChanges else { return }
         try database.transaction(writes: true) { try records.commit(step, of: account) }
     }
 
-    func payment(withID id: String) throws -> Payment<EVMFamily>? {
-        (try records.entry(withID: PaymentID(id)) as JournalEntry<EVMFamily>?)?.payment
+    func payment(withID id: String) throws -> Payment<Family>? {
+        (try records.entry(withID: PaymentID(id)) as JournalEntry<Family>?)?.payment
     }
 
-    func recoveryRequest(for log: [LoggedSignature<EVMFamily>]) throws -> EngineRequest<EVMFamily> {
+    func recoveryRequest(for log: [LoggedSignature<Family>]) throws -> EngineRequest<Family> {
         let plan = try records.plan(recovering: log, into: account, finalCount: engine?.family.stored.finalCount ?? 0)
-        return .recover(plan.payments, loggedSlots: Set(log.map(\.slot)))
+        return .recover(plan.payments, loggedSlots: Set(log.compactMap(\.slot)))
     }
 
     func takeBackup() throws {

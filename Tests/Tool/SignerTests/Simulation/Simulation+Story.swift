@@ -8,19 +8,38 @@ import TextFormats
 // What the client, the operator, the chain and the faults do, tick by tick.
 
 extension Simulation {
-    /// Twenty minutes. Without faults, every payment must have settled long before.
-    private static let mostCalmTicks = 2400
-    private static let operatorName = "operator"
+    /// Without faults, every payment must have settled long before.
+    private static var mostCalmTicks: Int { 2400 }
+    private static var operatorName: String { "operator" }
+
+    /// Pays a list without faults.
+    ///
+    /// - Returns: the milliseconds until its last payment is final.
+    func timeToPay(_ count: UInt64, latency: Int64) async throws -> Int64 {
+        self.latency = latency
+        signer.settings = EngineSettings(caller: "payouts", resendAfter: .seconds(2))
+        for amount in 1...count { _ = invoices.add(amount: amount, continues: true) }
+        try beginChain()
+        try startSigner()
+        let start = now
+        for tick in 0..<Self.mostCalmTicks where !unsettled.isEmpty {
+            try await passTick(tick + 1, requesting: Int(count), isCalm: true)
+        }
+        try invoices.checkTotals(on: chain)
+        guard unsettled.isEmpty else { throw Violation(description: "the list is not paid") }
+        return now.milliseconds - start.milliseconds
+    }
 
     func run() async throws {
         writeInvoices()
+        try beginChain()
         try startSigner()
-        node.beforeCall = { [unowned self] in if dice.chance(1) { mine() } }
+        node.beforeCall = { [unowned self] in if World.pace == nil, dice.chance(1) { try? mine() } }
         var requested = 0
         for tick in 0..<dice.number(120...400) {
             if tick % 20 == 0 { changeFaults() }
             try causeFaults()
-            requested = min(requested + dice.number(0...3), Self.paymentCount)
+            requested = min(requested + dice.number(0...3), Invoices<World>.usualCount)
             try await passTick(tick, requesting: requested, isCalm: false)
         }
         endFaults()
@@ -48,7 +67,7 @@ extension Simulation {
         return lines.joined(separator: "\n")
     }
 
-    private func words(for payment: Payment<EVMFamily>) -> String {
+    private func words(for payment: Payment<Family>) -> String {
         "\(payment.id ?? "no id"): \(payment.state) \(payment.attempts.map { "\($0.slot) \($0.signature) \($0.status)" })"
     }
 
@@ -62,12 +81,13 @@ extension Simulation {
     }
 
     private func writeInvoices() {
-        for number in 1...Self.paymentCount {
+        for number in 1...Invoices<World>.usualCount {
             let isTwin = number > 1 && dice.chance(3)
             let amount = UInt64(isTwin ? number - 1 : number)
-            let id = invoices.add(amount: amount, continues: dice.chance(80))
+            let id = invoices.add(amount: amount, continues: dice.chance(80) || Family.transactionsExpire)
             if dice.chance(3) {
-                gateway.results[amount] = amount % 3 == 0 && dice.chance(60) ? .movedNothing : .reverted
+                gateway.results[amount] =
+                    World.isToken(amount) && !Family.transactionsExpire && dice.chance(60) ? .movedNothing : .reverted
             }
             if dice.chance(5) {
                 gateway.rulings[id] =
@@ -78,18 +98,47 @@ extension Simulation {
 
     private func passTick(_ tick: Int, requesting count: Int, isCalm: Bool) async throws {
         if signer.engine == nil, isCalm || dice.chance(40) { try startSigner() }
-        if tick % 4 == 0 { mine() }
-        // Finality comes in steps, and much later than twelve blocks.
-        if tick % 16 == 0 { chain.finalize(chain.head.number - (isCalm ? 2 : 18)) }
+        if let pace = World.pace {
+            try mine()
+            chain.finalize(chain.head.number - pace.finality)
+        } else {
+            if tick % 4 == 0 { try mine() }
+            // Finality comes in steps, and much later than twelve blocks.
+            if tick % 16 == 0 { chain.finalize(chain.head.number - (isCalm ? 2 : 18)) }
+        }
         try checkChain()
         if tick % 20 == 10 { try recoverIfNeeded(isCalm: isCalm) }
         if !awaitsRecovery { try requestPayments(count, repeats: tick % 20 == 0) }
         try await advance()
     }
 
-    private func mine() {
-        gateway.kept.removeAll { $0.nonce < chain.blocks[Int(chain.finalized)].count }
-        chain.mine(atMost: dice.number(0...24), direct: gateway.kept.filter { _ in dice.chance(30) })
+    /// A chain without nonces needs a finalized block to refer to.
+    private func beginChain() throws {
+        guard let pace = World.pace else { return }
+        for age in (0...2 * pace.finality).reversed() {
+            chain.mine(atMost: 0, direct: [], at: now.milliseconds - age * pace.milliseconds)
+        }
+    }
+
+    private func mine() throws {
+        guard let pace = World.pace else {
+            gateway.kept.removeAll { $0.nonce < chain.blocks[Int(chain.finalized)].count }
+            return chain.mine(atMost: dice.number(0...24), direct: gateway.kept.filter { _ in dice.chance(30) })
+        }
+        gateway.kept.removeAll { !$0.canFollow(chain.blocks[Int(chain.finalized)]) }
+        while !isHalted, chain.head.time + pace.milliseconds <= now.milliseconds {
+            let slots = (now.milliseconds - chain.head.time) / pace.milliseconds
+            // All slots of a halt are missed, and now and then a few others.
+            let passed = slots > 2 * pace.finality || dice.chance(2) ? slots : 1
+            let (number, time) = (chain.head.number + 1, chain.head.time + passed * pace.milliseconds)
+            // The gateway sends most of what it has kept at the very last moment.
+            let direct = gateway.kept.filter {
+                $0.canFollow(chain.head) && dice.chance($0.canFollow(number, at: time) ? 0.2 : 60)
+            }
+            if direct.contains(where: { !$0.canFollow(number, at: time) }) { seen["last moment", default: 0] += 1 }
+            chain.mine(atMost: latency == nil ? dice.number(0...24) : .max, direct: direct, at: time)
+            try checkChain()
+        }
     }
 
     // MARK: The client and the operator
@@ -102,13 +151,15 @@ extension Simulation {
             // Also a payment that is under way is repeated now and then.
             let mustRepeat =
                 state == nil || state == .rejected || state == .waiting && !invoices.continuing.contains(id)
+                || state == .stuck && Family.transactionsExpire
             guard mustRepeat || dice.chance(5), !cancelledIDs.contains(id) || state == nil,
                 let order = invoices.orders[id]
             else { continue }
             try request(.pay(order, earlier: signer.payment(withID: id), .init()), for: id)
         }
         requestedCount = count
-        for id in cancelledIDs.sorted() where repeats && [.waiting, .rejected].contains(invoices.reported[id]) {
+        let cancellable: [StateName?] = [.waiting, .rejected] + (Family.transactionsExpire ? [.stuck] : [])
+        for id in cancelledIDs.sorted() where repeats && cancellable.contains(invoices.reported[id]) {
             try cancel(id)
         }
     }
@@ -122,8 +173,12 @@ extension Simulation {
     /// Does what `renclave payments recover` does. It confirms at once, without waiting for the outcomes.
     private func recoverIfNeeded(isCalm: Bool) throws {
         guard let engine = signer.engine, !inFlight.contains(Self.operatorName) else { return }
-        let isBlocked = awaitsRecovery || engine.isRestored || engine.family.stored.needsConfirmation
+        let isBlocked = awaitsRecovery || engine.isRestored || engine.family.stored.blocksPayments(withIDs: true)
         guard isBlocked || isCalm && invoices.reported.values.contains(.outcomeUnknown) else { return }
+        guard !engine.family.awaitsExpiry else {
+            try request(signer.recoveryRequest(for: []), for: Self.operatorName)
+            return try request(.survey, for: Self.operatorName)
+        }
         seen["recovery", default: 0] += 1
         let generation = signer.generation
         try request(signer.recoveryRequest(for: gateway.log), for: Self.operatorName)
@@ -135,16 +190,13 @@ extension Simulation {
     /// Does what the guide says about a nonce that only cancelled or rejected payments have, and that holds up others.
     private func fillUnwantedNonce() throws {
         let nonce = chain.head.count
-        guard let engine = signer.engine, var transfer = engine.family.cancellation, chain.pool[nonce] == nil,
+        guard let engine = signer.engine, let order = World.cancellation(in: nonce, by: engine.family),
+            chain.pool[nonce] == nil,
             !engine.book.isTaken(nonce), engine.book.watchedSlots.contains(where: { $0 >= nonce })
         else { return }
         for id in engine.book.payments(in: nonce).compactMap(\.id) where !cancelledIDs.contains(id) {
             guard case .rejected = gateway.rulings[id] else { return }
         }
-        transfer.nonce = nonce
-        let order = Order<EVMFamily>(
-            note: nil, transfer: transfer, effect: transfer.template.effect, summary: PaymentSummary(), continues: false
-        )
         try request(.pay(order, earlier: nil, .init()), for: Self.operatorName)
     }
 
@@ -158,6 +210,13 @@ extension Simulation {
         if dice.chance(10) { faults.indexLag = Int64(dice.number(1...60)) }
         if dice.chance(15) { faults.keptBlocks = Int64(dice.number(0...10)) }
         if dice.chance(15) { faults.poolSize = dice.number(1...6) }
+        if Family.transactionsExpire {
+            // Long enough for a payment to expire three times.
+            let keepsDropping = node.faults.drops == 100 && dice.chance(85)
+            faults.drops = keepsDropping || dice.chance(12) ? 100 : Double(dice.number(0...30))
+            faults.hasReceipts = !dice.chance(15)
+            isHalted = dice.chance(8)
+        }
         node.faults = faults
         gateway.keeps = dice.chance(30) ? 6 : 0
         gateway.isLocked = dice.chance(5)
@@ -174,7 +233,7 @@ extension Simulation {
             chain.reorganize(
                 depth: dice.chance(30) ? dice.number(12...31) : dice.number(1...4), returnsToPool: dice.chance(50))
             for _ in 0..<dice.number(0...3) {
-                mine()
+                try mine()
                 try checkChain()
             }
         }
@@ -196,6 +255,7 @@ extension Simulation {
         gateway.isFrozen = false
         frozenSince = nil
         crashes = 0
+        isHalted = false
         chain.baseFee = 10
     }
 }

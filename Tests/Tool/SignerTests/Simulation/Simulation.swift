@@ -1,34 +1,70 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
-import Intent
 import TextFormats
 
 @testable import Signer
 
+/// The times of a chain without nonces.
+struct BlockPace {
+    let milliseconds: Int64
+    /// How many blocks follow the finalized one.
+    let finality: Int64
+}
+
+/// What a simulation needs to know about a family of chains.
+protocol SimulatedWorld {
+    associatedtype Family: ChainFamily & StoredChain where Family.Stored: StoredLedger
+
+    static var name: String { get }
+    static var newLedger: Family.Stored { get }
+    /// nil for a chain with nonces, whose blocks come at any time.
+    static var pace: BlockPace? { get }
+
+    static func family(_ stored: Family.Stored, at now: Moment) -> Family
+    static func transfer(of amount: UInt64) -> (transfer: Family.Transfer, effect: [UInt8])
+    /// As with real signatures, the same transaction always gets the same ID.
+    static func sign(_ transaction: Family.Transaction) -> ChainTransaction
+    static func quote(_ request: Family.QuoteRequest, at node: SimulatedNode) async throws(SignerError) -> Family.Quote
+    static func survey(_ request: Family.SurveyRequest, at node: SimulatedNode) async -> Family.Survey
+    static func send(_ broadcast: Broadcast<Family>, to node: SimulatedNode) async -> BroadcastReply
+    static func prepare(_ node: SimulatedNode, for family: Family)
+    static func cancellation(in slot: Slot, by family: Family) -> Order<Family>?
+}
+
+extension SimulatedWorld {
+    static func isToken(_ amount: UInt64) -> Bool { amount % 3 == 0 }
+    static func prepare(_ node: SimulatedNode, for family: Family) {}
+    static func cancellation(in slot: Slot, by family: Family) -> Order<Family>? { nil }
+}
+
 /// Pays a list through the real engine and the real journal, while everything around them fails. A seed decides every
 /// choice, and the clock is simulated, so a run replays exactly.
-final class Simulation {
+final class Simulation<World: SimulatedWorld> {
+    typealias Family = World.Family
+
     /// An action that is under way, or its result.
     private enum Message {
-        case action(EngineAction<EVMFamily>)
-        case event(Event<EVMFamily>)
+        case action(EngineAction<Family>)
+        case event(Event<Family>)
     }
 
-    static let address = EthereumAddress(filledWith: 0xA1)
-    static let paymentCount = 200
-    static let tick = Duration.milliseconds(500)
+    /// Expiries take minutes, so time passes faster there.
+    static var tick: Duration { Family.transactionsExpire ? .seconds(2) : .milliseconds(500) }
 
     var dice: Dice
     let chain = SimulatedChain()
-    let gateway: SimulatedGateway
+    let gateway: SimulatedGateway<World>
     let node: SimulatedNode
-    let signer: SimulatedSigner
-    let invoices = Invoices()
+    let signer: SimulatedSigner<World>
+    let invoices = Invoices<World>()
     var now = Moment(milliseconds: 1_800_000_000_000)
     /// The percentage of writes before or after which the signer crashes.
     var crashes = 0.0
+    /// Whether a chain without nonces makes no blocks.
+    var isHalted = false
+    /// If set, each call to a node or to the gateway takes this many milliseconds.
+    var latency: Int64?
     var frozenSince: Moment?
     /// Set once the disk was lost, because a recovery then repeats the past.
     var hasLostJournal = false
@@ -51,8 +87,8 @@ final class Simulation {
 
     init(seed: UInt64) throws {
         dice = Dice(seed: seed)
-        gateway = SimulatedGateway(dice: Dice(seed: seed ^ 0x6A7E))
-        node = SimulatedNode(chain, gateway, dice: Dice(seed: seed ^ 0x0DE))
+        gateway = SimulatedGateway(chain, dice: Dice(seed: seed ^ 0x6A7E))
+        node = SimulatedNode(chain, dice: Dice(seed: seed ^ 0x0DE))
         signer = try SimulatedSigner()
     }
 
@@ -70,21 +106,22 @@ final class Simulation {
         inFlight = []
     }
 
-    func request(_ request: EngineRequest<EVMFamily>, for name: String) throws {
+    func request(_ request: EngineRequest<Family>, for name: String) throws {
         guard signer.engine != nil, inFlight.insert(name).inserted else { return }
         lastCall += 1
         calls[lastCall] = name
         try deliver(.request(lastCall, request))
     }
 
-    func deliver(_ event: Event<EVMFamily>) throws {
+    func deliver(_ event: Event<Family>) throws {
         guard let step = signer.step(event, at: now) else { return }
         if step.hasChanges, dice.chance(crashes) { return crash() }
         try signer.commit(step)
-        node.isTagKnown = signer.engine?.family.stored.hasFinalizedTag == true
+        if let family = signer.engine?.family { World.prepare(node, for: family) }
         for change in step.payments {
-            try invoices.check(change.payment, on: chain, gateway, mayForget: hasLostJournal)
+            try invoices.check(change.payment, on: chain, mayForget: hasLostJournal)
             let state = change.payment.state.name
+            if change.payment.hasExpiredTooOften { seen["third expiry", default: 0] += 1 }
             if state != change.stateBefore { seen[state.rawValue, default: 0] += 1 }
             trace =
                 trace &* 31 &+ UInt64(change.payment.key) &* 7 &+ UInt64(state.rawValue.utf8.count)
@@ -95,7 +132,7 @@ final class Simulation {
         if crashesNow { crash() }
     }
 
-    private func begin(_ action: EngineAction<EVMFamily>) throws {
+    private func begin(_ action: EngineAction<Family>) throws {
         switch action {
         case .reply(let call, _, _):
             if let name = calls.removeValue(forKey: call) { inFlight.remove(name) }
@@ -112,25 +149,29 @@ final class Simulation {
         }
     }
 
-    private func post(_ message: Message) {
-        let due = now.milliseconds + Int64(dice.chance(2) ? dice.number(100...1200) : dice.number(1...20))
+    private func post(_ message: Message, calls: Int = 1) {
+        var due = now.milliseconds + Int64(dice.chance(2) ? dice.number(100...1200) : dice.number(1...20))
+        if let latency {
+            due = now.milliseconds
+            if case .event = message { due += latency * Int64(max(calls, 1)) }
+        }
         messages.insert((due, signer.generation, message), at: messages.firstIndex { $0.due > due } ?? messages.count)
     }
 
-    private func perform(_ action: EngineAction<EVMFamily>) async -> Event<EVMFamily>? {
+    private func perform(_ action: EngineAction<Family>) async -> Event<Family>? {
         switch action {
         case .quote(let job, let request, _):
             do throws(SignerError) {
-                return .quoted(job: job, .success(try await node.quote(request)))
+                return .quoted(job: job, .success(try await World.quote(request, at: node)))
             } catch {
                 return .quoted(job: job, .failure(error))
             }
         case .dryRun(let order): return .dryRunEnded(gateway.dryRun(order, at: now))
         case .broadcast(let broadcast):
-            return .broadcastEnded(await node.broadcast(broadcast.signed, mode: broadcast.mode))
+            return .broadcastEnded(await World.send(broadcast, to: node))
         case .rebroadcast(let broadcast):
-            return .rebroadcastEnded(await node.broadcast(broadcast.signed, mode: broadcast.mode))
-        case .survey(let request): return .surveyed(await node.survey(request))
+            return .rebroadcastEnded(await World.send(broadcast, to: node))
+        case .survey(let request): return .surveyed(await World.survey(request, at: node))
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.isFrozen)
         case .reply, .notify, .sign: return nil
         }
@@ -145,7 +186,10 @@ final class Simulation {
             switch next.message {
             // A broadcast can arrive after its sender has crashed.
             case .action(let action):
-                if let event = await perform(action), next.generation == signer.generation { post(.event(event)) }
+                let before = node.callCount
+                if let event = await perform(action), next.generation == signer.generation {
+                    post(.event(event), calls: node.callCount - before)
+                }
             case .event(let event): if next.generation == signer.generation { try deliver(event) }
             }
             try checkChain()
@@ -157,6 +201,6 @@ final class Simulation {
     func checkChain() throws {
         guard chain.head.hash != checkedBlock else { return }
         checkedBlock = chain.head.hash
-        try invoices.checkNewestBlock(of: chain)
+        try invoices.check(chain.head, of: chain)
     }
 }

@@ -4,44 +4,75 @@
 import Foundation
 import Testing
 
-/// `RENCLAVE_PAYMENTS_SEED` replays one seed. `test_payment_engine.py` runs a million payments, and planted faults.
+/// `RENCLAVE_PAYMENTS_SEED` replays one seed. `test_payment_engine.py` runs many more payments, and planted faults.
 @Suite("The simulation of payments")
 struct PaymentSimulationTests {
-    private static let seedCount = 20_000 / Simulation.paymentCount
     private static let shareCount = 4
+    private static let everywhere: Set = [
+        "crash", "reorg", "freeze", "lost disk", "recovery", "waiting", "rejected", "sent", "stuck", "mined", "failed",
+        "cancelled",
+    ]
 
     @Test("no id is mined twice, no final state is false, and every payment settles", arguments: 0..<shareCount)
     func promise(share: Int) async throws {
+        let seeds = (0..<20_000 / Invoices<SimulatedEVM>.usualCount).filter { $0 % Self.shareCount == share }
+        try await run(SimulatedEVM.self, seeds: seeds, reaching: ["replaced", "outcome_unknown"])
+    }
+
+    @Test("the same holds on Solana, where the gateway sends what it has kept just before that expires")
+    func solana() async throws {
+        try await run(SimulatedSolana.self, seeds: Array(0..<10), reaching: ["last moment", "third expiry"])
+    }
+
+    @Test("the same holds on Tron, also behind a node without receipts")
+    func tron() async throws {
+        try await run(SimulatedTron.self, seeds: Array(0..<10), reaching: ["last moment"])
+    }
+
+    private func run<World: SimulatedWorld>(_: World.Type, seeds: [Int], reaching special: Set<String>) async throws {
         let chosen = ProcessInfo.processInfo.environment["RENCLAVE_PAYMENTS_SEED"].flatMap { Int($0) }
-        var seen: [String: Int] = [:]
-        for seed in chosen.map({ [$0] }) ?? Array(0..<Self.seedCount) where seed % Self.shareCount == share {
-            let simulation = try Simulation(seed: UInt64(seed))
+        var seen: Set<String> = []
+        for seed in chosen.map({ [$0] }) ?? seeds {
+            let simulation = try Simulation<World>(seed: UInt64(seed))
             do {
                 try await simulation.run()
             } catch {
                 Issue.record("RENCLAVE_PAYMENTS_SEED=\(seed): \(error)")
                 return
             }
-            seen.merge(simulation.seen, uniquingKeysWith: +)
+            seen.formUnion(simulation.seen.keys)
         }
         guard chosen == nil else { return }
-        let expected: Set = [
-            "crash", "reorg", "freeze", "lost disk", "recovery", "waiting", "rejected", "sent", "stuck", "mined",
-            "failed",
-            "replaced", "cancelled", "outcome_unknown",
-        ]
-        #expect(Set(seen.keys) == expected)
+        #expect(Self.everywhere.union(special).subtracting(seen).isEmpty)
+    }
+
+    @Test(
+        "with each chain's time to finality, and 30 ms for a call, 1,000 payments take at most 50 times as long as one")
+    func lists() async throws {
+        func ratio<World: SimulatedWorld>(on _: World.Type) async throws -> Double {
+            let one = try await Simulation<World>(seed: 0).timeToPay(1, latency: 30)
+            let all = try await Simulation<World>(seed: 0).timeToPay(1000, latency: 30)
+            print("\(World.name): \(one) ms for one payment, and \(all) ms for 1,000")
+            return Double(all) / Double(one)
+        }
+        #expect(try await ratio(on: SimulatedSolana.self) <= 50)
+        #expect(try await ratio(on: SimulatedTron.self) <= 50)
     }
 
     @Test("a seed replays exactly, and another seed differs")
     func replay() async throws {
-        var traces: [UInt64] = []
-        for seed: UInt64 in [7, 7, 8] {
-            let simulation = try Simulation(seed: seed)
-            try await simulation.run()
-            traces.append(simulation.trace)
+        func traces<World: SimulatedWorld>(on _: World.Type) async throws -> [UInt64] {
+            var traces: [UInt64] = []
+            for seed: UInt64 in [7, 7, 8] {
+                let simulation = try Simulation<World>(seed: seed)
+                try await simulation.run()
+                traces.append(simulation.trace)
+            }
+            return traces
         }
-        #expect(traces[0] == traces[1])
-        #expect(traces[0] != traces[2])
+        for traces in try await [traces(on: SimulatedEVM.self), traces(on: SimulatedSolana.self)] {
+            #expect(traces[0] == traces[1])
+            #expect(traces[0] != traces[2])
+        }
     }
 }

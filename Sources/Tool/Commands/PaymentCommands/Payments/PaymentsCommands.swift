@@ -88,8 +88,9 @@ struct PaymentsCancelCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "cancel", abstract: "Cancel a payment that is not yet mined.",
         discussion: """
-            A payment that is signed can only be outbid, by a transaction that pays nothing. That costs a fee, needs \
-            "also":["cancel"] in the rules, and can come too late.
+            On an EVM chain, a signed payment can only be outbid, by a transaction that pays nothing. That costs a \
+            fee, needs "also":["cancel"] in the rules, and can come too late. On Solana and Tron, the signer stops \
+            sending it, and it is cancelled if it expires before it is mined.
             """,
         examples: ["renclave payments cancel INV-0007"])
 
@@ -144,7 +145,9 @@ struct PaymentsConfirmCommand: ToolCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         if !yes { session.output.remark(SignerAccessOptions.doubt) }
         try Confirmation.ask("Have you checked that?", isGiven: yes, in: session)
-        let answer = try await signer.withClient(in: session) { try await $0.confirm(lacking: lacking) }
+        let answer = try await signer.withClient(in: session) {
+            try await $0.confirm(lacking: lacking, remarkingOn: session.output)
+        }
         let lines = answer.list("confirmed").map {
             "Confirmed for \($0.text("address") ?? "an address"), which takes new ids again. "
                 + "The cause was: \($0.text("doubt") ?? "")"
@@ -162,6 +165,23 @@ extension LackingTransactions: EnumerableFlag {
         case .resend: "Send this node the transactions that went to another one. Never after a rehearsal on a fork."
         case .reset:
             "Give up the transactions that the node lacks, after a reset or a rehearsal. Never if it only lags."
+        }
+    }
+}
+
+extension SignerClient {
+    static let expiryRemark = "Waiting until the transactions from before the restore have expired. That takes minutes."
+
+    /// Waits out the expiry on Solana and Tron.
+    func confirm(lacking: LackingTransactions? = nil, remarkingOn output: CommandOutput) async throws -> JSONValue {
+        var hasRemarked = false
+        while true {
+            do {
+                return try await confirm(lacking: lacking)
+            } catch let refusal as SignerRefusal where refusal.awaitsExpiry {
+                if !exchange(&hasRemarked, with: true) { output.remark(Self.expiryRemark) }
+                try await Task.sleep(for: .seconds(1))
+            }
         }
     }
 }

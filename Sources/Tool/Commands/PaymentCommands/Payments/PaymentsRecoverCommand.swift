@@ -45,9 +45,7 @@ struct PaymentsRecoverCommand: ToolCommand {
             throw CommandFailure.failed("The audit log \(missing.quoted) does not exist.")
         }
         return try await signer.withClient(in: session) { client in
-            let accounts = try await client.recover([])
-            session.output.remark("The signer makes no payments until this recovery is complete.")
-            var log = LoggedPayments(chainID: accounts.text("chain_id") ?? "", addresses: accounts.texts("addresses"))
+            var log = LoggedPayments(accounts: try await begin(at: client, in: session))
             var obstacles = try await readLogs(into: &log, in: session)
             var conflicts: Set<String> = []
             for page in log.pages(of: SignerClient.recoveryPage) + [[]] {
@@ -65,9 +63,25 @@ struct PaymentsRecoverCommand: ToolCommand {
                     (obstacle.text("error") ?? "") + (obstacle.text("hint").map { " Hint: \($0)." } ?? "")
                 }
             }
-            let unsettled = try await unsettled(at: client, among: log.addresses)
+            let unsettled = try await unsettled(at: client, among: log.accounts.map(\.address))
             try report(log, unsettled: unsettled, conflicts: conflicts.sorted(), obstacles: obstacles, in: session)
             return obstacles.isEmpty && !unsettled.contains { $0.state == .outcomeUnknown } ? .done : .failed
+        }
+    }
+
+    /// Stops the signer. A gateway can have a lost request signed late, so the log is read only after its expiry.
+    private func begin(at client: SignerClient, in session: CommandSession) async throws -> [LoggedPayments.Account] {
+        var answer = try await client.recover([])
+        session.output.remark("The signer makes no payments until this recovery is complete.")
+        if answer.member("awaits_expiry") == .bool(true) { session.output.remark(SignerClient.expiryRemark) }
+        while answer.member("awaits_expiry") == .bool(true) {
+            try await Task.sleep(for: .seconds(1))
+            answer = try await client.recover([])
+        }
+        return answer.list("accounts").compactMap { account in
+            guard let chain = account.text("chain_id").flatMap(ChainName.init), let address = account.text("address")
+            else { return nil }
+            return LoggedPayments.Account(network: chain.network, chainID: chain.id, address: address)
         }
     }
 

@@ -70,8 +70,7 @@ struct Payout {
             }
             guard try await wait(&timeLeft, while: { $0.queued.count >= Self.mostQueued }) else { return }
             do {
-                let sender = plan.checked.from
-                record(try await patiently { try await client.pay(item.request, from: sender) }, at: place)
+                record(try await patiently { try await client.pay(item.request, from: item.entry.from) }, at: place)
             } catch let refusal as SignerRefusal where refusal.isOfOnePayment {
                 progress[place] = .refused(refusal)
             }
@@ -150,8 +149,9 @@ struct Payout {
         let hasProgress =
             payment.state != .stuck && payment.explanation != nil && before?.explanation != payment.explanation
         if isNews || hasProgress { return tell(payment, of: plan.items[place]) }
-        if !plan.isList, let bump = payment.transaction, bump != before?.transaction {
-            output.remark("Its price is raised. The transaction \(bump) takes the place of the one before.")
+        if !plan.isList, let new = payment.transaction, new != before?.transaction {
+            let cause = payment.json.member("nonce") == nil ? "Its transaction has expired" : "Its price is raised"
+            output.remark("\(cause). The transaction \(new) takes the place of the one before.")
         }
     }
 

@@ -20,7 +20,10 @@ struct PayoutPlan {
 
         /// With the address that was shown, so that a change of the rules cannot move the name meanwhile.
         var request: PaymentList.Row {
-            PaymentList.Row(number: row.number, id: row.id, to: entry.to, amount: entry.amount, note: row.note)
+            var request = PaymentList.Row(
+                number: row.number, id: row.id, to: entry.to, amount: entry.amount, note: row.note)
+            request.network = entry.chain.word
+            return request
         }
 
         var receiver: String { entry.name.map { "\($0.quoted), \(entry.to)" } ?? entry.to }
@@ -46,7 +49,7 @@ struct PayoutPlan {
                 faults.append(PaymentList.Fault(row: row.number, Self.sentence(refusal, about: row)))
             case .success(let entry):
                 let item = Item(row: row, entry: entry)
-                if let contradiction = Self.contradiction(in: item, checked) {
+                if let contradiction = Self.contradiction(in: item) {
                     faults.append(PaymentList.Fault(row: row.number, contradiction))
                 } else if item.isDue, entry.forecast == Reason.notPermitted.rawValue {
                     faults.append(PaymentList.Fault(row: row.number, entry.explanation ?? "No rule permits this."))
@@ -58,21 +61,19 @@ struct PayoutPlan {
         faults.sort { $0.row < $1.row }
     }
 
-    /// What a row says about its chain, its sender and its token must be what the signer would do.
-    private static func contradiction(in item: Item, _ checked: CheckedList) -> String? {
-        let chainID = checked.json.text("chain_id") ?? "?"
-        let chain = EVMChain.all.first { "\($0.identifier)" == chainID }
-        func plain(_ text: String) -> String { text.lowercased().filter { $0.isLetter || $0.isNumber } }
-        let names = [chainID, "eip155:\(chainID)", chain?.word, chain?.name, chain.map { "\($0.word) mainnet" }]
-        if let network = item.row.network, !names.contains(where: { $0.map(plain) == plain(network) }) {
-            return "It names the network \(network.shown), but the signer is on \(chain?.name ?? "chain \(chainID)")."
+    /// What a row says about its sender and its token must be what the signer would do.
+    private static func contradiction(in item: Item) -> String? {
+        // Only the addresses of EVM chains are the same in any case.
+        func isSame(_ one: String, _ other: String) -> Bool {
+            one == other || item.entry.chain.network == .ethereum && one.lowercased() == other.lowercased()
         }
-        if let sender = item.row.sender, sender.lowercased() != checked.from.lowercased() {
-            return "It names the sender \(sender.shown), but \(checked.from) would pay. Choose the sender with --from."
+        if let sender = item.row.sender, !isSame(sender, item.entry.from) {
+            return
+                "It names the sender \(sender.shown), but \(item.entry.from) would pay. Choose the sender with --from."
         }
-        guard item.entry.forecast != nil, let token = item.row.token,
-            token.lowercased() != item.entry.token?.lowercased() ?? ""
-        else { return nil }
+        guard item.entry.forecast != nil, let token = item.row.token, !isSame(token, item.entry.token ?? "") else {
+            return nil
+        }
         return "It names \(token.isEmpty ? "no token" : "the token \(token.shown)"), but in the rules "
             + "\(item.entry.amount.shown) is \(item.entry.token.map { "of the token \($0)" } ?? "of the chain's coin")."
     }
@@ -82,6 +83,7 @@ struct PayoutPlan {
         var sentence = refusal.sentence
         for (field, noun, value) in [
             ("id", "id", row.id), ("to", "receiver", row.to), ("amount", "amount", row.amount),
+            ("chain", "chain", row.network ?? ""),
         ] {
             let subject = "The field \"\(field)\""
             if sentence.hasPrefix(subject) {
@@ -90,6 +92,14 @@ struct PayoutPlan {
         }
         guard let hint = refusal.json.text("hint") else { return sentence }
         return "\(sentence) Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")"
+    }
+
+    /// The addresses that pay.
+    var senders: [String] { chains.compactMap { $0.text("from") } }
+
+    /// A signer of an earlier release describes its one chain in the response itself.
+    private var chains: [JSONValue] {
+        checked.json.member("chains") == nil ? [checked.json] : checked.json.list("chains")
     }
 
     var hasWork: Bool { items.contains(where: \.isDue) }
@@ -105,7 +115,7 @@ struct PayoutPlan {
         throw .failed(
             "This needs \(short.text("amount") ?? "more"), but the wallet has \(short.text("balance") ?? "less"). "
                 + "Nothing was paid.",
-            hint: "Fund \(checked.from), then run the command again.")
+            hint: "Fund \(short.text("from") ?? senders.joined(separator: " or ")), then run the command again.")
     }
 
     private static func isShort(_ comparison: JSONValue) -> Bool { comparison.member("enough") != .bool(true) }
@@ -117,7 +127,8 @@ struct PayoutPlan {
         guard isList else { return [] }
         let rows = items.map { item in
             let state = item.isDue ? item.entry.forecast : item.entry.payment?.state.rawValue
-            return [item.row.id.quoted, item.entry.amount, item.receiver, state ?? "", item.row.note?.quoted ?? ""]
+            let amount = chains.count > 1 ? "\(item.entry.amount) on \(item.entry.chain)" : item.entry.amount
+            return [item.row.id.quoted, amount, item.receiver, state ?? "", item.row.note?.quoted ?? ""]
         }
         return ([["ID", "AMOUNT", "TO", "STATE", "NOTE"]] + rows).inColumns + [""]
     }
@@ -125,13 +136,7 @@ struct PayoutPlan {
     var lines: [String] {
         var page = LabelledLines()
         if isList { addList(to: &page) } else if let item = items.first { add(item, to: &page) }
-        page.add("From", "\(checked.from) on chain \(checked.json.text("chain_id") ?? "?")")
-        for total in checked.json.list("totals") {
-            let (amount, balance) = (total.text("amount") ?? "?", total.text("balance") ?? "?")
-            let text = isList ? "\(amount), of a balance of \(balance)" : balance
-            page.add(isList ? "Total" : "Balance", text + (Self.isShort(total) ? ": NOT ENOUGH" : ""))
-        }
-        if hasWork { page.add("Fees", fees) }
+        for chain in chains { add(chain: chain, to: &page) }
         for budget in checked.json.list("budgets") {
             let left = budget.text("left").map { "\($0) left of" } ?? "NO GRANT for"
             page.add(
@@ -141,6 +146,18 @@ struct PayoutPlan {
         }
         addForecasts(to: &page)
         return page.lines
+    }
+
+    private func add(chain: JSONValue, to page: inout LabelledLines) {
+        let name = chain.text("chain_id").flatMap(ChainName.init)
+        page.add("From", "\(chain.text("from") ?? "?") on \(name?.description ?? "an unknown chain")")
+        let totals = checked.json.list("totals").filter { $0.text("chain") == chain.text("chain") }
+        for total in totals {
+            let (amount, balance) = (total.text("amount") ?? "?", total.text("balance") ?? "?")
+            let text = isList ? "\(amount), of a balance of \(balance)" : balance
+            page.add(isList ? "Total" : "Balance", text + (Self.isShort(total) ? ": NOT ENOUGH" : ""))
+        }
+        if hasWork, !totals.isEmpty { page.add("Fees", Self.fees(on: chain)) }
     }
 
     private func add(_ item: Item, to page: inout LabelledLines) {
@@ -159,8 +176,8 @@ struct PayoutPlan {
         if !otherColumns.isEmpty { page.add("Not read", otherColumns.map(\.shown).joined(separator: ", ")) }
     }
 
-    private var fees: String {
-        guard let fees = checked.json.member("fees"), let amount = fees.text("amount") else {
+    private static func fees(on chain: JSONValue) -> String {
+        guard let fees = chain.member("fees"), let amount = fees.text("amount") else {
             return "unknown: the node expects a payment to fail"
         }
         let warning = Self.isShort(fees) ? ", but ONLY \(fees.text("balance") ?? "less") is left for them" : ""

@@ -3,6 +3,7 @@
 
 import CommandKit
 import Contract
+import Networks
 import Session
 import Signer
 import TextFormats
@@ -49,6 +50,9 @@ extension ReportedPayment {
             guard let request = inboxRequest else { return stop }
             return (stop.map { "\($0). " } ?? "") + "Approvers run: renclave inbox approve \(request.shellWord)"
         case .stuck where isCancelling: return "It can still be mined. Do not pay again until its state is cancelled."
+        case .stuck where hasExpiredTooOften: return "To try three more times, run the same command again."
+        case .stuck where chain?.network != .ethereum:
+            return "It may be paid, so do not pay it under another id."
         case .stuck:
             return
                 "It can still be mined, so do not pay it under another id. If the wallet lacks funds, fund it. If the "
@@ -73,7 +77,7 @@ extension ReportedPayment {
         add("", [.sent, .mined, .cancelled].contains(state) && !isCancelling ? nil : "It \(words)")
         add("Amount", json.text("amount"))
         add("To", receiver)
-        add("From", "\(json.text("from") ?? "?") on chain \(json.text("chain_id") ?? "?")")
+        add("From", "\(json.text("from") ?? "?") on \(chain?.description ?? "an unknown chain")")
         add("Note", json.text("note")?.quoted)
         add("Created", json.text("created"))
         add("Nonce", json.integer("nonce").map { "\($0)" })

@@ -22,11 +22,12 @@ struct SendCommand: ToolCommand {
             once, so after any failure, run the same command again. The exit status is 0 only if all are mined.
 
             It pays through a running renclave signer, whose URL is in RENCLAVE_SIGNER, or itself with --node and \
-            --wallet.
+            --wallet. It pays on EVM chains, Solana and Tron. For Bitcoin and other chains, use renclave wallet sign.
             """,
         examples: [
             "renclave send 2500 USDC --to Northwind --id INV-0007",
             #"renclave send 0.5 ETH --to Northwind --id INV-0008 --note "May rent""#,
+            "renclave send 500 USDT --to Acme --id INV-0009 --chain tron",
             "renclave send --file payouts.csv --dry-run",
         ])
 
@@ -51,6 +52,12 @@ struct SendCommand: ToolCommand {
 
     @Option(help: ArgumentHelp("Which of the signer's addresses pays. (default: its first)", valueName: "address"))
     var from: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The chain, such as base, solana or tron. (default: the only one that fits the recipient and the asset)",
+            valueName: "name"))
+    var chain: String?
 
     @Flag(help: "Check and show the payments, and pay nothing.")
     var dryRun = false
@@ -82,7 +89,8 @@ struct SendCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let list = try list(in: session)
+        var list = try list(in: session)
+        if let chain { list.require(chain: chain) }
         do {
             return try await signer.withClient(in: session) { try await send(list, through: $0, in: session) }
         } catch  where !list.faults.isEmpty && !(error is BadRows) {
@@ -139,7 +147,7 @@ struct SendCommand: ToolCommand {
         beside plan: PayoutPlan, through client: SignerClient, on output: CommandOutput
     ) async throws {
         let own = Set(plan.items.map(\.row.id))
-        let others = try await client.paymentsAtRest(from: plan.checked.from).filter { !own.contains($0.handle ?? "") }
+        let others = try await client.paymentsAtRest(from: plan.senders).filter { !own.contains($0.handle ?? "") }
         guard !others.isEmpty else { return }
         output.remark("This also carries on these open payments of the journal. To stop one: renclave payments cancel")
         for line in ([ReportedPayment.headings] + others.map(\.cells)).inColumns { output.remark("  \(line)") }
@@ -151,7 +159,7 @@ struct SendCommand: ToolCommand {
         guard obstacle.needsConfirmation, session.input.isTerminal, !yes else { throw obstacle }
         for line in [obstacle.sentence, SignerAccessOptions.doubt] { session.output.remark(line) }
         try Confirmation.ask("Have you checked that?", isGiven: false, in: session)
-        _ = try await client.confirm()
+        _ = try await client.confirm(remarkingOn: session.output)
     }
 
     /// Names every bad row.

@@ -83,14 +83,14 @@ struct SignerAccessOptions: ParsableArguments {
     /// The options with which another command reaches the same signer. URLs hold secrets, so `URL` stands for them.
     var repeated: String {
         let given: [(name: String, value: String?)] = [
-            ("signer", running.signer.map { _ in "URL" }), ("node", node.node.first.map { _ in "URL" }),
+            ("signer", running.signer.map { _ in "URL" }),
             ("wallet", wallet), ("type", derived.seedTypes.first), ("data", derived.seedData.first),
             ("strength", derived.strength.map { "\($0.rawValue)" }), ("passphrase-file", derived.passphraseFile),
             ("node-header-file", node.nodeHeaderFile.first), ("path", path), ("state", journal.state),
             ("max-fee", journal.maxFee),
             ("caller", access.caller.caller), ("quorum", access.own.quorum), ("url", access.gateway.url),
         ]
-        return given.compactMap { name, value in value.map { " --\(name) \($0.shellWord)" } }.joined()
+        return node.repeated + given.compactMap { name, value in value.map { " --\(name) \($0.shellWord)" } }.joined()
     }
 
     private func options(in session: CommandSession) async throws -> SignerOptions {
@@ -105,7 +105,7 @@ struct SignerAccessOptions: ParsableArguments {
         options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, in: session)
-        guard !options.nodes.isEmpty else { throw missing }
+        guard !options.chains.isEmpty else { throw missing }
         try journal.apply(to: &options, in: session)
         return options
     }

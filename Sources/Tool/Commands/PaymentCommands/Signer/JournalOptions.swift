@@ -20,7 +20,7 @@ struct JournalOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The highest fee of a payment, such as \"0.02 ETH\". With it, approvals outlive the nonce.",
+            "The highest fee of a payment on EVM chains, such as \"0.02 ETH\". With it, approvals outlive the nonce.",
             valueName: "amount"))
     var maxFee: String?
 
@@ -60,7 +60,7 @@ struct JournalOptions: ParsableArguments {
 
     /// Call it after ``NodeOptions/apply(to:in:)``.
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
-        guard maxFee == nil || !options.nodes.isEmpty else { throw .misuse("--max-fee needs --node.") }
+        guard maxFee == nil || !options.chains.isEmpty else { throw .misuse("--max-fee needs --node.") }
         options.maxFee = maxFee.flatMap(FeeCap.init)
         options.sending.state = Self.directory(named: state, in: session)
         options.sending.bumps = bump

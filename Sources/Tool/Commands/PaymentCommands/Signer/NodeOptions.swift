@@ -4,19 +4,20 @@
 import ArgumentParser
 import CommandKit
 import Intent
+import Networks
 import Session
 import Signer
 import TextFormats
 
-/// The Ethereum nodes of a signer, and their chain.
+/// The nodes of a signer, and their chains.
 struct NodeOptions: ParsableArguments {
     private static let urlVariable = "RENCLAVE_NODE"
     private static let headerVariable = "RENCLAVE_NODE_HEADER"
 
     @Option(
         help: ArgumentHelp(
-            "An Ethereum node, which gets transactions and all calls that need no key. Repeat it for failover. "
-                + "(default: the URLs in \(urlVariable))",
+            "A node, as CHAIN=URL, such as base=URL, solana=URL or tron=URL. A bare URL is that of an EVM node. "
+                + "Repeat it for more chains, or for failover. (default: the URLs in \(urlVariable))",
             valueName: "url"))
     var node: [String] = []
 
@@ -40,29 +41,67 @@ struct NodeOptions: ParsableArguments {
         }
     }
 
-    /// Leaves `options.nodes` empty if neither the option nor the variable names a node.
+    /// The option with which another command reaches the same nodes. URLs hold secrets, so `URL` stands for them.
+    var repeated: String {
+        var names: [String] = []
+        for name in node.map({ Self.parts(of: $0).name.map { "\(ChainName(String($0))?.word ?? "CHAIN")=" } ?? "" })
+        where !names.contains(name) {
+            names.append(name)
+        }
+        return names.map { " --node \($0)URL" }.joined()
+    }
+
+    /// Leaves `options.chains` empty if neither the option nor the variable names a node.
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
-        options.nodes = try addresses(in: session)
+        options.chains = try chains(in: session)
         options.nodeTimeLimit = .seconds(nodeTimeout)
         options.chainID = chainId.map { Amount($0) }
+        let named = options.chains.compactMap(\.chain)
+        let namesEVM = named.contains { $0.network == .ethereum }
+        guard !namesEVM || named.count == options.chains.count, !namesEVM || chainId == nil else {
+            throw .misuse(
+                "If one EVM node has its chain's name, a bare URL and --chain-id are unclear.",
+                hint: "Give each node as --node CHAIN=URL.")
+        }
+        // The audit log and the rules can't tell their test networks apart.
+        let others = named.map(\.network).filter { $0 != .ethereum }
+        guard Set(others).count == others.count else {
+            throw .misuse("A signer serves only one network of Solana, and one of Tron.")
+        }
+    }
+
+    /// A URL can have `=` only after its scheme.
+    private static func parts(of text: String) -> (name: Substring?, url: String) {
+        let name = text.prefix { $0 != "=" && $0 != "/" }
+        return text[name.endIndex...].hasPrefix("=") ? (name, String(text[name.endIndex...].dropFirst())) : (nil, text)
     }
 
     /// No message repeats the URL or a header, because both may hold a key.
-    private func addresses(in session: CommandSession) throws(CommandFailure) -> [NodeAddress] {
-        let inVariable = (session.environment(Self.urlVariable) ?? "").split(whereSeparator: \.isWhitespace).map(
-            String.init)
-        let urls = node.isEmpty ? inVariable : node
-        guard nodeHeaderFile.count <= urls.count else { throw .misuse("--node-header-file needs --node.") }
-        var addresses: [NodeAddress] = []
-        for (place, url) in urls.enumerated() {
+    private func chains(in session: CommandSession) throws(CommandFailure) -> [ChainNodes] {
+        let inVariable = (session.environment(Self.urlVariable) ?? "").split(whereSeparator: \.isWhitespace)
+        let given = node.isEmpty ? inVariable.map(String.init) : node
+        guard nodeHeaderFile.count <= given.count else { throw .misuse("--node-header-file needs --node.") }
+        var chains: [ChainNodes] = []
+        for (place, text) in given.enumerated() {
+            let (name, url) = Self.parts(of: text)
+            let chain = name.flatMap { ChainName(String($0)) }
+            guard name == nil || chain != nil else {
+                throw .misuse(
+                    "The name before a node's URL is not a chain that the signer pays on.",
+                    hint: "Use \(ChainName.examples). For Bitcoin and other chains, it only signs.")
+            }
             guard var address = NodeAddress(url) else { throw .misuse("The node's URL \(NodeAddress.rule).") }
             if !node.isEmpty, address.hasPassword {
                 session.output.remark("Warning: Other users can see the password in --node. Use \(Self.urlVariable).")
             }
             try address.addHeaders(try headerText(forNode: place, in: session))
-            addresses.append(address)
+            if let known = chains.firstIndex(where: { $0.chain == chain }) {
+                chains[known].nodes.append(address)
+            } else {
+                chains.append(ChainNodes(chain, nodes: [address]))
+            }
         }
-        return addresses
+        return chains
     }
 
     /// One provider must not get the key for another.

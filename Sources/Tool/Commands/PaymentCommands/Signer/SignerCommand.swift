@@ -6,6 +6,7 @@ import CommandKit
 import GatewayAccess
 import Logging
 import Members
+import Networks
 import Protocol
 import Session
 import Settings
@@ -13,6 +14,7 @@ import Signer
 import StructuredLog
 import TextFormats
 import Wallets
+import WebhookSigning
 
 /// `renclave signer`
 struct SignerCommand: ToolCommand {
@@ -24,8 +26,11 @@ struct SignerCommand: ToolCommand {
             """,
         examples: [
             "renclave signer hot.wallet --caller payouts.pem --node http://127.0.0.1:8545",
+            "renclave signer hot.wallet --node solana=http://127.0.0.1:8899 --node tron=http://127.0.0.1:8092",
             #"renclave signer hot.wallet --wait 600 --max-fee "0.02 ETH""#,
         ])
+
+    private static let webhookVariable = "RENCLAVE_SIGNER_WEBHOOK"
 
     @OptionGroup var wallets: SignerWalletOptions
 
@@ -55,8 +60,21 @@ struct SignerCommand: ToolCommand {
     @Option(help: ArgumentHelp("If people must approve a call: how long it waits for them.", valueName: "seconds"))
     var wait: UInt32 = 0
 
-    @Flag(help: "Refuse eth_sendTransaction without a payment_id. ethers and viem drop that field silently.")
+    @Flag(
+        help: ArgumentHelp(
+            "Refuse eth_sendTransaction without a payment_id, which ethers and viem drop silently, and refuse to sign "
+                + "a payment_id for a second transaction."))
     var requireId = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Post each change of a payment to this URL. (default: \(Self.webhookVariable))", valueName: "url"))
+    var webhook: String?
+
+    @Option(
+        help: ArgumentHelp("The secret that signs those events, which is created if missing.", valueName: "file"),
+        completion: .file())
+    var webhookSecretFile: String?
 
     @OptionGroup var journal: JournalOptions
     @OptionGroup var access: WalletClientOptions
@@ -96,14 +114,36 @@ struct SignerCommand: ToolCommand {
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, in: session)
         try journal.apply(to: &options, in: session)
-        if wait > 0, !options.nodes.isEmpty, options.maxFee == nil {
+        if wait > 0, options.chains.contains(where: { $0.chain?.network ?? .ethereum == .ethereum }),
+            options.maxFee == nil
+        {
             session.output.remark(
                 "Warning: Without --max-fee, a payment that waits loses its approvals to the next one.")
         }
         options.sending.requiresID = requireId
+        options.webhook = try webhookTarget(hasNode: !options.chains.isEmpty, in: session)
         options.result = result
         options.wait = .seconds(wait)
         return options
+    }
+
+    private func webhookTarget(hasNode: Bool, in session: CommandSession) throws(CommandFailure) -> WebhookTarget? {
+        guard let url = webhook ?? session.environment(Self.webhookVariable).flatMap({ $0.isEmpty ? nil : $0 }) else {
+            guard webhookSecretFile == nil else { throw .misuse("--webhook-secret-file needs --webhook.") }
+            return nil
+        }
+        guard let file = webhookSecretFile, hasNode else {
+            throw .misuse("--webhook needs --node and --webhook-secret-file.")
+        }
+        guard NodeAddress(url) != nil else { throw .misuse("The webhook's URL \(NodeAddress.rule).") }
+        if !MemberFiles.exists(file) {
+            let line = Array("whsec_\(Base64.encode(try AttestationNonce.fresh()))\n".utf8)
+            try FileBatch.write(line.span, to: file, mode: 0o600, force: false, remarkingOn: session.output)
+        }
+        guard let secret = WebhookSecret(file: try MemberFiles.read(file, "webhook's secret", in: session)) else {
+            throw .misuse("The file in --webhook-secret-file \(WebhookSecret.rule).")
+        }
+        return WebhookTarget(url: url, secret: secret)
     }
 
     static func newToken() throws(CommandFailure) -> String {

@@ -8,7 +8,7 @@ import Protocol
 package import Session
 import TextFormats
 
-/// The URL of an Ethereum node, and the headers for it. All but the host may hold a key, so messages name only that.
+/// The URL of a node, and the headers for it. All but the host may hold a key, so messages name only that.
 package struct NodeAddress: Sendable {
     package static let rule =
         "must be http:// or https:// and a host, with an optional user:password@, port, path and query. "
@@ -63,8 +63,11 @@ package struct NodeAddress: Sendable {
         }
     }
 
-    func request(posting body: [UInt8]) -> JSONRequest {
-        var request = JSONRequest(target, posting: body)
+    /// - Parameter path: goes between the URL's own path and its query.
+    func request(posting body: [UInt8], to path: String? = nil) -> JSONRequest {
+        let own = target.prefix { $0 != "?" }
+        let longer = path.map { "\(own)\(own.hasSuffix("/") ? "" : "/")\($0)\(target[own.endIndex...])" }
+        var request = JSONRequest(longer ?? target, posting: body)
         for (name, value) in headers { request.headers.replaceOrAdd(name: name, value: value) }
         return request
     }

@@ -75,10 +75,33 @@ struct Node: Sendable {
             ("jsonrpc", .text("2.0")), ("id", WrittenJSON(.number(1))), ("method", .text(method)),
             ("params", parameters ?? .list([])),
         ])
+        return try await send(address.request(posting: body.bytes), claim)
+    }
+
+    /// A call of an API that has a path for each method.
+    func post(_ request: JSONValue, to path: String) async throws(SignerError) -> [UInt8] {
+        let claim = AnswerBudget.Claim(on: budget, for: .signer)
+        defer { withExtendedLifetime(claim) {} }
+        let reply = try await send(address.request(posting: request.compact(), to: path), claim)
+        if reply.status == 404 { throw unavailable("does not serve \(path). Its URL must lead to that path too") }
+        guard reply.status == 200 else { throw unavailable(Self.flaw(of: reply)) }
+        return reply.body
+    }
+
+    /// Reads a result that must be there.
+    func parsed<Value>(
+        _ result: JSONNode?, of method: String, _ parse: (JSONNode) throws -> Value
+    ) throws(SignerError) -> Value {
+        guard let result, case .success(let value) = Result(catching: { try parse(result) }) else {
+            throw unavailable("sent a response to \(method) that the signer cannot read")
+        }
+        return value
+    }
+
+    private func send(_ request: JSONRequest, _ claim: AnswerBudget.Claim) async throws(SignerError) -> HTTPReply {
         do {
             return try await http.send(
-                address.request(posting: body.bytes), to: address.server.origin, within: timeLimit,
-                hasRoom: { claim.grow(to: $0) })
+                request, to: address.server.origin, within: timeLimit, hasRoom: { claim.grow(to: $0) })
         } catch is NoRoomForAnswer {
             throw SignerError(
                 .failed, .busy, "The signer dropped the node's answer, because it holds too many long answers.",

@@ -4,14 +4,15 @@
 import Chains
 import Contract
 import Intent
+import Networks
 import Synchronization
 
-/// The signer's nodes, for failover. All calls go to one of them until that fails or falls behind.
+/// The signer's nodes for one chain, for failover. All calls go to one of them until that fails or falls behind.
 final class Nodes: Sendable {
     private struct State {
         var preferred = 0
         /// That of the first node that has told it. No other node may differ.
-        var chainID: Amount?
+        var chain: ChainName?
         var genesis: [UInt8]?
         var verified: Set<Int> = []
         /// The newest block that the preferred node has shown, and since when.
@@ -22,26 +23,33 @@ final class Nodes: Sendable {
     private static let longestStandstill = Duration.seconds(30)
 
     let all: [Node]
-    /// `--chain-id`.
-    private let named: Amount?
+    /// By `--node NAME=URL` or `--chain-id`. Only an EVM chain can be without.
+    private let named: ChainName?
     private let state = Mutex(State())
 
     /// - Parameter all: at least one.
-    init(_ all: [Node], chainID: Amount?) {
+    init(_ all: [Node], on chain: ChainName?) {
         self.all = all
-        named = chainID
+        named = chain
     }
 
+    var network: Network { named?.network ?? .ethereum }
     var origins: [String] { all.map(\.origin) }
+    /// As the command line or a node has said, without asking.
+    var expectedChain: ChainName? { named ?? state.withLock { $0.chain } }
 
-    /// What a node has said, without asking.
-    var knownChainID: Amount? { state.withLock { $0.chainID } }
+    /// Asks a node only if the command line names no chain.
+    func name() async throws(SignerError) -> ChainName {
+        if let named { named } else { try await chain() }
+    }
 
-    /// Each node is asked once, so it cannot move the signer to another chain later.
-    func chainID() async throws(SignerError) -> Amount {
-        if let known = knownChainID { return known }
+    /// The chain by a node's word. Each node is asked once, so it cannot move the signer to another chain later.
+    func chain() async throws(SignerError) -> ChainName {
+        if let known = state.withLock({ $0.chain }) { return known }
         try await withFailover { _ in }
-        guard let known = knownChainID else { throw SignerError(.nodeUnavailable, "No node tells its chain.") }
+        guard let known = state.withLock({ $0.chain }) else {
+            throw SignerError(.nodeUnavailable, "No node tells its chain.")
+        }
         return known
     }
 
@@ -75,7 +83,8 @@ final class Nodes: Sendable {
                 offset += 1
                 if offset < all.count, repeats || !hasBegun { continue }
                 // A fallback on another chain says nothing about the call, so it must not reject a payment.
-                throw hasBegun || knownChainID == nil ? error : SignerError(.nodeUnavailable, error.sentence)
+                throw hasBegun || state.withLock({ $0.chain == nil })
+                    ? error : SignerError(.nodeUnavailable, error.sentence)
             }
         }
     }
@@ -117,53 +126,34 @@ final class Nodes: Sendable {
     private func verify(_ place: Int) async throws(SignerError) {
         guard !state.withLock({ $0.verified.contains(place) }) else { return }
         let node = all[place]
-        let stated = try await node.number("eth_chainId", bits: 64)
-        if let named, stated != named {
-            throw SignerError(.failed, .badChainID, "The node is on chain \(stated), but --chain-id says \(named).")
-        }
-        let genesis = all.count > 1 ? try await node.header(of: .number(0))?.hash : nil
+        let stated = try await statedChain(of: node)
+        let genesis = all.count > 1 && network == .ethereum ? try await node.header(of: .number(0))?.hash : nil
         try state.withLock { state throws(SignerError) in
             let hasOtherGenesis = genesis != nil && state.genesis != nil && genesis != state.genesis
-            guard state.chainID ?? stated == stated, !hasOtherGenesis else {
+            guard state.chain ?? stated == stated, !hasOtherGenesis else {
                 throw SignerError(
                     .failed, .badChainID,
                     "The node at \(node.origin) is on another chain than the signer's other nodes.")
             }
-            state.chainID = stated
+            state.chain = stated
             state.genesis = state.genesis ?? genesis
             state.verified.insert(place)
         }
     }
-}
 
-/// The chain for which the signer signs transactions: that of `--chain-id` and of the nodes, or else any.
-struct ChainIdentity: Sendable {
-    let named: Amount?
-    let nodes: Nodes?
-
-    /// nil if there is neither an option nor a node.
-    func number() async throws(SignerError) -> Amount? {
-        guard let nodes else { return named }
-        return try await nodes.chainID()
-    }
-
-    /// Refuses another chain.
-    func require(_ wanted: Amount) async throws {
-        guard let number = try await number(), number != wanted else { return }
-        throw RequestError(
-            .badChainID, field: "transaction.chainId",
-            message: "This is for chain \(wanted), but the signer is on chain \(number).",
-            hint: "start one signer for each chain")
-    }
-
-    /// Adds the chain to a transaction without one, and refuses another.
-    func completing(_ fields: TransactionFields) async throws -> TransactionFields {
-        var fields = fields
-        if let given = fields["chainId"] {
-            try await require(given.quantity())
-        } else if let number = try await number() {
-            fields.add("chainId", number)
+    private func statedChain(of node: Node) async throws(SignerError) -> ChainName {
+        let stated: ChainName? =
+            switch network.family {
+            case .solana: try await node.solanaCluster()
+            case .tron: try await node.tronNetwork()
+            default: ChainName(evm: try await node.number("eth_chainId", bits: 64))
+            }
+        guard let stated, named ?? stated == stated else {
+            let actual = stated.map { $0.evmID == nil ? $0.id : "chain \($0.id)" } ?? "an unknown network"
+            throw SignerError(
+                .failed, .badChainID,
+                "The node at \(node.origin) is on \(actual), but the command line says \(named?.id ?? "another").")
         }
-        return fields
+        return stated
     }
 }

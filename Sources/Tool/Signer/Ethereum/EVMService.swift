@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import Intent
+import Logging
+import Networks
+import Synchronization
+import TextFormats
+
+/// Payments on an EVM chain.
+final class EVMService: ChainService {
+    typealias Family = EVMFamily
+
+    let context: ChainContext
+    /// nil if the approvals of `eth_sendTransaction` cover the exact bytes.
+    private let maxFee: FeeCap?
+    /// What each wallet that cannot pay needs, in wei.
+    private let needs = Mutex<[EthereumAddress: Amount]>([:])
+
+    init(_ context: ChainContext, maxFee: FeeCap?) {
+        self.context = context
+        self.maxFee = maxFee
+    }
+
+    var newLedger: NonceLedger { NonceLedger(nodes: nodes.origins) }
+
+    func family(of payer: Payer, on chain: ChainName, stored: NonceLedger, at now: Moment) throws -> EVMFamily {
+        let options = context.options
+        let settings = EVMFamily.Settings(
+            nodes: nodes.origins, confirmations: options.confirmations, stuckAfter: options.stuckAfter, maxFee: maxFee)
+        return EVMFamily(
+            address: try EthereumAddress(payer.address.bytes), chainID: chain.evmID ?? .zero, settings: settings,
+            stored: stored)
+    }
+
+    func content(of transaction: EVMTransaction) -> WrittenJSON { .data(transaction.unsigned.encoded()) }
+
+    func signed(_ transaction: EVMTransaction, with signature: [UInt8], by payer: Payer) -> SignedBytes? {
+        let key = EthereumKey(signing: .transaction, transaction.unsigned.encoded(), with: signature)
+        guard key?.address.bytes == payer.address.bytes else { return nil }
+        let signed = SignedTransaction(transaction.unsigned, signature: signature)
+        return SignedBytes(id: signed.hash, bytes: signed.bytes(with: transaction.sidecar))
+    }
+
+    // MARK: The nodes
+
+    func quote(_ request: EVMQuoteRequest, for payer: Payer) async throws -> EVMQuote {
+        do {
+            return try await nodes.withFailover { node throws(SignerError) in try await quote(request, at: node) }
+        } catch {
+            if error.lacksFunds { await noteShortage(of: request.address, for: nil) }
+            throw error
+        }
+    }
+
+    private func quote(_ request: EVMQuoteRequest, at node: Node) async throws(SignerError) -> EVMQuote {
+        let quote: EVMQuote
+        do {
+            quote = try await node.quote(request)
+        } catch {
+            if error.isOfNode, !error.isOfExecution, !error.lacksFunds { nodes.passOver(node) }
+            throw error
+        }
+        if quote.reading.pendingCount < request.finalCount { nodes.passOver(node) }
+        if let balance = quote.reading.balances[nil], let transaction = request.pricing {
+            let price = quote.reading.market.prices(forType: transaction.type).most
+            let needed = price.times(max(quote.gasEstimate ?? .zero, transaction.gas).low)
+            if balance < needed { note(balance, of: request.address, needed: needed) }
+        }
+        return quote
+    }
+
+    func send(_ broadcast: Broadcast<EVMFamily>, from payer: Payer) async -> BroadcastReply {
+        var reply = BroadcastReply()
+        var count = 0
+        do {
+            try await nodes.withFailover { node throws(SignerError) in
+                count += 1
+                reply = await node.broadcast(broadcast.signed, mode: broadcast.mode)
+                if let error = reply.error, !reply.nodeHasIt, error.nodeRejection == nil { throw error }
+            }
+        } catch {
+            reply.error = error
+        }
+        reply.mayHaveSpread = count > 1
+        if reply.error?.lacksFunds == true, let address = try? EthereumAddress(payer.address.bytes) {
+            await noteShortage(of: address, for: broadcast.transaction)
+        }
+        return reply
+    }
+
+    /// All of one survey is from one node.
+    func survey(_ request: EVMSurveyRequest, for payer: Payer) async throws(SignerError) -> EVMSurvey {
+        try await nodes.withFailover { node throws(SignerError) in
+            let survey = await node.survey(request)
+            if let failure = survey.failure, survey.view == nil, failure.isOf(.nodeUnavailable) { throw failure }
+            // Another node may have the receipts that this one lacks.
+            if survey.failure != nil || survey.lookups.contains(where: { $0.receipt == nil }) { nodes.passOver(node) }
+            if let head = survey.view?.head ?? request.unchangedHead { nodes.note(head: head, of: node) }
+            return survey
+        }
+    }
+
+    static func survey(failing error: SignerError) -> EVMSurvey { EVMSurvey(failure: error) }
+
+    func head(of node: Node) async throws(SignerError) -> Int64 { try await node.head() }
+
+    // MARK: People's terms
+
+    static func effect(of transfer: EVMTransfer) -> [UInt8] { transfer.template.effect }
+
+    static func token(of transfer: EVMTransfer) -> [UInt8]? { transfer.template.tokenTransfer?.token.bytes }
+
+    static func recovered(
+        _ logged: LoggedTransfer, on chain: ChainName
+    ) throws -> (effect: [UInt8], transfer: EVMTransfer?) {
+        let transfer = try transfer(of: logged.amount, logged.token, to: logged.recipient, on: chain)
+        return (effect(of: transfer), transfer)
+    }
+
+    func resolve(_ transfers: [NamedTransfer], from payer: Payer) -> [Result<EVMTransfer, SignerError>] {
+        transfers.map { named in
+            Result { try Self.transfer(of: named.amount, named.asset.contract, to: named.recipient, on: named.chain) }
+                .mapError(SignerError.init)
+        }
+    }
+
+    private static func transfer(
+        of amount: Amount, _ token: Address?, to recipient: Address, on chain: ChainName
+    ) throws -> EVMTransfer {
+        try EVMTransfer(
+            chainID: chain.evmID ?? .zero, paying: amount, of: token.map { try EthereumAddress($0.bytes) },
+            to: EthereumAddress(recipient.bytes))
+    }
+
+    func feeSample(for transfer: EVMTransfer, from payer: Payer) async throws -> FeeSample {
+        let sender = try EthereumAddress(payer.address.bytes)
+        return try await nodes.withFailover { node throws(SignerError) in
+            let market = try await node.market(at: node.header(of: .latest), forType: transfer.template.type)
+            var estimate: Amount?
+            do throws(SignerError) {
+                estimate = try await node.estimateGas(of: transfer.template, from: sender)
+            } catch {
+                guard error.isOfNode, error.isOfExecution || error.lacksFunds else { throw error }
+            }
+            let sample = transfer.transaction(nonce: 0, estimate: estimate ?? Gas.ofPlainTransfer, market: market)
+            return FeeSample(
+                limit: sample.gas, price: sample.price, highestFee: estimate == nil ? nil : sample.highestFee)
+        }
+    }
+
+    func content(of transfer: EVMTransfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON {
+        var transaction = transfer.template.with(Prices(most: sample.price, tip: .zero))
+        transaction.gas = sample.limit
+        return .data(transaction.encoded())
+    }
+
+    func balance(of asset: Currency, at node: Node, held payer: Payer) async throws(SignerError) -> Amount? {
+        guard let holder = try? EthereumAddress(payer.address.bytes) else { return nil }
+        guard let contract = asset.contract else { return try await node.balance(of: holder, at: .latest) }
+        guard let token = try? EthereumAddress(contract.bytes) else { return nil }
+        return try await node.balance(of: holder, in: token, at: .latest)
+    }
+}
+
+// MARK: - For operators
+
+extension EVMService {
+    private var logger: Logger { context.monitor.logger }
+
+    var shortPayers: [Address] { needs.withLock { $0.keys.map { Address(bytes: $0.bytes, text: $0.description) } } }
+
+    func recheckShortPayers() async {
+        for (address, needed) in needs.withLock({ $0 }) {
+            if let balance = await balance(of: address) { note(balance, of: address, needed: needed) }
+        }
+    }
+
+    /// Logs a new discrepancy between the journal and the chain.
+    func log(_ family: EVMFamily, after before: NonceLedger) {
+        let ledger = family.stored
+        if let missing = ledger.missing, missing != before.missing {
+            logger.warning(
+                "payments are refused until renclave payments confirm",
+                metadata: ["cause": "\(family.words(for: missing))"])
+        }
+        let isNew = ledger.discrepancy != before.discrepancy || ledger.suspects.isEmpty != before.suspects.isEmpty
+        if isNew, context.journal.isDurable, let cause = family.discrepancySentence {
+            logger.warning(
+                "ids are refused until renclave payments confirm",
+                metadata: ["cause": "\(cause)", "hint": "renclave payments recover finds them in the audit log"])
+        }
+    }
+
+    /// After a node has refused a transaction for lack of funds.
+    private func noteShortage(of address: EthereumAddress, for transaction: EVMTransaction?) async {
+        guard let balance = await balance(of: address) else { return }
+        var needed = transaction?.highestFee ?? Amount(1)
+        // The balance covers all that the transaction shows, so the node counts more, such as a rollup's data fee.
+        if let transaction, balance >= transaction.highestFee + transaction.unsigned.value {
+            needed = balance + Amount(1)
+        }
+        if balance < needed { note(balance, of: address, needed: needed) }
+    }
+
+    private func note(_ balance: Amount, of address: EthereumAddress, needed: Amount) {
+        let isShort = balance < needed
+        let wasShort = needs.withLock { exchange(&$0[address], with: isShort ? needed : nil) != nil }
+        guard isShort != wasShort else { return }
+        logger.log(
+            level: isShort ? .warning : .info, isShort ? "a wallet cannot pay its fees" : "a wallet can pay again",
+            metadata: ["address": "\(address)", "balance_wei": "\(balance)", "needed_wei": "\(needed)"])
+    }
+
+    /// nil if no node tells it.
+    private func balance(of address: EthereumAddress) async -> Amount? {
+        try? await nodes.withFailover { node throws(SignerError) in try await node.balance(of: address, at: .latest) }
+    }
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import TextFormats
+
+/// A change of a payment, as `GET events` and the webhook deliver it.
+struct PaymentEvent: Sendable {
+    let number: Int64
+    /// Its number and random digits, so that no journal mistakes another one's cursor for its own.
+    let id: String
+    let json: WrittenJSON
+}
+
+extension Records {
+    /// Belongs in the transaction that commits the changes.
+    func addEvents<Chain: ChainTypes>(
+        for changes: [Book<Chain>.Change], of account: AccountRow, head: Int64, at now: Moment
+    ) throws {
+        for payment in changes.lazy.filter(\.isNews).map(\.payment) {
+            let sql = "SELECT number FROM payments WHERE account = ? AND key = ?"
+            guard let number: Int64 = try database.run(sql, [account.number, payment.key]).first?["number"] else {
+                throw JournalFault.damaged("a payment has no number")
+            }
+            let entry = JournalEntry(number: number, account: account.number, payment: payment.withoutContent)
+            var report = PaymentReport(entry, of: account, caller: nil)
+            report.head = head
+            try database.run(
+                "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (randomblob(8), ?, ?, ?, ?)",
+                [number, now, payment.state.name, report.json.bytes])
+        }
+    }
+
+    /// The oldest first.
+    func events(after number: Int64, limit: Int64) throws -> [PaymentEvent] {
+        try database.run("SELECT * FROM events WHERE number > ? ORDER BY number LIMIT ?", [number, limit]).map { row in
+            let (number, body): (Int64, [UInt8]) = try (row["number"], row["body"])
+            guard (try? JSONNode(parsing: body)) != nil else { throw JournalFault.damaged("an event is not JSON") }
+            let id = "\(number)-\(Hex.encode(try row["tag"] as [UInt8]))"
+            let json = WrittenJSON.object([
+                ("id", .text(id)), ("type", .text("payment.\((try row["state"] as StateName).rawValue)")),
+                ("timestamp", .text((try row["time_ms"] as Moment).rfc3339)), ("data", WrittenJSON(valid: body)),
+            ])
+            return PaymentEvent(number: number, id: id, json: json)
+        }
+    }
+
+    /// - Throws: unless this journal has written an event with this id.
+    func number(ofEvent id: String) throws -> Int64 {
+        if let number = Int64(id.prefix { $0 != "-" }), number > 0,
+            try events(after: number - 1, limit: 1).first?.id == id
+        {
+            return number
+        }
+        throw SignerError(
+            .unknownCursor, "The journal has no event with this cursor. It may have been lost or restored since.",
+            hint: "start again without after, and handle each payment's state only once")
+    }
+
+    // MARK: The webhook
+
+    /// The last event that a URL has acknowledged. A new URL continues where the others are, or else at the end.
+    func lastDelivered(to url: [UInt8]) throws -> Int64 {
+        try database.run(
+            """
+            INSERT INTO webhooks SELECT ?, coalesce(
+                (SELECT max(delivered) FROM webhooks), (SELECT max(number) FROM events), 0)
+            WHERE true ON CONFLICT DO NOTHING
+            """, [url])
+        guard let row = try database.run("SELECT delivered FROM webhooks WHERE url = ?", [url]).first else {
+            throw JournalFault.damaged("a webhook cannot be added")
+        }
+        return try row["delivered"]
+    }
+
+    func noteDelivery(of event: Int64, to url: [UInt8]) throws {
+        try database.run("UPDATE webhooks SET delivered = ? WHERE url = ?", [event, url])
+    }
+
+    func countOfUndelivered(to url: [UInt8]) throws -> Int64 {
+        let sql = "SELECT count(*) AS count FROM events WHERE number > (SELECT delivered FROM webhooks WHERE url = ?)"
+        return try database.run(sql, [url]).first?["count"] ?? 0
+    }
+}
+
+extension Payment {
+    /// As a report reads it from the journal.
+    fileprivate var withoutContent: Payment<UnreadChain> {
+        let attempts = attempts.map { attempt in
+            let signature: Attempt<UnreadChain>.Signature =
+                switch attempt.signature {
+                case .requested: .requested
+                case .logged(let id): .logged(id)
+                case .sent(let id, _): .sent(id, bytes: nil)
+                }
+            return Attempt<UnreadChain>(
+                slot: attempt.slot, transaction: nil, isCancellation: attempt.isCancellation, signature: signature,
+                status: attempt.status, lifetime: attempt.lifetime)
+        }
+        return Payment<UnreadChain>(
+            key: key, id: id, effect: effect, created: created, note: note, summary: summary, caller: caller,
+            phase: phase, since: since, attempts: attempts)
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import GatewayAccess
+import HTTPClient
+import Logging
+import NIOHTTP1
+import Primitives
+import TextFormats
+package import WebhookSigning
+
+/// Where the signer posts its events.
+package struct WebhookTarget: Sendable {
+    /// The URL can hold a secret, so messages name only its host.
+    let address: NodeAddress
+    let secret: WebhookSecret
+    /// Names it in the journal.
+    let digest: [UInt8]
+
+    /// nil if the URL breaks ``NodeAddress/rule``.
+    package init?(url: String, secret: WebhookSecret) {
+        guard let address = NodeAddress(url) else { return nil }
+        self.address = address
+        self.secret = secret
+        digest = SHA256.digest(Array(url.utf8))
+    }
+}
+
+/// Delivers each event at least once, and in order. An event that is not acknowledged holds up the later ones for as
+/// long as it takes, because a backend must learn every outcome.
+struct EventWebhook: Sendable {
+    private static let timeLimit = Duration.seconds(15)
+    private static let pauses = Duration.milliseconds(250)...Duration.seconds(60)
+    /// The position is stored after so many events. A crash repeats them.
+    private static let pageSize: Int64 = 32
+
+    private let target: WebhookTarget
+    private let journal: Journal
+    private let logger: Logger
+    private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 1 << 20)
+
+    /// Fixes where the deliveries begin, before the signer accepts a payment.
+    init(_ target: WebhookTarget, journal: Journal, logger: Logger) async {
+        self.target = target
+        self.journal = journal
+        self.logger = logger
+        _ = try? await journal.write { try $0.lastDelivered(to: target.digest) }
+    }
+
+    /// nil if the journal can't be read.
+    func backlog() async -> Int64? { try? await journal.read { try $0.countOfUndelivered(to: target.digest) } }
+
+    /// Runs until its task is cancelled.
+    func run() async {
+        var position: Int64?
+        var pauseAfterFailure: Duration?
+        while !Task.isCancelled {
+            var pause = EventFeed.pollInterval
+            do {
+                if try await deliverPage(after: &position) { pause = .zero }
+                if pauseAfterFailure.take() != nil { logger.info("the webhook takes events again") }
+            } catch {
+                if pauseAfterFailure == nil {
+                    let cause = (error as? Undelivered)?.cause ?? SignerError(error).sentence
+                    logger.warning(
+                        "an event is not delivered, and will be sent again",
+                        metadata: ["webhook": "\(target.address.server.text)", "cause": "\(cause)"])
+                }
+                pause = pauseAfterFailure.map { min($0 * 2, Self.pauses.upperBound) } ?? Self.pauses.lowerBound
+                pauseAfterFailure = pause
+            }
+            try? await Task.sleep(for: pause)
+        }
+    }
+
+    /// - Returns: whether there were events.
+    private func deliverPage(after position: inout Int64?) async throws -> Bool {
+        // Signers that share a journal and a URL would mix up the order.
+        guard try journal.lock("webhook-\(Hex.encode(target.digest).prefix(16))") else { return false }
+        let first =
+            if let position { position } else {
+                try await journal.write { try $0.lastDelivered(to: target.digest) }
+            }
+        position = first
+        let events = try await journal.read { try $0.events(after: first, limit: Self.pageSize) }
+        var failure: Undelivered?
+        for event in events where failure == nil {
+            failure = await post(event)
+            if failure == nil { position = event.number }
+        }
+        if let last = position, last > first {
+            try await journal.write { try $0.noteDelivery(of: last, to: target.digest) }
+        }
+        if let failure { throw failure }
+        return !events.isEmpty
+    }
+
+    private func post(_ event: PaymentEvent) async -> Undelivered? {
+        var request = target.address.request(posting: event.json.bytes)
+        let time = "\(Moment.now.milliseconds / 1000)"
+        guard let signature = target.secret.signature(of: event.json.bytes, id: event.id, timestamp: time) else {
+            return Undelivered(cause: "it cannot be signed, for lack of memory")
+        }
+        request.headers.add(contentsOf: [
+            ("webhook-id", event.id), ("webhook-timestamp", time), ("webhook-signature", signature),
+        ])
+        do {
+            let status = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit).status
+            return (200...299).contains(status) ? nil : Undelivered(cause: "the status \(status)")
+        } catch {
+            return Undelivered(
+                cause: error is TimeLimitExceeded ? "no response in time" : target.address.server.cause(of: error))
+        }
+    }
+}
+
+private struct Undelivered: Error {
+    let cause: String
+}

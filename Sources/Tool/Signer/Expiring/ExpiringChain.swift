@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import TextFormats
+
+/// One address on a chain without nonces, whose transactions expire. ``ExpiringFamily`` makes a ``ChainFamily`` of it.
+///
+/// A *mark* is the chain's own measure for expiry: a block height on Solana, and a block's time on Tron. No clock
+/// decides that a transaction is dead.
+protocol ExpiringChain: ChainTypes {
+    /// What a node says about fees and about the account, for one transfer.
+    associatedtype Terms: ExpiringTerms
+
+    /// How far the expiry of the signer's transactions can lie beyond the finalized mark.
+    static var longestLifetime: Int64 { get }
+    /// A transaction with less time left isn't worth its approvals and its share of the budget.
+    static var shortestLifetime: Int64 { get }
+
+    var accountDescription: String { get }
+
+    /// The last mark at which it can be mined.
+    static func expiry(of transaction: Transaction) -> Int64
+
+    /// The fee up to which approvals must hold, in the smallest unit. It covers the payment's later attempts too.
+    static func approvedFee(for transaction: Transaction) -> Amount
+
+    /// Refuses a transfer that would fail.
+    func transaction(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> Transaction
+}
+
+/// What every ``ExpiringChain/Terms`` tells.
+protocol ExpiringTerms: Sendable {
+    var mark: Int64 { get }
+    /// The balances include all transactions up to this block.
+    var block: Int64 { get }
+}
+
+/// What a new transaction is built from.
+struct ExpiringDraft<Chain: ExpiringChain> {
+    let transfer: Chain.Transfer
+    let paymentID: String
+    /// No other attempt of the account has it.
+    let slot: Slot
+    /// How many signed transactions of the payment have expired.
+    let expiredCount: Int
+    /// The account's signed transactions that the balances may not include yet.
+    let inFlight: [Chain.Transaction]
+}
+
+/// The newest finalized block.
+struct Finality: Sendable {
+    let mark: Int64
+    let block: Int64
+    /// nil unless it was requested, and the node could tell.
+    let time: Moment?
+}
+
+/// What a node is asked before a transaction is built.
+enum ExpiringQuoteRequest<Chain: ExpiringChain>: Sendable {
+    case terms(Chain.Transfer, paymentID: String)
+    case finality
+}
+
+/// The response to an ``ExpiringQuoteRequest``.
+enum ExpiringQuote<Chain: ExpiringChain>: Sendable {
+    case terms(Chain.Terms)
+    case finality(Finality)
+}
+
+/// An attempt to look for.
+struct ExpiringLookup<Chain: ExpiringChain>: Sendable {
+    let slot: Slot
+    let paymentID: String
+    /// nil if the journal has only the audit log's entry.
+    let transaction: Chain.Transaction?
+    let transfer: Chain.Transfer?
+    /// nil if the signer has no signature. The gateway may have one.
+    let id: TransactionID?
+    /// By the signer's clock, or by the enclave's for a logged attempt.
+    let requested: Moment
+    /// nil while it is not known yet when a logged attempt expires at the latest.
+    let expiry: Int64?
+    /// Set if it was seen in a block that wasn't final.
+    let receipt: Receipt?
+    /// The last block that earlier surveys have searched for it.
+    let searchedBlock: Int64?
+
+    func hasExpired(by finality: Finality) -> Bool { expiry.map { finality.mark > $0 } ?? false }
+}
+
+/// What a node shows of an attempt.
+enum Sighting: Equatable, Sendable {
+    case mined(Receipt)
+    case final(Receipt)
+    /// It hasn't expired, and the node doesn't have it, although the node has reached the block of its receipt.
+    case reorged
+    /// It has expired, and the finalized blocks that could hold it don't.
+    case absent
+    /// The same so far, up to this block.
+    case searched(through: Int64)
+    /// It has expired, and the node can't show whether it was mined.
+    case unprovable(reason: String)
+
+    static let missingBlocks = unprovable(
+        reason: "Its transaction has expired, but the node doesn't have all blocks that could hold it, so it may be "
+            + "paid. Add a node with a longer history.")
+}
+
+/// What to ask a node about the attempts that are not final.
+struct ExpiringSurveyRequest<Chain: ExpiringChain>: Sendable {
+    let lookups: [ExpiringLookup<Chain>]
+    let wantsTime: Bool
+    /// If the chain still ends here, there is nothing new to find.
+    let unchangedHead: Int64?
+}
+
+/// The response to an ``ExpiringSurveyRequest``.
+struct ExpiringSurvey: Sendable {
+    var finality: Finality?
+    var head: Int64?
+    /// The slots that the node was asked about.
+    var examined: [Slot] = []
+    var sightings: [Slot: Sighting] = [:]
+    /// What was found before it stays valid.
+    var failure: SignerError?
+}
+
+/// The calls that a node of an ``ExpiringChain`` must serve.
+protocol ExpiringNode {
+    associatedtype Chain: ExpiringChain
+
+    func terms(for transfer: Chain.Transfer, paymentID: String) async throws(SignerError) -> Chain.Terms
+    func finality(withTime: Bool) async throws(SignerError) -> Finality
+    /// Adds what the node shows, until a call fails.
+    func examine(
+        _ request: ExpiringSurveyRequest<Chain>, at finality: Finality, into survey: inout ExpiringSurvey
+    ) async throws(SignerError)
+}
+
+extension ExpiringNode {
+    func quote(_ request: ExpiringQuoteRequest<Chain>) async throws(SignerError) -> ExpiringQuote<Chain> {
+        switch request {
+        case .terms(let transfer, let paymentID): .terms(try await terms(for: transfer, paymentID: paymentID))
+        case .finality: .finality(try await finality(withTime: true))
+        }
+    }
+
+    /// Finality is read first, so every later response is about a chain that has reached it, or must say so itself.
+    func survey(_ request: ExpiringSurveyRequest<Chain>) async -> ExpiringSurvey {
+        var survey = ExpiringSurvey()
+        do {
+            let finality = try await finality(withTime: request.wantsTime)
+            survey.finality = finality
+            try await examine(request, at: finality, into: &survey)
+        } catch {
+            survey.failure = error
+        }
+        return survey
+    }
+}
+
+extension SignerError {
+    /// - Parameters:
+    ///   - inFlight: what earlier payments may take. The balance may include them already, so the error passes by
+    ///     itself if they are all that is missing.
+    ///   - words: puts an amount into words, with its unit.
+    static func shortage(
+        of address: String, has balance: Amount, needs: Amount, inFlight: Amount, _ words: (Amount) -> String
+    ) -> SignerError? {
+        guard balance < needs + inFlight else { return nil }
+        let earlier = inFlight == .zero ? "" : " Payments that are not mined yet can take \(words(inFlight)) of that."
+        return SignerError(
+            .insufficientFunds,
+            "insufficient funds: \(address) has \(words(balance)), and this needs \(words(needs)).\(earlier)",
+            hint: "fund that address, and send the payment again with the same id", mayPass: balance >= needs)
+    }
+}

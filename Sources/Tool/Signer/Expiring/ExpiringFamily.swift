@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import TextFormats
+
+/// The part of an account on an ``ExpiringChain`` that the journal stores.
+struct ExpiryLedger: Equatable, Sendable {
+    var lastSlot: Slot = 0
+}
+
+/// One address on a chain whose transactions expire. Each attempt has a slot of its own, so a payment has one live
+/// attempt at a time. That is dead once finalized blocks show that it has expired, and that none of them holds it.
+struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
+    typealias Transfer = Chain.Transfer
+    typealias Transaction = Chain.Transaction
+
+    static var transactionsExpire: Bool { true }
+
+    /// Bounds the lookups of one survey, for unmined and for mined attempts each.
+    private static var mostLookups: Int { 256 }
+    private static var pauseAfterFailedProof: Duration { .seconds(5) }
+
+    let chain: Chain
+    private(set) var stored: ExpiryLedger
+    private let started: Moment
+    /// No transaction that was requested before `started` can be mined after this mark.
+    private var earlierExpiry: Int64?
+    private var finalMark: Int64 = 0
+    /// Of the last survey, if that has left nothing to do.
+    private var lastHead: Int64?
+    private var lastLookups: [Slot: Moment] = [:]
+    private var searchedBlocks: [Slot: Int64] = [:]
+    private var failedProofs: [Slot: Moment] = [:]
+
+    init(_ chain: Chain, stored: ExpiryLedger, at now: Moment) {
+        self.chain = chain
+        self.stored = stored
+        started = now
+    }
+
+    var accountDescription: String { chain.accountDescription }
+
+    static func slot(namedIn transfer: Transfer) -> Slot? { nil }
+
+    func isCancellation(_ transfer: Transfer) -> Bool { false }
+
+    // MARK: Building an attempt
+
+    mutating func quoteRequest(
+        for goal: Goal<Self>?, in book: Book<Self>, at now: Moment
+    ) -> ExpiringQuoteRequest<Chain> {
+        guard case .pay(let order, _, _) = goal else { return .finality }
+        return .terms(order.transfer, paymentID: order.id ?? "")
+    }
+
+    mutating func record(quote: ExpiringQuote<Chain>, in book: Book<Self>) -> [Finding] {
+        if case .finality(let finality) = quote { note(finality) }
+        return []
+    }
+
+    mutating func build(
+        _ goal: Goal<Self>, from quote: ExpiringQuote<Chain>, in book: Book<Self>, at now: Moment
+    ) throws(SignerError) -> Draft<Self>? {
+        guard case .pay(let order, let earlier, _) = goal, let id = order.id, case .terms(let terms) = quote else {
+            throw SignerError(.failed, .notSupported, "On this chain, the signer only makes payments with an id.")
+        }
+        let mark = max(terms.mark, finalMark)
+        func hasTimeLeft(_ transaction: Transaction) -> Bool {
+            Chain.expiry(of: transaction) - mark >= Chain.shortestLifetime
+        }
+        if let earlier, earlier.permittedSlots != .any {
+            // The same bytes are the same attempt, so a payment that is approved quickly needn't wait for the expiry.
+            guard let last = earlier.attempts.last, earlier.permittedSlots == .only(last.slot), last.id == nil,
+                let transaction = last.transaction, hasTimeLeft(transaction)
+            else { throw .mustWait(for: earlier, "has not expired") }
+            return draft(transaction, in: last.slot, after: earlier)
+        }
+        let slot = nextSlot(at: now)
+        let transaction = try chain.transaction(
+            for: ExpiringDraft(
+                transfer: order.transfer, paymentID: id, slot: slot, expiredCount: earlier?.expiredSignatures ?? 0,
+                inFlight: transactions(after: terms.block, in: book)), on: terms)
+        guard hasTimeLeft(transaction) else {
+            throw SignerError(.nodeUnavailable, "The node lags, so a new transaction would expire at once.")
+        }
+        return draft(transaction, in: slot, after: earlier)
+    }
+
+    private func draft(_ transaction: Transaction, in slot: Slot, after earlier: Payment<Self>?) -> Draft<Self> {
+        // Another limit would make another request, which no one has approved or rejected.
+        let known = earlier?.isKnownToApprovers == true ? earlier?.maxFee : nil
+        return Draft(
+            slot: slot, transaction: transaction, isCancellation: false,
+            maxFee: known ?? Chain.approvedFee(for: transaction).description)
+    }
+
+    private func transactions(after block: Int64, in book: Book<Self>) -> [Transaction] {
+        let slots = book.unmined + book.mined.lazy.filter { $0.value.block > block }.map(\.key)
+        return slots.compactMap(book.newestTransaction)
+    }
+
+    /// Slots follow the clock, so a restored journal doesn't repeat those of the lost one.
+    private mutating func nextSlot(at now: Moment) -> Slot {
+        stored.lastSlot = max(stored.lastSlot + 1, now.milliseconds)
+        return stored.lastSlot
+    }
+
+    // MARK: The node's reply
+
+    /// No reply proves anything: a node can refuse a transaction that it has passed on, and accept one that it drops.
+    func classify(_ reply: BroadcastReply, in slot: Slot, isNewPayment: Bool) -> Delivery {
+        reply.error.map(Delivery.unclear) ?? .accepted
+    }
+
+    func mayBroadcast(in slot: Slot) -> Bool { searchedBlocks[slot] == nil }
+
+    func obstacle(before slot: Slot, in book: Book<Self>) -> String? { nil }
+
+    // MARK: Outcomes
+
+    func surveyRequest(in book: Book<Self>, at now: Moment) -> ExpiringSurveyRequest<Chain> {
+        func isDue(_ slot: Slot) -> Bool { failedProofs[slot].map(now.hasReached) ?? true }
+        func turn(_ slot: Slot) -> (Int64, Slot) { (lastLookups[slot]?.milliseconds ?? 0, slot) }
+        let open = book.unmined.union(book.undecided).filter(isDue).sorted { turn($0) < turn($1) }
+        let mined = book.mined.filter { isDue($0.key) }.sorted { ($0.value.block, $0.key) < ($1.value.block, $1.key) }
+        let slots = Array(open.prefix(Self.mostLookups)) + mined.prefix(Self.mostLookups).map(\.key)
+        return ExpiringSurveyRequest(
+            lookups: slots.compactMap { lookup(of: $0, in: book) }, wantsTime: earlierExpiry == nil,
+            unchangedHead: failedProofs.values.contains(where: now.hasReached) ? nil : lastHead)
+    }
+
+    private func lookup(of slot: Slot, in book: Book<Self>) -> ExpiringLookup<Chain>? {
+        guard let payment = book.payments(in: slot).first,
+            let attempt = payment.attempts.last(where: { $0.slot == slot }),
+            case .expires(let requested) = attempt.lifetime
+        else { return nil }
+        return ExpiringLookup(
+            slot: slot, paymentID: payment.id ?? "", transaction: attempt.transaction, transfer: payment.transfer,
+            id: attempt.id, requested: requested, expiry: attempt.transaction.map(Chain.expiry) ?? earlierExpiry,
+            receipt: attempt.receipt, searchedBlock: searchedBlocks[slot])
+    }
+
+    mutating func record(_ survey: ExpiringSurvey, in book: Book<Self>, at now: Moment) -> SurveyResult {
+        let didAwaitExpiry = awaitsExpiry
+        if let finality = survey.finality { note(finality) }
+        for slot in survey.examined { lastLookups[slot] = now }
+        var result = SurveyResult(head: survey.head, failure: survey.failure)
+        for (slot, sighting) in survey.sightings.sorted(by: { $0.key < $1.key }) {
+            guard let present = book.payments(in: slot).first?.attempts.last(where: { $0.slot == slot })?.status else {
+                continue
+            }
+            let status = status(after: sighting, in: slot, present, at: now)
+            if status != present { result.findings.append(Finding(slot: slot, status: status)) }
+            if case .searched = sighting { result.isPartial = true }
+        }
+        let hasUnexamined = !survey.examined.isEmpty && book.undecided.contains { lastLookups[$0] == nil }
+        result.isPartial = result.isPartial || hasUnexamined || didAwaitExpiry != awaitsExpiry
+        for finding in result.findings where !finding.status.isWatched { forget(finding.slot) }
+        let isComplete = !result.isPartial && result.failure == nil && result.findings.isEmpty
+        lastHead = isComplete ? survey.head : nil
+        return result
+    }
+
+    private mutating func status(
+        after sighting: Sighting, in slot: Slot, _ present: SlotStatus, at now: Moment
+    ) -> SlotStatus {
+        failedProofs[slot] = nil
+        switch sighting {
+        case .mined(let receipt): return .mined(receipt)
+        case .final(let receipt): return .final(receipt)
+        case .reorged: return .open
+        case .absent: return .expired
+        case .searched(let block):
+            searchedBlocks[slot] = block
+            return present
+        case .unprovable(let reason):
+            failedProofs[slot] = now.adding(Self.pauseAfterFailedProof)
+            // A node that has pruned a receipt doesn't make a payment unpaid.
+            return present.receipt == nil ? .unprovable(reason: reason) : present
+        }
+    }
+
+    private mutating func forget(_ slot: Slot) {
+        lastLookups[slot] = nil
+        searchedBlocks[slot] = nil
+        failedProofs[slot] = nil
+    }
+
+    // MARK: After a restore
+
+    /// The clock only delays here: it shows that the node doesn't lag behind the moment when the journal was lost.
+    private mutating func note(_ finality: Finality) {
+        finalMark = max(finalMark, finality.mark)
+        guard earlierExpiry == nil, finality.time?.hasReached(started) == true else { return }
+        earlierExpiry = finality.mark + Chain.longestLifetime
+    }
+
+    var awaitsExpiry: Bool { earlierExpiry.map { finalMark <= $0 } ?? true }
+
+    mutating func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot { nextSlot(at: now) }
+
+    mutating func record(loggedSlots: Set<Slot>) { lastHead = nil }
+
+    // Without a nonce, the chain shows nothing that the journal could contradict.
+
+    func requireMatchingChain(forID hasID: Bool) {}
+
+    func requireUnused(_ slot: Slot, by quote: ExpiringQuote<Chain>, in book: Book<Self>) {}
+
+    func confirm(
+        _ confirmation: Confirmation, by quote: ExpiringQuote<Chain>, in book: Book<Self>
+    ) -> ConfirmationResult {
+        ConfirmationResult()
+    }
+}

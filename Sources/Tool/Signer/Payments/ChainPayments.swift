@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import LocalServer
+import Synchronization
+import TextFormats
+
+/// The payments of one chain, whatever its family.
+protocol PayingChain: Sendable {
+    var context: ChainContext { get }
+    var shortPayers: [Address] { get }
+
+    func resolve(
+        _ transfers: [NamedTransfer], from payer: Payer
+    ) async throws -> [Result<ResolvedTransfer, SignerError>]
+    /// nil if the token's contract tells none.
+    func balance(of asset: Currency, held payer: Payer) async throws -> Amount?
+    func head() async throws -> Int64
+
+    /// Throws what a new id would be refused with.
+    func check(_ payer: Payer) async throws
+    func cancel(_ name: String, of payer: Payer) async throws
+    /// - Returns: the discrepancy that has ended.
+    func confirm(_ payer: Payer, _ confirmation: Confirmation) async throws -> String?
+    /// Also without signatures, this stops the account until it is confirmed.
+    ///
+    /// - Returns: the ids that the journal gives to other payments.
+    func recover(_ signatures: [ImportedSignature], of payer: Payer) async throws -> [String]
+    func survey(_ payer: Payer) async throws -> Reply
+
+    /// Whether the row is one of this chain's payers.
+    func owns(_ row: AccountRow) -> Bool
+    func blocksPayments(_ row: AccountRow) throws -> Bool
+    /// Continues the row's open payments, unless another signer sends for its address.
+    func takeOver(_ row: AccountRow)
+    func tick()
+    func recheckShortPayers() async
+    /// Runs until its task is cancelled.
+    func run() async
+}
+
+/// A ``NamedTransfer`` in the terms of its chain.
+struct ResolvedTransfer: Sendable {
+    let effect: [UInt8]
+    let feeSample: @Sendable () async throws -> FeeSample
+    /// A transaction that the rules judge as they would the real one.
+    let content: @Sendable (FeeSample) -> WrittenJSON
+    /// If it returns, the payment is signed, has ended, or continues by itself.
+    let pay: @Sendable (PaymentID, _ note: String?, PaymentSummary) async throws -> Void
+}
+
+/// Each address has an ``Engine`` in an ``AccountRunner``, and this type turns calls into requests for them.
+final class ChainPayments<Service: ChainService>: PayingChain {
+    typealias Family = Service.Family
+
+    let service: Service
+    private let runners: [Address: AccountRunner<Service>]
+
+    init(_ service: Service) {
+        self.service = service
+        let all = service.context.payers.map { ($0.address, AccountRunner($0, service: service)) }
+        runners = Dictionary(all) { first, _ in first }
+    }
+
+    var context: ChainContext { service.context }
+    var shortPayers: [Address] { service.shortPayers }
+
+    // MARK: Paying
+
+    func resolve(
+        _ transfers: [NamedTransfer], from payer: Payer
+    ) async throws -> [Result<ResolvedTransfer, SignerError>] {
+        try await service.resolve(transfers, from: payer).map { $0.map { resolved($0, from: payer) } }
+    }
+
+    private func resolved(_ transfer: Family.Transfer, from payer: Payer) -> ResolvedTransfer {
+        let effect = Service.effect(of: transfer)
+        return ResolvedTransfer(effect: effect) { [service] in
+            try await service.feeSample(for: transfer, from: payer)
+        } content: { [service] sample in
+            service.content(of: transfer, like: sample, from: payer)
+        } pay: { [self] id, note, summary in
+            let order = Order<Family>(
+                id: id.text, note: note, transfer: transfer, effect: effect, summary: summary, continues: true)
+            _ = try await request(order, withID: id, from: payer, .init(), for: nil)
+        }
+    }
+
+    func request(
+        _ order: Order<Family>, withID id: PaymentID, from payer: Payer, _ retry: EngineRequest<Family>.Retry,
+        for client: SignerRequest.Client?
+    ) async throws(SignerError) -> Reply {
+        try context.journal.requireDurable()
+        do {
+            return try await ask(payer, for: client) { records, account, _ in
+                guard let earlier: JournalEntry<Family> = try records.entry(withID: id) else {
+                    try records.requireUnsigned(id)
+                    return .pay(order, earlier: nil, retry)
+                }
+                guard earlier.account == account.number else { throw try records.conflict(with: id) }
+                var order = order
+                order.id = earlier.payment.id
+                return .pay(order, earlier: earlier.payment, retry)
+            }
+        } catch {
+            return try await reply(to: order, withID: id, from: payer, afterOtherSigner: error)
+        }
+    }
+
+    /// While another signer sends for an address, this one still answers the repeats of its payments.
+    private func reply(
+        to order: Order<Family>, withID id: PaymentID, from payer: Payer, afterOtherSigner error: SignerError
+    ) async throws(SignerError) -> Reply {
+        let caller = context.caller
+        guard error.isOf(.addressInUse),
+            let report = try? await context.journal.read({ try $0.report(withID: id, caller: caller) })
+        else { throw error }
+        let chain = try await context.nodes.chain()
+        if let conflict = report.conflict(withEffect: order.effect, from: payer, on: chain) { throw conflict }
+        if let first = report.payment.firstTransaction { return .transaction(first) }
+        guard order.continues, report.isSettled || report.payment.continues(as: caller) else { throw error }
+        return .recorded
+    }
+
+    /// Claims the account, and sends its engine a request.
+    func ask(
+        _ payer: Payer, for client: SignerRequest.Client? = nil, _ make: @escaping AccountRunner<Service>.RequestMaker
+    ) async throws(SignerError) -> Reply {
+        let chain = try await context.nodes.chain()
+        try context.journal.claim(payer.address, on: chain)
+        guard let runner = runners[payer.address] else {
+            throw SignerError(.unknownAccount, "The signer has no such address.")
+        }
+        return try await runner.ask(on: chain, for: client, make)
+    }
+
+    func check(_ payer: Payer) async throws {
+        try context.journal.requireDurable()
+        _ = try await ask(payer) { _, _, _ in .check }
+    }
+
+    func cancel(_ name: String, of payer: Payer) async throws {
+        _ = try await ask(payer) { records, _, _ in
+            .cancel((try records.entry(knownAs: name) as JournalEntry<Family>).payment)
+        }
+    }
+
+    // MARK: The node
+
+    func balance(of asset: Currency, held payer: Payer) async throws -> Amount? {
+        try await context.nodes.withFailover { node throws(SignerError) in
+            try await service.balance(of: asset, at: node, held: payer)
+        }
+    }
+
+    func head() async throws -> Int64 {
+        try await context.nodes.withFailover { node throws(SignerError) in try await service.head(of: node) }
+    }
+
+    // MARK: Recovery
+
+    func confirm(_ payer: Payer, _ confirmation: Confirmation) async throws -> String? {
+        guard case .confirmed(let ended?) = try await ask(payer, { _, _, _ in .confirm(confirmation) }) else {
+            return nil
+        }
+        context.monitor.log(confirmation, ending: ended)
+        return ended
+    }
+
+    func recover(_ imported: [ImportedSignature], of payer: Payer) async throws -> [String] {
+        let chain = try await context.nodes.chain()
+        let signatures = try imported.map { each in
+            let terms = try each.transfer.map { try Service.recovered($0, on: chain) }
+            return LoggedSignature<Family>(
+                id: each.id, note: each.note, time: each.time, slot: each.nonce, transaction: each.transaction,
+                isCancellation: each.isCancellation, effect: terms?.effect, transfer: terms?.transfer,
+                summary: each.summary)
+        }
+        let conflicts = Conflicts()
+        _ = try await ask(payer) { records, row, ledger in
+            let plan = try records.plan(recovering: signatures, into: row.number, finalCount: ledger.finalCount)
+            conflicts.ids.withLock { $0 = plan.conflicts }
+            return .recover(plan.payments, loggedSlots: Set(signatures.compactMap(\.slot)))
+        }
+        return conflicts.ids.withLock { $0 }
+    }
+
+    func survey(_ payer: Payer) async throws -> Reply { try await ask(payer) { _, _, _ in .survey } }
+
+    // MARK: In the background
+
+    /// While no node has told its chain, the journal tells which chain those nodes were on.
+    func owns(_ row: AccountRow) -> Bool {
+        guard row.chain.network == context.nodes.network, runners[row.sender] != nil else { return false }
+        if let chain = context.nodes.expectedChain { return row.chain == chain }
+        let ledger = (try? row.state() as AccountState<Family.Stored>)?.family
+        return ledger?.nodes.contains(where: context.nodes.origins.contains) == true
+    }
+
+    func blocksPayments(_ row: AccountRow) throws -> Bool {
+        let ledger = (try row.state() as AccountState<Family.Stored>).family
+        return row.isRestored || ledger.blocksPayments(withIDs: context.journal.isDurable)
+    }
+
+    func takeOver(_ row: AccountRow) {
+        guard (try? context.journal.claim(row.sender, on: row.chain)) != nil else { return }
+        runners[row.sender]?.open(on: row.chain)
+    }
+
+    func tick() {
+        for runner in runners.values { runner.tick() }
+    }
+
+    func recheckShortPayers() async { await service.recheckShortPayers() }
+
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            for runner in runners.values { group.addTask { await runner.run() } }
+        }
+    }
+}
+
+/// Carries a result out of the runner's loop.
+private final class Conflicts: Sendable {
+    let ids = Mutex<[String]>([])
+}

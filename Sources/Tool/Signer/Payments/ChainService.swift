@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import GatewayAccess
+import Intent
+import TextFormats
+
+/// All that the payments of one chain use.
+struct ChainContext: Sendable {
+    let nodes: Nodes
+    /// The first pays if a payment names none.
+    let payers: [Payer]
+    let client: WalletClient
+    let journal: Journal
+    let rules: VerifiedRules
+    let monitor: PaymentMonitor
+    let options: SendingOptions
+    /// The name under which the signer calls the enclave; empty without a caller.
+    let caller: String
+}
+
+/// The I/O of a ``ChainFamily``, and its part in reading people's terms. It decides nothing about a payment's state.
+protocol ChainService: Sendable {
+    associatedtype Family: ChainFamily & StoredChain where Family.Stored: StoredLedger
+
+    var context: ChainContext { get }
+
+    // MARK: For the engine
+
+    /// For an account that the journal doesn't have yet.
+    var newLedger: Family.Stored { get }
+    func family(of payer: Payer, on chain: ChainName, stored: Family.Stored, at now: Moment) throws -> Family
+
+    func quote(_ request: Family.QuoteRequest, for payer: Payer) async throws -> Family.Quote
+    func survey(_ request: Family.SurveyRequest, for payer: Payer) async throws(SignerError) -> Family.Survey
+    static func survey(failing error: SignerError) -> Family.Survey
+    /// The field `transaction` of a request.
+    func content(of transaction: Family.Transaction) -> WrittenJSON
+    /// nil unless the payer has made the signature for this very transaction.
+    func signed(_ transaction: Family.Transaction, with signature: [UInt8], by payer: Payer) -> SignedBytes?
+    func send(_ broadcast: Broadcast<Family>, from payer: Payer) async -> BroadcastReply
+    func head(of node: Node) async throws(SignerError) -> Int64
+
+    // MARK: For people's terms
+
+    func resolve(
+        _ transfers: [NamedTransfer], from payer: Payer
+    ) async throws -> [Result<Family.Transfer, SignerError>]
+    /// See ``Order/effect``.
+    static func effect(of transfer: Family.Transfer) -> [UInt8]
+    /// nil for the coin.
+    static func token(of transfer: Family.Transfer) -> [UInt8]?
+    static func recovered(
+        _ logged: LoggedTransfer, on chain: ChainName
+    ) throws -> (effect: [UInt8], transfer: Family.Transfer?)
+
+    func feeSample(for transfer: Family.Transfer, from payer: Payer) async throws -> FeeSample
+    /// A transaction that the rules judge as they would the real one.
+    func content(of transfer: Family.Transfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON
+    /// nil if the token's contract tells none.
+    func balance(of asset: Currency, at node: Node, held payer: Payer) async throws(SignerError) -> Amount?
+
+    // MARK: For operators
+
+    func log(_ family: Family, after before: Family.Stored)
+    /// The payers that have too little for their fees.
+    var shortPayers: [Address] { get }
+    func recheckShortPayers() async
+}
+
+extension ChainService {
+    var nodes: Nodes { context.nodes }
+
+    func log(_ family: Family, after before: Family.Stored) {}
+    var shortPayers: [Address] { [] }
+    func recheckShortPayers() async {}
+}
+
+/// The fee of a list's first payment of an asset, which stands for those of the others.
+struct FeeSample: Sendable {
+    /// The numbers that set it, in the family's own terms.
+    var limit = Amount.zero
+    var price = Amount.zero
+    /// nil if the node expects the payment to fail, as it does when the balance is short.
+    let highestFee: Amount?
+    /// What the account's own resources take off the sum of these fees.
+    var credit = Amount.zero
+}
+
+/// A plain payment as the audit log shows it.
+struct LoggedTransfer: Sendable {
+    let recipient: Address
+    let amount: Amount
+    /// nil for the coin.
+    let token: Address?
+}
+
+// MARK: - Performing the engine's actions
+
+extension ChainService {
+    /// - Parameter chain: the engine's. It can come from the journal while no node has told its own.
+    func perform(_ action: EngineAction<Family>, for payer: Payer, on chain: ChainName) async -> Event<Family>? {
+        switch action {
+        case .quote(let job, let request, let accepted):
+            let quote = await result {
+                try await requireNode(on: chain)
+                if let accepted {
+                    try await context.rules.names(on: chain)
+                        .requireUnchanged(accepted.summary, token: Self.token(of: accepted.transfer))
+                }
+                return try await self.quote(request, for: payer)
+            }
+            return .quoted(job: job, quote)
+        case .dryRun(let order):
+            return .dryRunEnded(
+                await result { try await context.client.dryRun(node(of: order), by: payer, labels: order.labels) })
+        case .sign(let order): return .signed(await result { try await sign(order, by: payer, on: chain) })
+        case .broadcast(let broadcast): return .broadcastEnded(await send(broadcast, from: payer))
+        case .rebroadcast(let broadcast): return .rebroadcastEnded(await send(broadcast, from: payer))
+        case .survey(let request):
+            do throws(SignerError) {
+                try await requireNode(on: chain)
+                return .surveyed(try await survey(request, for: payer))
+            } catch {
+                return .surveyed(Self.survey(failing: error))
+            }
+        case .checkFreeze:
+            // The gateway's word is enough, because a hostile one can broadcast the transactions itself.
+            return .freezeChecked(
+                isFrozen: try? await context.client.gateway.runs(of: nil).contains { $0.status.isFrozen })
+        case .reply, .notify: return nil
+        }
+    }
+
+    private func node(of order: SignatureOrder<Family>) throws -> JSONNode {
+        try content(of: order.transaction).node(named: "transaction")
+    }
+
+    /// Only the signature is taken from the response.
+    private func sign(_ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName) async throws -> SignedBytes
+    {
+        let signature = try await context.client.signature(of: node(of: order), by: payer, labels: order.labels)
+        guard let signed = signed(order.transaction, with: signature, by: payer) else { throw SignerError.forged }
+        context.monitor.log(signed: signed.id, in: order.slot, by: payer, on: chain)
+        return signed
+    }
+
+    private func result<Value>(_ work: () async throws -> Value) async -> Result<Value, SignerError> {
+        do {
+            return .success(try await work())
+        } catch {
+            return .failure(SignerError(error))
+        }
+    }
+
+    private func requireNode(on chain: ChainName) async throws(SignerError) {
+        let actual = try await nodes.chain()
+        guard actual != chain else { return }
+        throw SignerError(.nodeUnavailable, "The node is on \(actual), and these payments are not.")
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// The I/O that Solana and Tron have in common.
+protocol ExpiringService: ChainService where Family == ExpiringFamily<Chain> {
+    associatedtype Chain: ExpiringChain where Chain.Transfer: ColumnValue, Chain.Transaction: ColumnValue
+    associatedtype Reader: ExpiringNode where Reader.Chain == Chain
+
+    func chain(of payer: Payer) -> Chain
+    func reader(of node: Node, for payer: Payer) -> Reader
+    func send(_ signed: SignedBytes, to node: Node) async throws(SignerError)
+}
+
+extension ExpiringService {
+    var newLedger: ExpiryLedger { ExpiryLedger() }
+
+    func family(of payer: Payer, on name: ChainName, stored: ExpiryLedger, at now: Moment) -> ExpiringFamily<Chain> {
+        ExpiringFamily(chain(of: payer), stored: stored, at: now)
+    }
+
+    func quote(_ request: ExpiringQuoteRequest<Chain>, for payer: Payer) async throws -> ExpiringQuote<Chain> {
+        try await nodes.withFailover { node throws(SignerError) in try await reader(of: node, for: payer).quote(request)
+        }
+    }
+
+    /// All of one survey is from one node.
+    func survey(_ request: ExpiringSurveyRequest<Chain>, for payer: Payer) async throws(SignerError) -> ExpiringSurvey {
+        try await nodes.withFailover { node throws(SignerError) in
+            let survey = await reader(of: node, for: payer).survey(request)
+            if let failure = survey.failure, survey.finality == nil, failure.isOf(.nodeUnavailable) { throw failure }
+            // Another node may have the history that this one lacks, or may deliver what this one has dropped.
+            let hasFailed = survey.sightings.values.contains { sighting in
+                switch sighting {
+                case .unprovable, .absent: true
+                case .mined, .final, .reorged, .searched: false
+                }
+            }
+            if hasFailed || survey.failure != nil { nodes.passOver(node) }
+            if let finality = survey.finality { nodes.note(head: finality.block, of: node) }
+            return survey
+        }
+    }
+
+    static func survey(failing error: SignerError) -> ExpiringSurvey { ExpiringSurvey(failure: error) }
+
+    func send(_ broadcast: Broadcast<ExpiringFamily<Chain>>, from payer: Payer) async -> BroadcastReply {
+        do {
+            try await nodes.withFailover { node throws(SignerError) in try await send(broadcast.signed, to: node) }
+            return BroadcastReply()
+        } catch {
+            return BroadcastReply(error: error)
+        }
+    }
+}

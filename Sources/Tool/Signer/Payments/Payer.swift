@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import GatewayAccess
+import Intent
+import Networks
+import Protocol
+import Session
+import TextFormats
+import Wallets
+
+/// An address of one of the signer's wallets, which the enclave has proven.
+struct Payer: Sendable {
+    let address: Address
+    let network: Network
+    let wallet: WalletSource
+    /// nil for an imported key.
+    let path: DerivationPath?
+
+    /// The first address of each wallet that has keys for the network.
+    static func all(of wallets: [WalletSource], on network: Network, client: WalletClient) async throws -> [Payer] {
+        var payers: [Payer] = []
+        for wallet in wallets where wallet.hasKeys(for: network) {
+            let text = try await client.addresses(of: wallet, on: network, at: [network.defaultPath])[0]
+            guard let address = try? network.address(in: WrittenJSON.text(text).node(named: "address")) else {
+                throw CommandFailure.forged
+            }
+            guard !payers.contains(where: { $0.address == address }) else { continue }
+            let path = wallet.isImportedKey ? nil : network.defaultPath
+            payers.append(Payer(address: address, network: network, wallet: wallet, path: path))
+        }
+        return payers
+    }
+
+    /// The body of a wallet call for this address.
+    func body(_ fields: (inout JSONObject) -> Void) -> [UInt8] {
+        var object = JSONObject(capacity: 2048)
+        wallet.write(to: &object)
+        object.write(WalletCalls.request.chain, network)
+        object.write(WalletCalls.request.path, path?.description)
+        fields(&object)
+        return object.finished()
+    }
+}
+
+/// What the enclave is told beside a transaction.
+struct SignatureLabels: Sendable {
+    var identifier: String?
+    var note: String?
+    var flexible: FlexibleTerms?
+
+    func write(to object: inout JSONObject) {
+        object.write(WalletCalls.request.paymentID, identifier)
+        object.write(WalletCalls.request.note, note)
+        flexible?.write(to: &object)
+    }
+}
+
+extension SignatureOrder {
+    /// Payments without an id share one name, and differ by their bytes. So a retry finds its entry in the inbox, also
+    /// at another signer. The enclave signs one nonce for each approval.
+    var labels: SignatureLabels {
+        let flexible = maxFee.map { FlexibleTerms(identifier: id ?? "eth_sendTransaction", maxFee: $0) }
+        return SignatureLabels(identifier: id, note: note, flexible: flexible)
+    }
+}
+
+extension WalletClient {
+    /// The caller must verify it.
+    func signature(of transaction: JSONNode, by payer: Payer, labels: SignatureLabels) async throws -> [UInt8] {
+        let request = payer.body {
+            $0.write(WalletCalls.request.content(.transaction), transaction)
+            labels.write(to: &$0)
+        }
+        guard let signature = try await granted(.sign, request)[WalletCalls.answer.signature].flatMap(Hex.decode) else {
+            throw SignerError.forged
+        }
+        return signature
+    }
+
+    /// Its result is only the gateway's word.
+    ///
+    /// - Throws: the refusal that the real request would get, unless that is for lack of approvals.
+    func dryRun(_ transaction: JSONNode, by payer: Payer, labels: SignatureLabels) async throws -> DryRun {
+        let request = payer.body {
+            $0.write(WalletCalls.request.content(.transaction), transaction)
+            $0.write(WalletCalls.request.dryRun, true)
+            labels.write(to: &$0)
+        }
+        let (answer, keys) = (try await granted(.sign, request), WalletCalls.answer)
+        let decision = try answer[keys.decision]
+        let explanation = try answer[keys.explanation] ?? "It would be refused."
+        if decision == "sign" { return .wouldSign }
+        // A later release can have other reasons, and the real request then tells them.
+        guard let reason = decision.flatMap(Reason.init(rawValue:)) else { return .needsApprovals(entry: nil) }
+        guard reason == .approvalRequired else { throw SignerError(.failed, reason, explanation) }
+        guard let entry = try answer[keys.inboxRequest].map({ Hex.encode($0) }) else {
+            return .needsApprovals(entry: nil)
+        }
+        let cause = try answer[WaitingCause.field].map { try WaitingCause($0).text }
+        let sentences = [try answer[keys.progress] ?? explanation, "It waits in the inbox as \(entry).", cause]
+        return .needsApprovals(
+            entry: Refusal(
+                reason: reason.rawValue, explanation: sentences.compactMap(\.self).joined(separator: " "),
+                request: entry))
+    }
+
+    /// The id of a sealed wallet. If its file has none, the id follows from a proven key.
+    func walletID(of payer: Payer) async throws -> [UInt8]? {
+        let wallet = payer.wallet
+        guard wallet.sealed != nil, wallet.expected == nil else { return wallet.expected }
+        guard wallet.isImportedKey else { return try await names(of: wallet).identifier }
+        let key =
+            payer.network.family.curve == .ed25519 ? payer.address.bytes : try await publicKey(of: payer).compressed
+        return WalletNames(publicKey: key, on: payer.network).identifier
+    }
+
+    /// For an address on secp256k1. No proof covers the key, so it is compared with the address.
+    func publicKey(of payer: Payer) async throws -> EthereumKey {
+        let exchange = try await granted(.address, payer.body { _ in })
+        guard let key = EthereumKey(try exchange[WalletCalls.answer.publicKey]),
+            key.address.bytes == payer.address.bytes
+        else { throw SignerError.forged }
+        return key
+    }
+}

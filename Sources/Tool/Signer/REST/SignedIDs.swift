@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import Intent
+import Networks
+import Primitives
+import TextFormats
+import Wallets
+
+/// Remembers the `payment_id` of each transaction that the signer's `sign` call has signed. That call makes no promise
+/// about an id, but it can tell when a second transaction could be mined beside the first.
+struct SignedIDs: Sendable {
+    /// A transaction with an id.
+    struct Entry: Sendable {
+        let id: PaymentID
+        /// Equal for transactions of which the chain executes at most one.
+        let claim: [UInt8]
+
+        /// nil unless the request is for a transaction with an id.
+        ///
+        /// - Parameter wallet: the bytes that tell its wallet from others.
+        init?(_ fields: JSONBody, wallet: [UInt8]) throws {
+            let keys = WalletCalls.request
+            guard try fields[keys.dryRun] != true, let text = try fields[keys.paymentID] else { return nil }
+            var request = try SigningRequest(fields)
+            request.foreignInputs = .unmarked
+            guard request.kind == .transaction else { return nil }
+            let signable = try request.read()
+            // The wallet and the path stand for the address, which only the enclave knows before it signs.
+            let intent = signable.intent.signed(by: Address(bytes: [], text: ""))
+            let parts = [wallet, Array(request.path.description.utf8), intent.replacementKey ?? signable.payload]
+            id = PaymentID(text)
+            claim = SHA256.digest(parts.flatMap { SHA256.digest($0) })
+        }
+    }
+
+    private static let sentence =
+        "This payment_id was signed before, for another transaction. Both can be mined, which would pay it twice."
+
+    /// A signer without a node opens its journal only for these.
+    let journal: @Sendable () async -> Journal
+    /// `--require-id`.
+    let refusesRepeats: Bool
+
+    /// Spares the budget a signature that would be withheld.
+    func check(_ entry: Entry) async throws {
+        guard refusesRepeats else { return }
+        let journal = await journal()
+        try journal.requireDurable()
+        if try await journal.read({ try $0.hasRival(of: entry) }) { throw Self.refusal }
+    }
+
+    /// Call it once the transaction is signed, and before the client gets it.
+    ///
+    /// - Returns: a warning for the client.
+    func record(_ entry: Entry) async throws -> String? {
+        do {
+            return try await journal().write { [refusesRepeats] records in
+                let isRepeat = try records.hasRival(of: entry)
+                guard !(isRepeat && refusesRepeats) else { throw Self.refusal }
+                try records.database.run(
+                    "INSERT INTO signed_ids VALUES (?, ?) ON CONFLICT DO NOTHING", [entry.id.text, entry.claim])
+                return isRepeat ? Self.sentence : nil
+            }
+        } catch {
+            guard !refusesRepeats else { throw error }
+            return "The signer can't tell whether this payment_id was signed before. \(SignerError(error).sentence)"
+        }
+    }
+
+    private static var refusal: SignerError {
+        SignerError(
+            .idConflict, sentence,
+            hint: "send the first transaction again; POST payments rebuilds an expired one safely")
+    }
+}
+
+extension Records {
+    fileprivate func hasRival(of entry: SignedIDs.Entry) throws -> Bool {
+        let payment: JournalEntry<UnreadChain>? = try self.entry(withID: entry.id)
+        let sql = "SELECT 1 FROM signed_ids WHERE id = ? AND claim != ? LIMIT 1"
+        return try payment != nil || !database.run(sql, [entry.id.text, entry.claim]).isEmpty
+    }
+
+    /// Refuses a new payment whose id the `sign` call has signed.
+    func requireUnsigned(_ id: PaymentID) throws {
+        guard try !database.run("SELECT 1 FROM signed_ids WHERE id = ? LIMIT 1", [id.text]).isEmpty else { return }
+        throw SignerError(
+            .idConflict, "The signer's sign call has signed a transaction with this id, so it may be paid.",
+            hint: "look that transaction up; if it can never be mined, pay under a new id")
+    }
+}

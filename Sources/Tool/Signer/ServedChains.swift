@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import GatewayAccess
+import Logging
+import Networks
+import Session
+
+/// Sets up the payments of each chain that the signer has a node for.
+struct ServedChains: Sendable {
+    /// nil without a node.
+    let payments: Payments?
+    /// The chain of JSON-RPC.
+    let firstEVM: ChainPayments<EVMService>?
+    let rules: VerifiedRules
+    /// A signer without a node opens it at the first use.
+    let journal: @Sendable () async -> Journal
+
+    init(_ options: SignerOptions, accounts: Accounts, monitor: Monitor) async throws {
+        let (client, state, logger) = (accounts.client, options.sending.state, monitor.logger)
+        guard !options.chains.isEmpty else {
+            (payments, firstEVM, rules) = (nil, nil, VerifiedRules(client: client, directory: nil))
+            journal = LateJournal(in: state, logger: logger).opened
+            return
+        }
+        var payers: [[Payer]] = []
+        for each in options.chains {
+            payers.append(try await Self.payers(on: each.chain?.network ?? .ethereum, options, accounts))
+        }
+        let journal = await Journal(in: state, logger: logger)
+        let rules = VerifiedRules(client: client, directory: journal.isDurable ? state : nil)
+        let (budget, paymentMonitor, caller) = (AnswerBudget(), PaymentMonitor(monitor), options.caller ?? "")
+        let chains = zip(options.chains, payers).map { each, payers -> any PayingChain in
+            let nodes = Nodes(
+                each.nodes.map { Node($0, timeLimit: options.nodeTimeLimit, budget: budget) },
+                on: each.chain ?? options.chainID.map(ChainName.init))
+            let context = ChainContext(
+                nodes: nodes, payers: payers, client: client, journal: journal, rules: rules, monitor: paymentMonitor,
+                options: options.sending, caller: caller)
+            return switch nodes.network.family {
+            case .solana: ChainPayments(SolanaService(context: context))
+            case .tron: ChainPayments(TronService(context: context))
+            default: ChainPayments(EVMService(context, maxFee: options.maxFee))
+            }
+        }
+        payments = Payments(chains: chains, journal: journal, monitor: paymentMonitor, caller: caller)
+        firstEVM = chains.lazy.compactMap { $0 as? ChainPayments<EVMService> }.first
+        self.rules = rules
+        self.journal = { journal }
+    }
+
+    private static func payers(
+        on network: Network, _ options: SignerOptions, _ accounts: Accounts
+    ) async throws -> [Payer] {
+        let payers =
+            network == .ethereum
+            ? accounts.all.map(\.payer) : try await Payer.all(of: options.wallets, on: network, client: accounts.client)
+        guard payers.isEmpty else { return payers }
+        let own = options.wallets.lazy.compactMap(\.networkOfKey).first
+        throw CommandFailure.failed(
+            "The node is for \(network == .ethereum ? "an EVM chain" : network.name), but no wallet here has a key for \(network.name).",
+            hint: own.map { "Use another wallet, or a node for this one: --node \($0.name)=URL" })
+    }
+}
+
+/// A journal that is opened only if it is needed.
+private actor LateJournal {
+    private let directory: String?
+    private let logger: Logger
+    private var opening: Task<Journal, Never>?
+
+    init(in directory: String?, logger: Logger) {
+        self.directory = directory
+        self.logger = logger
+    }
+
+    /// Calls that arrive while it opens share one task.
+    @Sendable nonisolated func opened() async -> Journal { await task().value }
+
+    private func task() -> Task<Journal, Never> {
+        let task = opening ?? Task { [directory, logger] in await Journal(in: directory, logger: logger) }
+        opening = task
+        return task
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+
+/// The query of a URL.
+struct Query {
+    private var values: [String: String] = [:]
+
+    /// - Parameter names: the only ones that it may have.
+    init(_ text: Substring, names: [String]) throws(RequestError) {
+        for pair in text.split(separator: "&") {
+            let name = pair.prefix { $0 != "=" }
+            guard names.contains(String(name)) else {
+                let list = names.dropLast().joined(separator: ", ") + " and \(names.last ?? "")"
+                throw RequestError(.unknownField, message: "The query takes only \(list).")
+            }
+            values[String(name)] = String(pair[name.endIndex...].dropFirst())
+        }
+    }
+
+    subscript(name: String) -> String? { values[name] }
+
+    func number(_ name: String, in limits: ClosedRange<Int64> = .min ... .max) throws(RequestError) -> Int64? {
+        guard let text = values[name] else { return nil }
+        guard let number = Int64(text) else { throw RequestError(.wrongType, name, "must be a number") }
+        guard limits.contains(number) else {
+            throw RequestError(.outOfRange, name, "must be from \(limits.lowerBound) to \(limits.upperBound)")
+        }
+        return number
+    }
+}

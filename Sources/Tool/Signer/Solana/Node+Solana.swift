@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import Intent
+import TextFormats
+
+// The calls for payments, in Solana's JSON-RPC. An unreadable response is an error, because it proves nothing.
+extension Node: SolanaCalls {
+    static let mostSolanaAccounts = 100
+
+    private static let historyPage = 1000
+    /// Enough to tell a mint from a token account, also under Token-2022.
+    private static let accountBytes = 166
+    /// Agave's codes for a block that is pruned, missing, skipped or not indexed yet, or for a node without history.
+    private static let missingBlockCodes = [-32001, -32004, -32007, -32009, -32011, -32014]
+    private static let noHistoryCode = -32011
+    private static let genesisHashes = [
+        "5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d": "solana",
+        "EtWTRABZaYq6iMfeYKouRu166VU2xqa1wcaWoxPkrZBG": "solana-devnet",
+        "4uhcVJyU9pJkvQyS88uRDiswHXSCkY3zQawwpjk2NsNY": "solana-testnet",
+    ]
+
+    /// nil for a cluster without a name.
+    func solanaCluster() async throws(SignerError) -> ChainName? {
+        try await read("getGenesisHash", []) { Self.genesisHashes[try $0.string()].flatMap(ChainName.init) }
+    }
+
+    func finalizedBlockhash() async throws(SignerError) -> SolanaBlockhash {
+        try await read("getLatestBlockhash", [["commitment": "finalized"]]) { result in
+            let (slot, value) = try result.inContext()
+            let fields = try value.members(["blockhash", "lastValidBlockHeight"])
+            return try SolanaBlockhash(
+                hash: fields.required("blockhash").base58(count: 32), slot: slot,
+                lastValidHeight: fields.count("lastValidBlockHeight"))
+        }
+    }
+
+    func finalizedPosition() async throws(SignerError) -> (slot: Int64, height: Int64) {
+        try await position(at: "finalized")
+    }
+
+    func position(at commitment: JSONValue) async throws(SignerError) -> (slot: Int64, height: Int64) {
+        try await read("getEpochInfo", [["commitment": commitment]]) { result in
+            let fields = try result.members(["absoluteSlot", "blockHeight"])
+            return try (fields.count("absoluteSlot"), fields.count("blockHeight"))
+        }
+    }
+
+    func accounts(_ keys: [[UInt8]]) async throws(SignerError) -> (slot: Int64, accounts: [SolanaAccountState?]) {
+        let options: JSONValue = [
+            "commitment": "confirmed", "encoding": "base64",
+            "dataSlice": ["offset": 0, "length": .number(Self.accountBytes)],
+        ]
+        return try await read("getMultipleAccounts", [.array(keys.map(JSONValue.base58)), options]) { result in
+            let (slot, value) = try result.inContext()
+            return (slot, try value.elements(count: keys.count).map(Self.account))
+        }
+    }
+
+    private static func account(_ node: JSONNode) throws -> SolanaAccountState? {
+        guard node.kind != .null else { return nil }
+        let fields = try node.members(["lamports", "owner", "executable", "data"])
+        let text = try fields.required("data").elements(count: 2)[0].utf8()
+        guard let data = text.isEmpty ? [] : Base64.decode(text.span) else {
+            throw node.refusal(.badEncoding, "is bad")
+        }
+        return try SolanaAccountState(
+            lamports: fields.required("lamports").amount(bits: 64).low,
+            owner: fields.required("owner").base58(count: 32), isExecutable: fields.required("executable").truth(),
+            data: data)
+    }
+
+    func recentPrices(for keys: [[UInt8]]) async throws(SignerError) -> [UInt64] {
+        try await read("getRecentPrioritizationFees", [.array(keys.map(JSONValue.base58))]) { result in
+            try result.elements(atMost: 1000).map {
+                try $0.members(["prioritizationFee"]).required("prioritizationFee").amount(bits: 64).low
+            }
+        }
+    }
+
+    func failure(simulating message: [UInt8]) async throws(SignerError) -> String? {
+        let unsigned = Base64.encode([1] + [UInt8](repeating: 0, count: 64) + message)
+        let options: JSONValue = [
+            "commitment": "confirmed", "encoding": "base64", "sigVerify": false, "replaceRecentBlockhash": true,
+        ]
+        return try await read("simulateTransaction", [.string(unsigned), options]) { result in
+            let fields = try result.inContext().value.members(["err", "logs"])
+            guard let error = fields["err"] else { return nil }
+            let logs = try fields["logs"]?.elements(atMost: 10_000).map { try $0.string() } ?? []
+            return logs.last { $0.hasPrefix("Program log: Error") } ?? String(decoding: error.written, as: UTF8.self)
+        }
+    }
+
+    func statuses(of ids: [TransactionID]) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?]) {
+        func statuses(searchesHistory: Bool) async throws(SignerError) -> (Int64, [SolanaInclusion?]) {
+            let options: JSONValue = ["searchTransactionHistory": .bool(searchesHistory)]
+            return try await read("getSignatureStatuses", [.array(ids.map(JSONValue.base58)), options]) { result in
+                let (slot, value) = try result.inContext()
+                return (slot, try zip(ids, value.elements(count: ids.count)).map { try Self.inclusion($1, of: $0) })
+            }
+        }
+        do {
+            return try await statuses(searchesHistory: true)
+        } catch {
+            // Such a node still knows the transactions of the last minutes.
+            guard error.nodeCode == Self.noHistoryCode else { throw error }
+            return try await statuses(searchesHistory: false)
+        }
+    }
+
+    func history(
+        of key: [UInt8], before: TransactionID?, reaching slot: Int64
+    ) async throws(SignerError) -> (found: [SolanaInclusion], isLastPage: Bool)? {
+        let options: JSONValue = [
+            "commitment": "finalized", "minContextSlot": .number(slot), "limit": .number(Self.historyPage),
+        ]
+        let parameters = [.base58(key), options.adding("before", before.map(JSONValue.base58))]
+        let found = try await unlessBlockIsMissing("getSignaturesForAddress", parameters) { result in
+            try result.elements(atMost: Self.historyPage).map { entry in
+                let fields = try entry.members(["signature", "slot"])
+                return try SolanaInclusion(
+                    id: fields.required("signature").base58(count: 64), slot: fields.count("slot"),
+                    succeeded: entry.hasNoError(), isFinal: true)
+            }
+        }
+        return found.map { ($0, $0.count < Self.historyPage) }
+    }
+
+    /// nil unless it is confirmed: a block that is only processed is often abandoned.
+    private static func inclusion(_ node: JSONNode, of id: TransactionID) throws -> SolanaInclusion? {
+        guard node.kind != .null else { return nil }
+        let fields = try node.members(["slot", "confirmationStatus"])
+        let status = try fields.required("confirmationStatus").string()
+        guard status == "confirmed" || status == "finalized" else { return nil }
+        return try SolanaInclusion(
+            id: id, slot: fields.count("slot"), succeeded: node.hasNoError(), isFinal: status == "finalized")
+    }
+
+    func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64] {
+        try await read("getBlocksWithLimit", [.number(first), .number(count), ["commitment": "finalized"]]) { result in
+            try result.elements(atMost: Int(count)).map { try $0.count() }
+        }
+    }
+
+    func height(ofSlot slot: Int64) async throws(SignerError) -> Int64? {
+        let options: JSONValue = ["commitment": "finalized", "transactionDetails": "none", "rewards": false]
+        return try await unlessBlockIsMissing("getBlock", [.number(slot), options]) {
+            try $0.members(["blockHeight"]).count("blockHeight")
+        }
+    }
+
+    func time(ofSlot slot: Int64) async throws(SignerError) -> Moment? {
+        try await unlessBlockIsMissing("getBlockTime", [.number(slot)]) {
+            Moment(milliseconds: 1000 * Int64(try $0.number(in: 0...1 << 40)))
+        }
+    }
+
+    func firstAvailableSlot() async throws(SignerError) -> Int64 {
+        try await read("getFirstAvailableBlock", []) { try $0.count() }
+    }
+
+    /// The signer repeats it, and has simulated it, so the node need do neither.
+    func send(toSolana signed: SignedBytes) async throws(SignerError) {
+        let options: JSONValue = ["encoding": "base64", "skipPreflight": true, "maxRetries": 0]
+        _ = try await call("sendTransaction", WrittenJSON([.string(Base64.encode(signed.bytes)), options]))
+    }
+
+    private func read<Value>(
+        _ method: String, _ parameters: [JSONValue], _ parse: (JSONNode) throws -> Value
+    ) async throws(SignerError) -> Value {
+        let result = try await call(method, WrittenJSON(.array(parameters)))
+        return try parsed(result, of: method, parse)
+    }
+
+    private func unlessBlockIsMissing<Value>(
+        _ method: String, _ parameters: [JSONValue], _ parse: (JSONNode) throws -> Value
+    ) async throws(SignerError) -> Value? {
+        let result: JSONNode?
+        do {
+            result = try await call(method, WrittenJSON(.array(parameters)))
+        } catch {
+            guard let code = error.nodeCode, Self.missingBlockCodes.contains(code) else { throw error }
+            return nil
+        }
+        return result == nil ? nil : try parsed(result, of: method, parse)
+    }
+}
+
+extension JSONValue {
+    fileprivate static func base58(_ bytes: [UInt8]) -> JSONValue { .string(Base58.usual.encode(bytes)) }
+}
+
+extension JSONNode {
+    fileprivate func base58(count: Int) throws(RequestError) -> [UInt8] {
+        guard let bytes = Base58.usual.decode(try string()), bytes.count == count else {
+            throw refusal(.badEncoding, "must be \(count) bytes in base58")
+        }
+        return bytes
+    }
+
+    fileprivate func elements(count: Int) throws(RequestError) -> [JSONNode] {
+        let elements = try elements(atMost: count)
+        guard elements.count == count else { throw refusal(.outOfRange, "must have \(count) elements") }
+        return elements
+    }
+
+    /// A response without `err` says neither.
+    fileprivate func hasNoError() throws(RequestError) -> Bool {
+        if hasNull("err") { return true }
+        _ = try members(["err"]).required("err")
+        return false
+    }
+
+    fileprivate func inContext() throws(RequestError) -> (slot: Int64, value: JSONNode) {
+        let fields = try members(["context", "value"])
+        return (try fields.required("context").members(["slot"]).count("slot"), try fields.required("value"))
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Intent
+import Networks
+import Primitives
+
+/// One address on Solana. A mark is a block height.
+struct SolanaChain: ExpiringChain {
+    typealias Transfer = SolanaTransfer
+    typealias Transaction = SolanaTransaction
+
+    /// What a node says before a transfer is signed.
+    struct Terms: ExpiringTerms {
+        let blockhash: SolanaBlockhash
+        let block: Int64
+        let lamports: UInt64
+        /// In the payer's associated account.
+        let tokens: UInt64
+        let isDestinationMissing: Bool
+        /// What other transactions with these accounts have paid lately, in millionths of a lamport for each unit.
+        let price: UInt64
+        /// Why the node's simulation has failed.
+        let failure: String?
+
+        var mark: Int64 { blockhash.lastValidHeight - SolanaChain.blockhashLifetime }
+    }
+
+    static let blockhashLifetime: Int64 = 150
+    /// With room for a longer life of blockhashes.
+    static let longestLifetime: Int64 = 2 * blockhashLifetime
+    /// The newest block is about 32 beyond the finalized one, so half a minute is left.
+    static let shortestLifetime: Int64 = 105
+
+    private static let signatureFee: UInt64 = 5000
+    /// An account with fewer lamports, other than none, makes its transaction fail.
+    private static let smallestBalance: UInt64 = 890_880
+    /// With this price, a token transfer to a new account stays below 0.005 SOL.
+    private static let highestPrice: UInt64 = 10_000_000
+    private static let lowestPrice: UInt64 = 1000
+
+    let address: [UInt8]
+    /// Keeps observers of the chain from guessing ids. It must survive the loss of the journal.
+    let salt: [UInt8]
+
+    var accountDescription: String { "\(Base58.usual.encode(address)) on Solana" }
+
+    /// An account that all transactions for this id name, and no others. Their signatures are found by it.
+    func reference(for paymentID: String) -> [UInt8] {
+        SHA256.digest(Array("renclave/solana-reference/v1\0".utf8) + SHA256.digest(salt) + address + paymentID.utf8)
+    }
+
+    /// A blockhash is still accepted in the block after its last valid height.
+    static func expiry(of transaction: SolanaTransaction) -> Int64 { transaction.lastValidHeight + 1 }
+
+    static func approvedFee(for transaction: SolanaTransaction) -> Amount {
+        Amount(fee(for: transaction.transfer, price: highestPrice, withRent: true))
+    }
+
+    /// The rent is the highest for the token's program, as the enclave counts it.
+    static func fee(for transfer: SolanaTransfer, price: UInt64, withRent: Bool) -> UInt64 {
+        let rent: UInt64 = transfer.token?.program == .token ? 2_039_280 : 2_282_880
+        let priority = (price * UInt64(transfer.unitLimit) + 999_999) / 1_000_000
+        return signatureFee + priority + (withRent && transfer.createsAccount ? rent : 0)
+    }
+
+    /// The first attempt offers at most a tenth of the highest price, and each later one four times as much.
+    static func price(atMarket market: UInt64, expiredCount: Int) -> UInt64 {
+        let first = min(max(market, lowestPrice), highestPrice / 10)
+        return min(first << (2 * min(expiredCount, 8)), highestPrice)
+    }
+
+    func transaction(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> SolanaTransaction {
+        let (transfer, blockhash) = (draft.transfer, terms.blockhash)
+        let price = Self.price(atMarket: terms.price, expiredCount: draft.expiredCount)
+        let transaction = SolanaTransaction(
+            transfer: transfer,
+            message: transfer.message(
+                from: address, reference: reference(for: draft.paymentID), blockhash: blockhash.hash, price: price),
+            firstSlot: blockhash.slot, lastValidHeight: blockhash.lastValidHeight,
+            fee: Self.fee(for: transfer, price: price, withRent: terms.isDestinationMissing))
+        if let shortage = shortage(for: transaction, beside: draft.inFlight, terms) { throw shortage }
+        if let failure = terms.failure { throw SignerError(expectedToFail: failure) }
+        return transaction
+    }
+
+    private func shortage(
+        for transaction: SolanaTransaction, beside inFlight: [SolanaTransaction], _ terms: Terms
+    ) -> SignerError? {
+        let (transfer, payer) = (transaction.transfer, Base58.usual.encode(address))
+        if let token = transfer.token {
+            let others = inFlight.filter { $0.transfer.token?.mint == token.mint }.map { Amount($0.transfer.amount) }
+            let shortage = SignerError.shortage(
+                of: payer, has: Amount(terms.tokens), needs: Amount(transfer.amount), inFlight: others.reduce(.zero, +)
+            ) { "\($0.text(decimals: Int(token.decimals))) of the token \(Base58.usual.encode(token.mint))" }
+            if let shortage { return shortage }
+        }
+        func lamports(_ each: SolanaTransaction) -> Amount {
+            Amount(each.fee) + Amount(each.transfer.token == nil ? each.transfer.amount : 0)
+        }
+        return .shortage(
+            of: payer, has: Amount(terms.lamports), needs: lamports(transaction) + Amount(Self.smallestBalance),
+            inFlight: inFlight.map(lamports).reduce(.zero, +)
+        ) { "\($0.text(decimals: 9)) SOL" }
+    }
+}

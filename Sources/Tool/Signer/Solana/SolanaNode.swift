@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Primitives
+import TextFormats
+
+/// The calls of a Solana node that payments need. Behind a load balancer, each call can reach another node.
+protocol SolanaCalls {
+    func finalizedBlockhash() async throws(SignerError) -> SolanaBlockhash
+    /// The newest finalized block's.
+    func finalizedPosition() async throws(SignerError) -> (slot: Int64, height: Int64)
+    /// In the newest confirmed block. An account that doesn't exist is nil.
+    func accounts(_ keys: [[UInt8]]) async throws(SignerError) -> (slot: Int64, accounts: [SolanaAccountState?])
+    func recentPrices(for keys: [[UInt8]]) async throws(SignerError) -> [UInt64]
+    /// nil if the message would succeed.
+    func failure(simulating message: [UInt8]) async throws(SignerError) -> String?
+    /// - Returns: nil for a transaction that is not confirmed, which proves nothing.
+    func statuses(of ids: [TransactionID]) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?])
+    /// One page of an account's finalized transactions, the newest first. It fails unless the node has reached `slot`.
+    ///
+    /// - Returns: nil if the node keeps no history.
+    func history(
+        of key: [UInt8], before: TransactionID?, reaching slot: Int64
+    ) async throws(SignerError) -> (found: [SolanaInclusion], isLastPage: Bool)?
+    /// The slots of the finalized blocks that the node has, from this one on.
+    func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64]
+    /// nil if the node doesn't have the block, or hasn't indexed its transactions yet.
+    func height(ofSlot slot: Int64) async throws(SignerError) -> Int64?
+    func time(ofSlot slot: Int64) async throws(SignerError) -> Moment?
+    func firstAvailableSlot() async throws(SignerError) -> Int64
+}
+
+/// A blockhash, with the slot in which the node has given it.
+struct SolanaBlockhash: Sendable {
+    let hash: [UInt8]
+    let slot: Int64
+    let lastValidHeight: Int64
+}
+
+/// An account, with the start of its data.
+struct SolanaAccountState: Sendable {
+    let lamports: UInt64
+    let owner: [UInt8]
+    let isExecutable: Bool
+    let data: [UInt8]
+
+    /// A token account begins with its mint, its owner and its balance.
+    var tokenBalance: UInt64 { data.dropFirst(64).prefix(8).reversed().reduce(0) { $0 << 8 | UInt64($1) } }
+}
+
+/// A transaction in a block.
+struct SolanaInclusion: Sendable {
+    let id: TransactionID
+    let slot: Int64
+    let succeeded: Bool
+    let isFinal: Bool
+
+    /// The token programs can't report success without moving the tokens, so success means paid.
+    fileprivate var sighting: Sighting {
+        let receipt = Receipt(transaction: id, block: slot, blockHash: [], result: succeeded ? .paid : .reverted)
+        return isFinal ? .final(receipt) : .mined(receipt)
+    }
+}
+
+/// Asks a node about the payments of one address.
+struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
+    private typealias Lookup = ExpiringLookup<SolanaChain>
+
+    private static var mostStatuses: Int { 256 }
+    /// Anyone can add transactions to an account's history.
+    private static var mostPages: Int { 20 }
+    /// Bounds one survey, because each proof takes seven calls.
+    private static var mostProofs: Int { 32 }
+    /// How long before its entry in the audit log a transaction can have been mined, if the enclave's clock is wrong.
+    private static var clockError: Duration { .seconds(600) }
+
+    let calls: Calls
+    let chain: SolanaChain
+
+    func terms(for transfer: SolanaTransfer, paymentID: String) async throws(SignerError) -> SolanaChain.Terms {
+        let keys = [chain.address] + (transfer.token.map { [$0.source, $0.destination] } ?? [transfer.recipient])
+        let (slot, accounts) = try await calls.accounts(keys)
+        let prices = try await calls.recentPrices(for: keys).sorted()
+        let trial = transfer.message(
+            from: chain.address, reference: chain.reference(for: paymentID),
+            blockhash: [UInt8](repeating: 0, count: 32), price: 0)
+        let failure = try await calls.failure(simulating: trial)
+        // Last, so that it is as fresh as it can be.
+        let blockhash = try await calls.finalizedBlockhash()
+        return SolanaChain.Terms(
+            blockhash: blockhash, block: slot, lamports: accounts[0]?.lamports ?? 0,
+            tokens: transfer.token == nil ? 0 : accounts[1]?.tokenBalance ?? 0,
+            isDestinationMissing: accounts[keys.count - 1] == nil, price: prices.isEmpty ? 0 : prices[prices.count / 2],
+            failure: failure)
+    }
+
+    func finality(withTime: Bool) async throws(SignerError) -> Finality {
+        let (slot, height) = try await calls.finalizedPosition()
+        return Finality(mark: height, block: slot, time: withTime ? try await calls.time(ofSlot: slot) : nil)
+    }
+
+    func examine(
+        _ request: ExpiringSurveyRequest<SolanaChain>, at finality: Finality, into survey: inout ExpiringSurvey
+    ) async throws(SignerError) {
+        var expired = request.lookups.filter { $0.id == nil && $0.hasExpired(by: finality) }
+        survey.examined = request.lookups.map(\.slot)
+        var signed = request.lookups.filter { $0.id != nil }[...]
+        while !signed.isEmpty {
+            let page = signed.prefix(Self.mostStatuses)
+            signed = signed.dropFirst(page.count)
+            let (slot, statuses) = try await calls.statuses(of: page.compactMap(\.id))
+            survey.head = slot
+            for (lookup, status) in zip(page, statuses) {
+                if let status {
+                    survey.sightings[lookup.slot] = status.sighting
+                } else if lookup.hasExpired(by: finality) {
+                    if slot >= finality.block { expired.append(lookup) }
+                } else if let receipt = lookup.receipt, slot >= receipt.block {
+                    survey.sightings[lookup.slot] = .reorged
+                }
+            }
+        }
+        for lookup in expired.prefix(Self.mostProofs) {
+            survey.sightings[lookup.slot] = try await outcome(ofExpired: lookup, at: finality)
+        }
+    }
+
+    // MARK: The proof of absence
+
+    /// An expired transaction was never mined if the history of its reference account doesn't have it, on a node that
+    /// has every block of its lifetime. That is checked before the search, because a node indexes blocks late, and
+    /// after it, because a node prunes.
+    private func outcome(ofExpired lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
+        let hadHistory = try await hasHistory(for: lookup, at: finality)
+        let reference = chain.reference(for: lookup.paymentID)
+        var last: TransactionID?
+        for _ in 0..<Self.mostPages {
+            guard let page = try await calls.history(of: reference, before: last, reaching: finality.block) else {
+                return .missingBlocks
+            }
+            if let own = page.found.first(where: { isTransaction($0.id, of: lookup) }) { return own.sighting }
+            last = page.found.last?.id
+            guard page.isLastPage else { continue }
+            guard hadHistory, try await hasHistory(for: lookup, at: finality) else { return .missingBlocks }
+            return .absent
+        }
+        return .unprovable(reason: "Its transaction has expired, but its reference account has too long a history.")
+    }
+
+    /// A transaction's ID is its payer's signature, so that shows whether it has the attempt's message.
+    private func isTransaction(_ id: TransactionID, of lookup: Lookup) -> Bool {
+        if let known = lookup.id { return known == id }
+        return lookup.transaction.map { Ed25519.verify(id, of: $0.message, publicKey: chain.address) } ?? false
+    }
+
+    private func hasHistory(for lookup: Lookup, at finality: Finality) async throws(SignerError) -> Bool {
+        guard let transaction = lookup.transaction else {
+            // The audit log tells only when it was signed.
+            guard let start = try await calls.time(ofSlot: calls.firstAvailableSlot()),
+                lookup.requested.hasReached(start.adding(Self.clockError))
+            else { return false }
+            return try await calls.height(ofSlot: finality.block) != nil
+        }
+        let end = SolanaChain.expiry(of: transaction)
+        guard let start = try await calls.height(ofSlot: transaction.firstSlot),
+            (1...2 * SolanaChain.longestLifetime).contains(end - start)
+        else { return false }
+        // Across a gap, the same number of blocks would reach a greater height.
+        let slots = try await calls.slots(from: transaction.firstSlot, count: end - start + 1)
+        guard slots.count == end - start + 1, slots[0] == transaction.firstSlot else { return false }
+        return try await calls.height(ofSlot: slots[slots.count - 1]) == end
+    }
+}

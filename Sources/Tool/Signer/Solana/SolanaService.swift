@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import GatewayAccess
+import Intent
+import Networks
+import Primitives
+import Quorum
+import TextFormats
+
+/// Payments on Solana.
+struct SolanaService: ExpiringService {
+    typealias Chain = SolanaChain
+    typealias Family = ExpiringFamily<SolanaChain>
+
+    /// A mint has this many bytes. A longer account is a token account, unless Token-2022 marks it as a mint.
+    private static let mintBytes = 82
+    private static let tokenAccountBytes = 165
+
+    let context: ChainContext
+
+    func chain(of payer: Payer) -> SolanaChain {
+        // The quorum key never changes, and isn't on the chain.
+        SolanaChain(address: payer.address.bytes, salt: context.client.trust?.manifest.quorumKey.fingerprint ?? [])
+    }
+
+    func reader(of node: Node, for payer: Payer) -> SolanaNode<Node> {
+        SolanaNode(calls: node, chain: chain(of: payer))
+    }
+
+    func content(of transaction: SolanaTransaction) -> WrittenJSON { .text(Base64.encode(transaction.message)) }
+
+    func signed(_ transaction: SolanaTransaction, with signature: [UInt8], by payer: Payer) -> SignedBytes? {
+        guard Ed25519.verify(signature, of: transaction.message, publicKey: payer.address.bytes) else { return nil }
+        return SignedBytes(id: signature, bytes: [1] + signature + transaction.message)
+    }
+
+    func send(_ signed: SignedBytes, to node: Node) async throws(SignerError) { try await node.send(toSolana: signed) }
+
+    func head(of node: Node) async throws(SignerError) -> Int64 { try await node.position(at: "confirmed").slot }
+
+    // MARK: People's terms
+
+    static func effect(of transfer: SolanaTransfer) -> [UInt8] { transfer.effect }
+
+    static func token(of transfer: SolanaTransfer) -> [UInt8]? { transfer.token?.mint }
+
+    /// The log has a token account where a transfer has its owner, so it gives only the effect.
+    static func recovered(_ logged: LoggedTransfer, on chain: ChainName) -> (effect: [UInt8], transfer: SolanaTransfer?)
+    {
+        (SolanaTransfer.effect(to: logged.recipient.bytes, mint: logged.token?.bytes, amount: logged.amount.low), nil)
+    }
+
+    /// Only the chain tells which program a mint has, and whether a recipient is a wallet.
+    func resolve(
+        _ transfers: [NamedTransfer], from payer: Payer
+    ) async throws -> [Result<SolanaTransfer, SignerError>] {
+        let keys = Array(Set(transfers.flatMap { [$0.recipient.bytes] + ($0.asset.contract.map { [$0.bytes] } ?? []) }))
+        var accounts: [[UInt8]: SolanaAccountState] = [:]
+        for start in stride(from: 0, to: keys.count, by: Node.mostSolanaAccounts) {
+            let page = Array(keys[start...].prefix(Node.mostSolanaAccounts))
+            let found = try await nodes.withFailover { node throws(SignerError) in try await node.accounts(page) }
+            for (key, account) in zip(page, found.accounts) { accounts[key] = account }
+        }
+        return transfers.map { named in
+            Result { try Self.transfer(named, from: payer.address.bytes, accounts) }.mapError(SignerError.init)
+        }
+    }
+
+    static func transfer(
+        _ named: NamedTransfer, from payer: [UInt8], _ accounts: [[UInt8]: SolanaAccountState]
+    ) throws -> SolanaTransfer {
+        try named.requireAmount(fitsBits: 64)
+        let recipient = named.recipient.bytes
+        let kind = accounts[recipient].flatMap(kind)
+        if let kind, named.name == nil {
+            throw RequestError(
+                .outOfRange, "to", "is \(kind.rawValue), not a wallet",
+                hint: "pay the wallet that owns it; if you mean this address, members give it a name in the rules")
+        }
+        guard let mint = named.asset.contract?.bytes else {
+            return SolanaTransfer(recipient: recipient, amount: named.amount.low, token: nil)
+        }
+        let program = try program(of: named.asset, accounts[mint])
+        if kind == .tokenAccount, accounts[recipient]?.data.starts(with: mint) != true {
+            throw RequestError(.outOfRange, "to", "is an account of another token than \(named.asset.symbol)")
+        }
+        guard let source = program.associatedAccount(of: payer, mint: mint),
+            let destination = kind == .tokenAccount ? recipient : program.associatedAccount(of: recipient, mint: mint)
+        else { throw RequestError(.outOfRange, "to", "can't have an account for this token") }
+        let token = SolanaTransfer.Token(
+            mint: mint, decimals: UInt8(clamping: named.asset.decimals), program: program, source: source,
+            destination: destination)
+        return SolanaTransfer(recipient: recipient, amount: named.amount.low, token: token)
+    }
+
+    /// What an account is that can't be a wallet.
+    private enum Kind: String {
+        case mint = "a token's mint"
+        case tokenAccount = "a token account"
+        case program = "a program"
+    }
+
+    private static func kind(of account: SolanaAccountState) -> Kind? {
+        if account.isExecutable { return .program }
+        guard [SolanaProgram.token.key, SolanaProgram.token2022.key].contains(account.owner) else { return nil }
+        let isMint = account.data.count == mintBytes || account.data.dropFirst(tokenAccountBytes).first == 1
+        return isMint ? .mint : .tokenAccount
+    }
+
+    private static func program(of asset: Currency, _ account: SolanaAccountState?) throws(SignerError) -> SolanaProgram
+    {
+        guard let account, kind(of: account) == .mint else {
+            throw SignerError(
+                .nodeRefused, "The node's cluster has no mint at the address that the rules give \(asset.symbol).",
+                hint: "compare its \"contract\" in the rules with the node's cluster")
+        }
+        return account.owner == SolanaProgram.token.key ? .token : .token2022
+    }
+
+    func feeSample(for transfer: SolanaTransfer, from payer: Payer) async throws -> FeeSample {
+        let terms = try await nodes.withFailover { node throws(SignerError) in
+            try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
+        }
+        let price = SolanaChain.price(atMarket: terms.price, expiredCount: 0)
+        return FeeSample(
+            price: Amount(price), highestFee: Amount(SolanaChain.fee(for: transfer, price: price, withRent: true)))
+    }
+
+    func content(of transfer: SolanaTransfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON {
+        let reference = chain(of: payer).reference(for: "")
+        let message = transfer.message(
+            from: payer.address.bytes, reference: reference, blockhash: reference, price: sample.price.low)
+        return .text(Base64.encode(message))
+    }
+
+    func balance(of asset: Currency, at node: Node, held payer: Payer) async throws(SignerError) -> Amount? {
+        let address = payer.address.bytes
+        guard let mint = asset.contract?.bytes else {
+            return Amount(try await node.accounts([address]).accounts[0]?.lamports ?? 0)
+        }
+        let program = try Self.program(of: asset, await node.accounts([mint]).accounts[0])
+        guard let account = program.associatedAccount(of: address, mint: mint) else { return nil }
+        return Amount(try await node.accounts([account]).accounts[0]?.tokenBalance ?? 0)
+    }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import TextFormats
+
+// The calls for payments, in java-tron's HTTP API. It leaves out each field that has its default, and reports most
+// errors with the status 200. An unreadable response is an error, because it proves nothing.
+extension Node: TronCalls {
+    private static let genesisBlocks = [
+        "00000000000000001ebf88508a03865c71d452e25f4d51194196a1d22b6653dc": "tron",
+        "0000000000000000d698d4192c56cb6be724a558448e2684802de4d6cd8690dc": "tron-nile",
+        "0000000000000000de1aa88295e1fcf982742f773e0419c5a9c134c994a9059e": "tron-shasta",
+    ]
+    private static let mostInBlock = 1 << 17
+    /// Keeps the product of two figures within 63 bits.
+    private static let figures = 0...1 << 28
+
+    /// nil for a network without a name.
+    func tronNetwork() async throws(SignerError) -> ChainName? {
+        let genesis = try await solidBlock(0, withTransactions: false)
+        return genesis.flatMap { Self.genesisBlocks[Hex.encode($0.id)] }.flatMap(ChainName.init)
+    }
+
+    func newestBlock(solid: Bool) async throws(SignerError) -> TronBlock {
+        try await read("\(solid ? "walletsolidity" : "wallet")/getblock", ["detail": false], Self.block)
+    }
+
+    func solidBlock(_ number: Int64, withTransactions: Bool) async throws(SignerError) -> TronBlock? {
+        let request: JSONValue = ["id_or_num": .string("\(number)"), "detail": .bool(withTransactions)]
+        return try await read("walletsolidity/getblock", request) { result in
+            guard try !result.object().names.isEmpty else { return nil }
+            let block = try Self.block(result)
+            // Only an empty block has a root of zeros, or none.
+            let root = try result.header.members(["txTrieRoot"])["txTrieRoot"]?.hex() ?? []
+            let lacksBody = withTransactions && block.transactions.isEmpty && root.contains { $0 != 0 }
+            guard block.number == number, !lacksBody else { throw result.refusal(.outOfRange, "is another block") }
+            return block
+        }
+    }
+
+    static func block(_ node: JSONNode) throws -> TronBlock {
+        let (fields, header) = (try node.members(["blockID", "transactions"]), try node.header)
+        let facts = try header.members(["number", "timestamp"])
+        var block = try TronBlock(
+            id: fields.required("blockID").hex(count: 32), number: facts["number"]?.count() ?? 0,
+            time: facts["timestamp"]?.count() ?? 0)
+        for transaction in try fields["transactions"]?.elements(atMost: mostInBlock) ?? [] {
+            let fields = try transaction.members(["txID", "ret"])
+            let result = try fields["ret"]?.elements(atMost: 8).first?.members(["contractRet"])["contractRet"]?.string()
+            // A transfer of TRX can't fail in a block, and old ones have no result.
+            block.transactions[try fields.required("txID").hex(count: 32)] = result == nil || result == "SUCCESS"
+        }
+        return block
+    }
+
+    func account(_ address: [UInt8]) async throws(SignerError) -> TronAccount? {
+        try await read("wallet/getaccount", ["address": .tron(address)]) { result in
+            let fields = try result.members(["address", "balance", "type"])
+            guard fields["address"] != nil else { return nil }
+            return try TronAccount(
+                balance: fields["balance"]?.count() ?? 0, isContract: fields["type"]?.string() == "Contract")
+        }
+    }
+
+    func resources(of address: [UInt8]) async throws(SignerError) -> TronResources {
+        try await read("wallet/getaccountresource", ["address": .tron(address)]) { result in
+            func left(_ name: String) throws -> Int64 {
+                let fields = try result.members(["\(name)Limit", "\(name)Used"])
+                return try max(0, (fields["\(name)Limit"]?.count() ?? 0) - (fields["\(name)Used"]?.count() ?? 0))
+            }
+            return try TronResources(
+                energy: left("Energy"), stakedBandwidth: left("Net"), freeBandwidth: left("freeNet"))
+        }
+    }
+
+    func prices() async throws(SignerError) -> TronPrices {
+        try await read("wallet/getchainparameters", [:]) { result in
+            let all = try result.members(["chainParameter"]).required("chainParameter").elements(atMost: 1000)
+            let parameters = try all.map { try $0.members(["key", "value"]) }
+            func value(_ key: String) throws -> Int64 {
+                guard let found = try parameters.first(where: { try $0["key"]?.string() == key }) else {
+                    throw result.refusal(.missingField, "has no \(key)")
+                }
+                return Int64(try found["value"]?.number(in: Self.figures) ?? 0)
+            }
+            return try TronPrices(
+                energy: value("getEnergyFee"), bandwidth: value("getTransactionFee"),
+                activation: value("getCreateAccountFee") + value("getCreateNewAccountFeeInSystemContract"))
+        }
+    }
+
+    func call(_ contract: [UInt8], data: [UInt8], from sender: [UInt8]) async throws(SignerError) -> TronCallResult {
+        let request: JSONValue = [
+            "owner_address": .tron(sender), "contract_address": .tron(contract), "data": .hex(data),
+        ]
+        let result = try await read("wallet/triggerconstantcontract", request, Self.callResult)
+        guard result.failure?.contains("does not support constant") != true else {
+            throw unavailable("can't try calls of contracts. Set vm.supportConstant in its configuration")
+        }
+        return result
+    }
+
+    /// A call that reverts has `result` true, and a message.
+    static func callResult(_ node: JSONNode) throws -> TronCallResult {
+        let fields = try node.members(["result", "energy_used", "constant_result"])
+        let outcome = try fields.required("result").members(["result", "message"])
+        var failure = try outcome["message"].map { try String(decoding: (try? $0.hex()) ?? $0.utf8(), as: UTF8.self) }
+        if try outcome["result"]?.truth() != true { failure = failure ?? "no reason" }
+        return try TronCallResult(
+            output: fields["constant_result"]?.elements(atMost: 1).first?.hex() ?? [],
+            energy: Int64(fields["energy_used"]?.number(in: figures) ?? 0), failure: failure)
+    }
+
+    func receipt(of id: TransactionID, solid: Bool) async throws(SignerError) -> TronReceipt? {
+        let path = "\(solid ? "walletsolidity" : "wallet")/gettransactioninfobyid"
+        let body = try await post(["value": .hex(id)], to: path)
+        // Such a node still has the blocks.
+        guard !body.starts(with: "this API is closed".utf8) else { return nil }
+        return try parsed(try? JSONNode(parsing: body), of: path) { try Self.receipt($0.unlessError, of: id) }
+    }
+
+    static func receipt(_ node: JSONNode, of id: TransactionID) throws -> TronReceipt? {
+        guard try !node.object().names.isEmpty else { return nil }
+        let fields = try node.members(["id", "blockNumber", "result", "receipt", "log"])
+        guard try fields.required("id").hex() == id else { throw node.refusal(.outOfRange, "is another transaction's") }
+        // A transfer of TRX has neither result.
+        let results = try [fields["result"], fields["receipt"]?.members(["result"])["result"]].map { try $0?.string() }
+        return try TronReceipt(
+            block: fields.count("blockNumber"),
+            succeeded: results.allSatisfy { [nil, "SUCCESS", "SUCESS"].contains($0) },
+            transfers: (fields["log"]?.elements(atMost: mostInBlock) ?? []).compactMap(transferEvent))
+    }
+
+    private static func transferEvent(_ log: JSONNode) throws -> TronReceipt.TransferEvent? {
+        let fields = try log.members(["address", "topics", "data"])
+        let topics = try fields["topics"]?.elements(atMost: 4).map { try $0.hex(count: 32) } ?? []
+        guard topics.count == 3, topics[0] == TokenTransfer.eventTopic else { return nil }
+        return try TronReceipt.TransferEvent(
+            token: fields.required("address").hex().suffix(20), sender: topics[1].suffix(20),
+            recipient: topics[2].suffix(20), amount: Amount(bytes: fields["data"]?.hex() ?? []))
+    }
+
+    /// No code proves anything. Even `DUP_TRANSACTION_ERROR` can come from a cache, but it is no cause for concern.
+    func send(toTron signed: SignedBytes) async throws(SignerError) {
+        let refusal = try await read("wallet/broadcasthex", ["transaction": .hex(signed.bytes)]) { result -> String? in
+            let fields = try result.members(["code", "message"])
+            let code = try fields.required("code").string()
+            return ["SUCCESS", "DUP_TRANSACTION_ERROR"].contains(code)
+                ? nil : "\(code): \(try fields["message"]?.string() ?? "")"
+        }
+        if let refusal { throw SignerError(nodeMessage: refusal) }
+    }
+
+    private func read<Value>(
+        _ path: String, _ request: JSONValue, _ parse: (JSONNode) throws -> Value
+    ) async throws(SignerError) -> Value {
+        let body = try await post(request, to: path)
+        return try parsed(try? JSONNode(parsing: body), of: path) { try parse($0.unlessError) }
+    }
+}
+
+extension JSONValue {
+    fileprivate static func tron(_ address: [UInt8]) -> JSONValue { .hex([TronTransfer.addressPrefix] + address) }
+}
+
+extension JSONNode {
+    fileprivate var header: JSONNode {
+        get throws { try members(["block_header"]).required("block_header").members(["raw_data"]).required("raw_data") }
+    }
+
+    /// Otherwise an error would read as an object whose fields all have their defaults.
+    fileprivate var unlessError: JSONNode {
+        get throws {
+            guard try members(["Error"])["Error"] == nil else { throw refusal(.badEncoding, "is an error") }
+            return self
+        }
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CTokenHash
+import TextFormats
+
+/// The keys that sign events as Standard Webhooks describes: one, or two while a secret is being replaced.
+package struct WebhookSecret: Sendable, CustomReflectable {
+    /// Completes a sentence about the file.
+    package static let rule =
+        "must hold whsec_ and 24 to 64 bytes in base64, such as from: openssl rand -base64 32; or two such lines"
+
+    private let keys: [[UInt8]]
+
+    /// nil if the file breaks ``rule``.
+    package init?(file: [UInt8]) {
+        let words = file.dropFirst(SavedText.markLength(file.span)).split(whereSeparator: SavedText.isWhiteSpace)
+        keys = words.compactMap { word -> [UInt8]? in
+            let digits = Array(word.trimmingPrefix("whsec_".utf8))
+            return Base64.decode(digits.span)
+        }
+        guard keys.count == words.count, (1...2).contains(keys.count), keys.allSatisfy({ (24...64).contains($0.count) })
+        else { return nil }
+    }
+
+    /// The value of the header `webhook-signature`; nil if there was no memory to compute it.
+    package func signature(of body: [UInt8], id: String, timestamp: String) -> String? {
+        let message = Array("\(id).\(timestamp).".utf8) + body
+        var signatures: [String] = []
+        for key in keys {
+            var code = [UInt8](repeating: 0, count: 32)
+            // The arrays have their counts, and the code 32 bytes.
+            guard unsafe renclave_webhook_signature(key, key.count, message, message.count, &code) == 1 else {
+                return nil
+            }
+            signatures.append("v1,\(Base64.encode(code))")
+        }
+        return signatures.joined(separator: " ")
+    }
+
+    /// Without the keys.
+    package var customMirror: Mirror { Mirror(self, children: []) }
+}
