@@ -5,19 +5,18 @@
 A comment above a block of a page says what the reader does with it:
 
     <!-- run -->        types it, and it succeeds
+    <!-- run funded --> first funds the address in the file "address", on the node in NODE
     <!-- refused -->    types it, and its last command ends with the status 1
     <!-- save NAME -->  saves it as a file
     <!-- output -->     sees it after the block before. "…" stands for any text, and line breaks do not count
     <!-- rules NAME --> finds these fields in examples/rules/NAME.json
 """
 
-import base64
 import contextlib
 import json
 import os
 import re
 import signal
-import struct
 import subprocess
 
 import pytest
@@ -25,17 +24,15 @@ from embit import ec, script
 from embit.psbt import PSBT
 from embit.transaction import Transaction
 from evm import DOLLAR, ETHER, NOBODY, Chain, compiled, parts
-from evm_chain import decoded
+from evm_chain import decoded, unhex
+from geth_node import GethNode
 from instances import ROOT
+from payer import call_data
 from safe_eth.eth.contracts import get_multi_send_call_only_V1_4_1_contract, get_safe_V1_4_1_contract
-from solana_cluster import SOL, TOKEN
-from solders.account import Account
-from solders.litesvm import LiteSVM
-from solders.pubkey import Pubkey
-from solders.token.associated import get_associated_token_address
-from solders.transaction import VersionedTransaction
-from solders.transaction_metadata import TransactionMetadata
-from tron_account import TronAccount
+from solana_cluster import SOL
+from solana_node import SolanaNode
+from tron_account import USDT
+from tron_node import TronNode
 
 BLOCK = re.compile(r"<!-- (run|refused|save|output|rules) ?(\S*) -->\n+```\w+\n(.*?)```", re.DOTALL)
 USDC, BASE_USDC = "0xA0b86991c6218b36c1d19D4a2e9Eb0cE3606eB48", "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
@@ -63,7 +60,7 @@ class Reader:
             "EXAMPLES": str(ROOT / "examples/rules"), "PYTHONPATH": str(ROOT / "clients/python/src"),
             "PYTHONDONTWRITEBYTECODE": "1"}
 
-    def follow(self, page):
+    def follow(self, page, fund=None):
         commands, shown = [], {}
         for mark, name, text in blocks("index") + blocks(page):
             if mark == "save":
@@ -75,22 +72,32 @@ class Reader:
                 shown[len(commands) - 1] = text
             else:
                 body = text if mark == "run" else f"set +e\n(set -e\n{text})\nstatus=$?\nset -e\n[[ $status == 1 ]]\n"
-                commands.append(f"{{\n{body}}} >{len(commands)}.printed 2>&1\n")
-        status = self.type("".join(commands))
+                pause = "echo; read -r\n" if name == "funded" else ""
+                commands.append(f"{pause}{{\n{body}}} </dev/null >{len(commands)}.printed 2>&1\n")
+        status = self.type("".join(commands), fund)
         assert status == 0, self.read(f"{len([*self.folder.glob('*.printed')]) - 1}.printed")
         for number, text in shown.items():
             printed = self.read(f"{number}.printed")
             assert fits(text, printed), f"The page shows:\n{text}\nBut the reader sees:\n{printed}"
 
-    def type(self, commands):
+    def type(self, commands, fund):
         """The shell has its own process group, so that a signer ends also if the page fails."""
         with subprocess.Popen(["bash", "-euo", "pipefail", "-c", commands], cwd=self.folder, env=self.environment,
-                              stdin=subprocess.DEVNULL, process_group=0) as shell:
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0) as shell:
             try:
+                if fund and shell.stdout.readline():
+                    fund(self.read("address"))
+                    shell.stdin.write(b"\n")
+                shell.stdin.close()
                 return shell.wait()
             finally:
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(shell.pid, signal.SIGTERM)
+
+    def follow_with_node(self, page, node, fund, block_seconds):
+        self.environment["NODE"] = node.url
+        with node.running(), node.mining(block_seconds):
+            self.follow(page, fund)
 
     def read(self, name):
         return (self.folder / name).read_text().strip()
@@ -114,13 +121,21 @@ def token_at(chain, address, holder, contract="token"):
     return token
 
 
-def test_the_payment_service_pays_ether_and_dollars(reader):
-    reader.follow("payment-service")
-    chain = Chain(reader.read("address"), 1)
-    token = token_at(chain, USDC, chain.owner)
-    for name in "ether", "dollars", "large":
-        chain.eth.send_raw_transaction(reader.read(f"{name}.signed"))
-    assert (chain.eth.get_balance(ANN), token.balanceOf(ANN).call()) == (ETHER // 10, 5250 * DOLLAR)
+def test_the_payment_service_pays_ether_and_dollars(reader, monkeypatch):
+    for module in "evm_chain", "geth_pool", "geth_node":
+        monkeypatch.setattr(f"{module}.CHAIN_ID", 1)
+    node = GethNode()
+    chain = node.chain
+
+    def fund(address):
+        node.set_balance(address, 10 * ETHER)
+        with node.lock, chain.edited() as state:
+            state.set_code(unhex(USDC), chain.call(USDC, b"", code=unhex(compiled("token")["bytecode"])).output)
+            chain.call(USDC, call_data("mint(address,uint256)", address, 10**6 * DOLLAR), state=state).raise_if_error()
+
+    reader.follow_with_node("payment-service", node, fund, 0.25)
+    dollars = int.from_bytes(chain.call(USDC, call_data("balanceOf(address)", ANN)).output)
+    assert (chain.balance(ANN), dollars) == (ETHER // 10, 5250 * DOLLAR)
 
 
 def test_the_real_safe_executes_a_payment_and_a_batch(reader):
@@ -169,24 +184,24 @@ def test_the_witnesses_of_the_withdrawals_in_bitcoin_are_valid(reader):
         assert key.verify(ec.Signature.parse(signature[:-1]), signed.sighash_segwit(0, script.p2pkh(key), coin.value))
 
 
-def test_solana_executes_the_payments_of_coins_and_dollars(reader):
-    reader.follow("solana")
-    svm, payer = LiteSVM().with_blockhash_check(False), Pubkey.from_string(reader.read("address"))
-    mint, seller = Pubkey.from_string("EPjFWdd5AufqSSqeM2qN1xzybapC8G4wEGGkZwyTDt1v"), Pubkey(b"\5" * 32)
-    svm.airdrop(payer, 100 * SOL)
-    svm.set_account(mint, Account(SOL, bytes(44) + b"\6\1" + bytes(36), TOKEN))
-    holding = bytes(mint) + bytes(payer) + struct.pack("<Q", 10**6 * DOLLAR) + bytes(36) + b"\1" + bytes(56)
-    svm.set_account(get_associated_token_address(payer, mint), Account(SOL, holding, TOKEN))
-    for name in "coins", "dollars", "large":
-        outcome = svm.send_transaction(VersionedTransaction.from_bytes(base64.b64decode(reader.read(f"{name}.signed"))))
-        assert isinstance(outcome, TransactionMetadata), outcome
-    dollars, = struct.unpack_from("<Q", svm.get_account(get_associated_token_address(seller, mint)).data, 64)
-    assert (svm.get_balance(seller), dollars) == (SOL // 2, 5250 * DOLLAR)
+def test_the_creator_on_solana_gets_coins_and_dollars(reader):
+    node, creator = SolanaNode(), "LbUiWL3xVV8hTFYBVdbTNrpDo41NKS6o3LHHuDzjfcY"
+    node.chain.create_mint()
+
+    def fund(address):
+        node.chain.fund(address, 100 * SOL)
+        node.chain.give_tokens(address, 10**6 * DOLLAR)
+
+    reader.follow_with_node("solana", node, fund, 0.1)
+    assert (node.chain.balance(creator), node.chain.token_balance(creator)) == (SOL // 2, 5250 * DOLLAR)
 
 
-def test_tronpy_recovers_the_deposit_address_from_both_sweeps(reader):
-    reader.follow("tron")
-    account = TronAccount()
-    account.address = reader.read("address")
-    for name in "dollars", "coins":
-        account.verify(reader.read(f"{name}.hex"), json.loads(reader.read(f"{name}.signed")))
+def test_both_sweeps_on_tron_reach_the_cold_wallet(reader):
+    node, cold, trx = TronNode(), "TBXSw8fM4jpQkGc6zZjsVABFpVN7UvXPdV", 10**6
+
+    def fund(address):
+        node.fund(address, 120 * trx)
+        node.fund_tokens(address, 1300 * DOLLAR)
+
+    reader.follow_with_node("tron", node, fund, 0.25)
+    assert (node.balance(cold), node.balance(cold, USDT), len(node.mined())) == (80 * trx, 1200 * DOLLAR, 2)
