@@ -14,6 +14,10 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     _ = NodeAddress(String(decoding: bytes, as: UTF8.self))
     _ = DeepJSON.result(in: bytes)
     readAsNodeReply(bytes)
+    if let node = try? JSONNode(parsing: bytes) { readAsSolanaOrTronReply(node) }
+    if let chain = ChainName(String(decoding: bytes.prefix(100), as: UTF8.self)) {
+        precondition(ChainName(chain.id) == chain && ChainName(chain.word) == chain, "a chain's name means another")
+    }
     for call in (try? RPCMessage(bytes))?.calls ?? [] {
         _ = call.method.map(NodeMethod.isPassed)
         let answer = RPCCall.answer(call.identifier ?? .null, .failure(RPCCall.invalid))
@@ -36,4 +40,14 @@ private func readAsNodeReply(_ bytes: [UInt8]) {
     precondition(!isRejection || !NodeReply.isOverload(code: nil, message: message), "an overload frees a nonce")
     guard let receipt = try? Node.receipt(JSONNode(parsing: bytes), of: []) else { return }
     precondition(receipt.block >= 0 && receipt.blockHash.count == 32)
+}
+
+private func readAsSolanaOrTronReply(_ node: JSONNode) {
+    _ = try? ImportedSignature(node)
+    _ = try? Node.account(node)?.tokenBalance
+    if let inclusion = try? Node.inclusion(node, of: []) { precondition(inclusion.slot >= 0) }
+    if let block = try? Node.block(node, inSlot: 100) { precondition((0..<100).contains(block.parent)) }
+    if let block = try? Node.block(node) { precondition(block.id.count == 32 && block.number >= 0 && block.time >= 0) }
+    if let result = try? Node.callResult(node) { precondition(result.energy >= 0) }
+    if let receipt: TronReceipt = try? Node.receipt(node, of: [0]) { precondition(receipt.block >= 0) }
 }

@@ -258,8 +258,8 @@ class View:
     def block(self, slot: int, config: Config = None) -> dict | None:
         """The first block after a gap is null, because its parent's hash is unknown."""
         self.require_history()
-        if option(config, "transactionDetails") != "none":
-            raise RPCError("This node supports only transactionDetails: none")
+        if (details := option(config, "transactionDetails")) not in ("none", "signatures"):
+            raise RPCError("This node supports only transactionDetails: none or signatures")
         tip = self.tip({"commitment": option(config, "commitment")}, allows_processed=False)
         if self.indexed.slot < slot <= tip.slot:
             raise RPCError(f"The statuses of slot {slot} aren't written yet", NOT_INDEXED)
@@ -267,9 +267,11 @@ class View:
         parent = self.chain.ancestor(block, 1)
         if parent.slot in self.node.gap:
             return None
-        return {"blockHeight": block.height, "blockTime": int(block.time), "blockhash": str(block.hash),
-                "parentSlot": parent.slot, "previousBlockhash": str(parent.hash)
-                } | ({"rewards": []} if option(config, "rewards", True) else {})
+        found = {"blockHeight": block.height, "blockTime": int(block.time), "blockhash": str(block.hash),
+                 "parentSlot": parent.slot, "previousBlockhash": str(parent.hash)}
+        if details == "signatures":
+            found["signatures"] = [each.signature for each in self.chain.mined() if each.block is block]
+        return found | ({"rewards": []} if option(config, "rewards", True) else {})
 
 
 def is_token_account(account: Account | None) -> bool:

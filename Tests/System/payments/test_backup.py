@@ -77,6 +77,7 @@ def test_what_waited_in_a_backup_and_was_paid_or_cancelled_since_is_not_paid_aft
     back_up(payer, folder / "backup")
     office.approve(paid)
     first = payer.reaches("paid", "sent")["transaction_id"]
+    payer.until("the node has it", payer.node.pooled)
     payer.settle()
     payer.until("it is final", lambda: payer.payment("paid")["final"])
     assert payer.cancel("cancelled")["state"] == "cancelled"

@@ -50,7 +50,7 @@ def test_a_row_that_contradicts_the_signer_or_itself_is_a_bad_row(payer):
     header, good = "id,to,amount,currency,network,from\n", f"good,Ann,1,USD,1337,{payer.address.lower()}\n"
     lines = send_list(payer, header + good + f"a,Ann,2 USD,,Polygon,\nb,Ann,3 USD,,,{BEN}\nc,Ann,4 USD,ETH,,\n",
                       1).stderr.splitlines()
-    for number, (line, words) in enumerate(zip(lines[:-1], ("network", "sender", "currency"), strict=True), 3):
+    for number, (line, words) in enumerate(zip(lines[:-1], ("no node for it", "sender", "currency"), strict=True), 3):
         assert line.startswith(f"Row {number}: ") and words in line
     assert not payer.gateway.signed
     send_list(payer, header + good)

@@ -110,7 +110,7 @@ def test_each_payment_is_reported_as_the_earlier_release_did(payer, version, sub
     assert payer.journal.read_bytes() == content
     for new, old in zip(found, reported, strict=True):
         with subtests.test(old.get("id")):
-            changed = {name for name in new | old if new.get(name) != old.get(name)} - {"final"}
+            changed = {name for name in new | old if new.get(name) != old.get(name)} - {"final", "chain"}
             if old["state"] == "outcome_unknown":
                 changed -= {"explanation"}
             assert not changed - ({"confirmations"} if old.get("id") == "mined before a reset" else set())

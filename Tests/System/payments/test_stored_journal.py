@@ -64,7 +64,8 @@ def test_a_journal_of_version_18_opens_whole(payer):
     source = ROOT / "Tests/Vectors/files/18/signer"
     payer.state.mkdir()
     shutil.copy(source / "payments.sqlite", payer.journal)
-    assert payer.start().signer.ask("payments")[1] == json.loads((source / "payments.json").read_text())
+    reported = json.loads((source / "payments.json").read_text())["payments"]
+    assert payer.start().signer.ask("payments")[1]["payments"] == [each | {"chain": "1337"} for each in reported]
     assert payer.refusal("mined")["reason"] == "id_conflict"
     payer.pay("new", 9)
     assert payer.paid() == [9]

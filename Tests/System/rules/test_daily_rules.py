@@ -7,13 +7,13 @@ import re
 
 import jsonschema
 import pytest
+from chain_payer import Solana, Tron
 from evm import DOLLAR, ETHER, compiled
 from evm_chain import unhex
 from geth_node import GethNode
 from instances import ROOT, wait_until
 from payer import ANN, BEN, call_data
 from signer_process import running_signer
-from tron_account import USDT, TronAccount
 
 SCHEMA = json.loads((ROOT / "docs/rules.schema.json").read_text())
 BASE, USDC = 8453, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
@@ -105,12 +105,19 @@ def test_the_coin_is_mined_up_to_the_limit_with_its_fees_and_only_for_listed_rec
             assert forecasts(signer, (to, f"{amount} ETH")) == [forecast]
 
 
-def test_usdt_on_tron_is_signed_up_to_the_limit(trial, instance, members):
-    wallet, account = new_wallet(trial, instance, members), TronAccount()
-    trial.run(instance.url, f"renclave rules new --chain tron --token usdt --daily 500 --wallet hot.wallet; {LOAD}")
-    account.address = wallet.call("/derive-address", chain="tron")["address"]
-    wallet.call("/sign", chain="tron", transaction=account.payment(account.address, 500 * DOLLAR, USDT))
-    wallet.refuses("approval_required", "/sign", chain="tron", transaction=account.payment(USDT, 1, USDT))
+@pytest.mark.parametrize(("first", "added"), [(Solana, Tron), (Tron, Solana)])
+def test_new_recipients_on_solana_and_tron_are_paid_up_to_the_limit(trial, instance, members, stack, first, added):
+    wallet = new_wallet(trial, instance, members)
+    for command, chain in ("new", first(stack)), ("add limit", added(stack)):
+        trial.run(instance.url, f"renclave rules {command} --chain {chain.name} --token {chain.token.lower()} "
+                                f"--daily 500 --wallet hot.wallet; {LOAD}")
+        chain.address, node = wallet.call("/derive-address", chain=chain.name)["address"], chain.node.url
+        chain.fund()
+        pay = f"renclave send --to {chain.ann} --node {chain.name}={node} --wallet hot.wallet --caller payouts.pem"
+        with chain.mining():
+            trial.run(instance.url, f"{pay} 500 {chain.token} --id {chain.name} --yes")
+        assert chain.dollars(chain.ann) == 500 * DOLLAR
+        assert "Will wait" in said(trial, f"{pay} 1 {chain.token} --id more --dry-run", url=instance.url)
     assert "would replace them whole" in trial.run(instance.url, "renclave rules new again.json").stderr
 
 

@@ -65,6 +65,21 @@ FAULTS = {
         "RecoveryRows", "isOwner || !known.contains(where: { $0.slot == attempt.slot })", "attempt.slot % 2 == 0"),
     "transactions are broadcast during a freeze": ("Engine+Watching", "isFrozen ?? broadcaster.isFrozen", "false"),
 }
+FAULTS_ON_SOLANA = {
+    "a missing status proves absence": (
+        "SolanaNode+Absence", "block.signatures.contains(Base58.usual.encode(id))", "false"),
+    "the search of blocks ends one early": (
+        "SolanaNode+Absence", "block.height >= SolanaChain.expiry(of: transaction)",
+        "block.height >= SolanaChain.expiry(of: transaction) - 1"),
+    "a kept signature is not recognized": (
+        "SolanaNode+Absence", "Ed25519.verify(id, of: $0.message, publicKey: chain.address)", "false"),
+}
+FAULTS_ON_TRON = {
+    "the search of blocks ends one early": ("TronNode", "block.time > expiry", "block.time + 3000 > expiry"),
+    "a missing receipt proves absence": ("TronNode", "block.transactions[id]", "nil"),
+}
+PLANTED = [(chain, fault, change) for chain, faults in (("evm", FAULTS), ("solana", FAULTS_ON_SOLANA),
+                                                        ("tron", FAULTS_ON_TRON)) for fault, change in faults.items()]
 
 
 def sources():
@@ -91,28 +106,36 @@ def compiled(texts, folder):
     return folder / "simulate"
 
 
-def violation(program, first, end, fault=0):
-    result = subprocess.run([program, str(first), str(end), str(fault)], capture_output=True, text=True, check=False)
+def violation(program, first, end, fault=0, chain="evm"):
+    result = subprocess.run([program, str(first), str(end), str(fault), chain], capture_output=True, text=True,
+                            check=False)
     assert result.returncode in (0, 3), result.stderr
     return result.stdout
 
 
-def test_a_million_payments_are_mined_at_most_once_with_true_states_and_settle(folder):
-    program = compiled(sources(), folder)
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        firsts = range(0, 1_000_000 // PAYMENTS_PER_SEED, 50)
-        assert "".join(pool.map(lambda first: violation(program, first, first + 50), firsts)) == ""
+@pytest.fixture(scope="module")
+def program(tmp_path_factory):
+    """Its third argument chooses a planted fault, and 0 none."""
+    return compiled(with_faults(sources()), tmp_path_factory.mktemp("simulation"))
 
 
-def test_the_seeds_of_make_test_catch_each_planted_fault(folder, subtests):
-    texts = sources()
-    for number, (name, right, wrong) in enumerate(FAULTS.values(), 1):
+def with_faults(texts):
+    for number, (_, _, (name, right, wrong)) in enumerate(PLANTED, 1):
         assert texts[name].count(right) == 1, f"{name}.swift no longer has exactly one {right!r}"
         texts[name] = texts[name].replace(right, f"(plantedFault == {number} ? ({wrong}) : ({right}))\n")
-    program = compiled(texts, folder)
-    assert violation(program, 0, SEEDS_OF_MAKE_TEST) == ""
-    for number, fault in enumerate(FAULTS, 1):
-        with subtests.test(fault):
-            found = violation(program, 0, SEEDS_OF_MAKE_TEST, number)
-            print(f"{fault}: {found}")
+    return texts
+
+
+@pytest.mark.parametrize(("chain", "payments"), [("evm", 1_000_000), ("solana", 40_000), ("tron", 40_000)])
+def test_payments_are_mined_at_most_once_with_true_states_and_settle(program, chain, payments):
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        firsts = range(0, payments // PAYMENTS_PER_SEED, 50)
+        assert "".join(pool.map(lambda first: violation(program, first, first + 50, chain=chain), firsts)) == ""
+
+
+def test_each_planted_fault_is_caught(program, subtests):
+    for number, (chain, fault, _) in enumerate(PLANTED, 1):
+        with subtests.test(f"{chain}: {fault}"):
+            found = violation(program, 0, SEEDS_OF_MAKE_TEST, number, chain)
+            print(f"{chain}: {fault}: {found}")
             assert found.startswith("RENCLAVE_PAYMENTS_SEED=")

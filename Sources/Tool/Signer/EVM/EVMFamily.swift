@@ -61,6 +61,8 @@ struct EVMFamily: ChainFamily {
     var awaitsExpiry: Bool { false }
     var accountDescription: String { "\(address) on chain \(chainID)" }
 
+    func beginRecovery(at now: Moment) {}
+
     static func slot(namedIn transfer: EVMTransfer) -> Slot? { transfer.nonce }
 
     func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot { attempt.slot }

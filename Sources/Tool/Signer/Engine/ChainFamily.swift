@@ -64,6 +64,8 @@ protocol ChainFamily: ChainTypes {
     func requireMatchingChain(forID hasID: Bool) throws(SignerError)
     /// Throws unless the quote shows that no transaction has taken the slot, so far.
     func requireUnused(_ slot: Slot, by quote: Quote, in book: Book<Self>) throws(SignerError)
+    /// From now on, the audit log can bring transactions that were signed until this moment.
+    mutating func beginRecovery(at now: Moment)
     /// Takes note of slots that the audit log accounts for.
     mutating func record(loggedSlots: Set<Slot>)
 

@@ -75,6 +75,7 @@ extension Engine {
 
     /// Adds the logged attempts. Surveys then find their outcomes, like those of any other attempt.
     mutating func recover(_ payments: [RecoveredPayment<Family>], loggedSlots: Set<Slot>) {
+        if !isRestored { family.beginRecovery(at: now) }
         isRestored = true
         for recovered in payments {
             if let earlier = recovered.earlier { book.adopt(earlier) }

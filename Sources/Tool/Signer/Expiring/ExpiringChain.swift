@@ -105,6 +105,13 @@ enum Sighting: Equatable, Sendable {
     static let missingBlocks = unprovable(
         reason: "Its transaction has expired, but the node doesn't have all blocks that could hold it, so it may be "
             + "paid. Add a node with a longer history.")
+
+    /// A node that refuses a call of one proof may do so for ever, and that must not hold up the other payments.
+    static func unprovable(after error: SignerError) throws(SignerError) -> Sighting {
+        guard error.isOf(.nodeRefused) else { throw error }
+        return .unprovable(
+            reason: "Its transaction has expired, but it may be paid. \(error.sentence) Add another node.")
+    }
 }
 
 /// What to ask a node about the attempts that are not final.

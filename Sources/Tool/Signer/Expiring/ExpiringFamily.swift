@@ -24,7 +24,8 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     let chain: Chain
     private(set) var stored: ExpiryLedger
-    private let started: Moment
+    /// When the signer started, or the last recovery.
+    private var started: Moment
     /// No transaction that was requested before `started` can be mined after this mark.
     private var earlierExpiry: Int64?
     private var finalMark: Int64 = 0
@@ -195,6 +196,11 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         finalMark = max(finalMark, finality.mark)
         guard earlierExpiry == nil, finality.time?.hasReached(started) == true else { return }
         earlierExpiry = finality.mark + Chain.longestLifetime
+    }
+
+    mutating func beginRecovery(at now: Moment) {
+        started = now
+        earlierExpiry = nil
     }
 
     var awaitsExpiry: Bool { earlierExpiry.map { finalMark <= $0 } ?? true }

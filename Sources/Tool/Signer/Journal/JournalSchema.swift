@@ -7,7 +7,8 @@ enum JournalSchema {
     /// "rncl".
     private static let application: Int64 = 0x726E_636C
 
-    /// Those of version 3. A payment's `state` and `is_open` follow from its other columns and its attempts. They are there for queries.
+    /// Those of version 3. A payment's `state` and `is_open` follow from its other columns and its attempts. They are
+    /// there for queries.
     static let tables = """
         CREATE TABLE accounts (
             number INTEGER PRIMARY KEY, chain_id TEXT NOT NULL, address BLOB NOT NULL, head INTEGER NOT NULL,

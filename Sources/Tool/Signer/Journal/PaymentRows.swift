@@ -106,6 +106,12 @@ extension Records {
         return nil
     }
 
+    /// Such a payment can be of another family, whose columns only that family can read.
+    func hasPayment(withID id: PaymentID, outside account: Int64) throws -> Bool {
+        let found: JournalEntry<UnreadChain>? = try entry(withID: id)
+        return found.map { $0.account != account } ?? false
+    }
+
     /// On a chain that was reset, the same bytes can be signed again. Then it is the newest payment.
     func entry<Chain: StoredChain>(withTransaction id: TransactionID) throws -> JournalEntry<Chain>? {
         let found: [JournalEntry<Chain>] = try entries(

@@ -84,9 +84,14 @@ extension Records {
         for change in step.payments { try save(change.payment, of: account) }
     }
 
-    /// Makes every signer that opens this journal wait for a recovery or a confirmation. The empty table marks
-    /// the accounts that are added later, because they can have paid since the backup too.
+    /// Makes every signer that opens this journal wait for a recovery or a confirmation.
     func markAsRestored() throws {
-        try database.execute(script: "UPDATE accounts SET is_restored = 1; CREATE TABLE IF NOT EXISTS is_backup (none)")
+        try database.run("UPDATE accounts SET is_restored = 1")
+        try markLaterAccountsAsRestored()
+    }
+
+    /// The journal may lack their payments too. An empty table is the mark.
+    func markLaterAccountsAsRestored() throws {
+        try database.execute(script: "CREATE TABLE IF NOT EXISTS is_backup (none)")
     }
 }

@@ -59,11 +59,11 @@ extension Records {
                 continue
             }
             if places[PaymentID(id).text] == nil {
-                let earlier: JournalEntry<Chain>? = try entry(withID: PaymentID(id))
-                guard earlier == nil || earlier?.account == account else {
+                guard try !hasPayment(withID: PaymentID(id), outside: account) else {
                     plan.conflicts.append(id)
                     continue
                 }
+                let earlier: JournalEntry<Chain>? = try entry(withID: PaymentID(id))
                 places[PaymentID(id).text] = plan.payments.count
                 plan.payments.append(RecoveredPayment(signature, [], earlier?.payment))
             }

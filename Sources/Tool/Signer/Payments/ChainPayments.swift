@@ -95,11 +95,15 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         try context.journal.requireDurable()
         do {
             return try await ask(payer, for: client) { records, account, _ in
+                if try records.hasPayment(withID: id, outside: account.number) { throw try records.conflict(with: id) }
                 guard let earlier: JournalEntry<Family> = try records.entry(withID: id) else {
                     try records.requireUnsigned(id)
                     return .pay(order, earlier: nil, retry)
                 }
-                guard earlier.account == account.number else { throw try records.conflict(with: id) }
+                // A recovery can have imported it, and what `sign` signs can outlive the signer's own transactions.
+                if Family.transactionsExpire, earlier.payment.attempts.allSatisfy({ $0.transaction == nil }) {
+                    try records.requireUnsigned(id)
+                }
                 var order = order
                 order.id = earlier.payment.id
                 return .pay(order, earlier: earlier.payment, retry)

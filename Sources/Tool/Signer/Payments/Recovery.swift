@@ -70,6 +70,8 @@ struct Recovery: Sendable {
             }
             _ = try chain.context.payer(signature.sender)
         }
+        // The log may have payments on chains that this signer has no node for.
+        try await payments.journal.write { try $0.markLaterAccountsAsRestored() }
         var (accounts, obstacles) = ([WrittenJSON](), [WrittenJSON]())
         var (conflicts, surveys) = ([String](), [Reply]())
         for (chain, payer) in payments.accounts {

@@ -99,6 +99,8 @@ package struct CheckedList: Sendable {
         package let name: String?
         package let amount: String
         package let chain: ChainName
+        /// False for a signer of an earlier release, which refuses a payment that names its chain.
+        package let namesChain: Bool
         /// The address that pays.
         package let from: String
         /// The token's contract; nil for the coin, and for a row that is not to pay.
@@ -130,9 +132,8 @@ package struct CheckedList: Sendable {
             let payment = try row.member("payment").map { json throws(CommandFailure) in try ReportedPayment(json) }
             return .success(
                 Entry(
-                    to: to, name: row.text("name"), amount: amount, chain: chain, from: row.text("from") ?? from,
-                    token: row.text("token"),
-                    forecast: row.text("forecast"),
+                    to: to, name: row.text("name"), amount: amount, chain: chain, namesChain: row.text("chain") != nil,
+                    from: row.text("from") ?? from, token: row.text("token"), forecast: row.text("forecast"),
                     explanation: row.text("explanation"), payment: payment))
         }
     }

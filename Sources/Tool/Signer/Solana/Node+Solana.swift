@@ -59,7 +59,7 @@ extension Node: SolanaCalls {
         }
     }
 
-    private static func account(_ node: JSONNode) throws -> SolanaAccountState? {
+    static func account(_ node: JSONNode) throws -> SolanaAccountState? {
         guard node.kind != .null else { return nil }
         let fields = try node.members(["lamports", "owner", "executable", "data"])
         let text = try fields.required("data").elements(count: 2)[0].utf8()
@@ -129,7 +129,7 @@ extension Node: SolanaCalls {
     }
 
     /// nil unless it is confirmed: a block that is only processed is often abandoned.
-    private static func inclusion(_ node: JSONNode, of id: TransactionID) throws -> SolanaInclusion? {
+    static func inclusion(_ node: JSONNode, of id: TransactionID) throws -> SolanaInclusion? {
         guard node.kind != .null else { return nil }
         let fields = try node.members(["slot", "confirmationStatus"])
         let status = try fields.required("confirmationStatus").string()
@@ -149,6 +149,23 @@ extension Node: SolanaCalls {
         return try await unlessBlockIsMissing("getBlock", [.number(slot), options]) {
             try $0.members(["blockHeight"]).count("blockHeight")
         }
+    }
+
+    func block(inSlot slot: Int64) async throws(SignerError) -> SolanaBlock? {
+        let options: JSONValue = [
+            "commitment": "finalized", "transactionDetails": "signatures", "rewards": false,
+            "maxSupportedTransactionVersion": 0,
+        ]
+        return try await unlessBlockIsMissing("getBlock", [.number(slot), options]) { try Self.block($0, inSlot: slot) }
+    }
+
+    static func block(_ node: JSONNode, inSlot slot: Int64) throws -> SolanaBlock {
+        let fields = try node.members(["parentSlot", "blockHeight", "signatures"])
+        let parent = try fields.count("parentSlot")
+        guard parent < slot else { throw node.refusal(.outOfRange, "is another block") }
+        return try SolanaBlock(
+            slot: slot, parent: parent, height: fields.count("blockHeight"),
+            signatures: Set(fields.required("signatures").elements(atMost: 1 << 18).map { try $0.string() }))
     }
 
     func time(ofSlot slot: Int64) async throws(SignerError) -> Moment? {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Primitives
 import TextFormats
 
 /// The calls of a Solana node that payments need. Behind a load balancer, each call can reach another node.
@@ -26,6 +25,8 @@ protocol SolanaCalls {
     func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64]
     /// nil if the node doesn't have the block, or hasn't indexed its transactions yet.
     func height(ofSlot slot: Int64) async throws(SignerError) -> Int64?
+    /// nil in the same cases.
+    func block(inSlot slot: Int64) async throws(SignerError) -> SolanaBlock?
     func time(ofSlot slot: Int64) async throws(SignerError) -> Moment?
     func firstAvailableSlot() async throws(SignerError) -> Int64
 }
@@ -35,6 +36,16 @@ struct SolanaBlockhash: Sendable {
     let hash: [UInt8]
     let slot: Int64
     let lastValidHeight: Int64
+}
+
+/// A finalized block.
+struct SolanaBlock: Sendable {
+    let slot: Int64
+    /// The slot of the block before it.
+    let parent: Int64
+    let height: Int64
+    /// The IDs of its transactions, in base58.
+    let signatures: Set<String>
 }
 
 /// An account, with the start of its data.
@@ -56,7 +67,7 @@ struct SolanaInclusion: Sendable {
     let isFinal: Bool
 
     /// The token programs can't report success without moving the tokens, so success means paid.
-    fileprivate var sighting: Sighting {
+    var sighting: Sighting {
         let receipt = Receipt(transaction: id, block: slot, blockHash: [], result: succeeded ? .paid : .reverted)
         return isFinal ? .final(receipt) : .mined(receipt)
     }
@@ -64,15 +75,11 @@ struct SolanaInclusion: Sendable {
 
 /// Asks a node about the payments of one address.
 struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
-    private typealias Lookup = ExpiringLookup<SolanaChain>
+    typealias Lookup = ExpiringLookup<SolanaChain>
 
     private static var mostStatuses: Int { 256 }
-    /// Anyone can add transactions to an account's history.
-    private static var mostPages: Int { 20 }
-    /// Bounds one survey, because each proof takes seven calls.
-    private static var mostProofs: Int { 32 }
-    /// How long before its entry in the audit log a transaction can have been mined, if the enclave's clock is wrong.
-    private static var clockError: Duration { .seconds(600) }
+    /// Bounds one survey, because each search of a history takes several calls.
+    private static var mostHistories: Int { 32 }
 
     let calls: Calls
     let chain: SolanaChain
@@ -115,59 +122,35 @@ struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
                     survey.sightings[lookup.slot] = status.sighting
                 } else if lookup.hasExpired(by: finality) {
                     if slot >= finality.block { expired.append(lookup) }
-                } else if let receipt = lookup.receipt, slot >= receipt.block {
+                } else if let receipt = lookup.receipt, min(slot, finality.block) >= receipt.block {
+                    // Any earlier, another node behind the same URL may just not have seen the block confirmed.
                     survey.sightings[lookup.slot] = .reorged
                 }
             }
         }
-        for lookup in expired.prefix(Self.mostProofs) {
-            survey.sightings[lookup.slot] = try await outcome(ofExpired: lookup, at: finality)
-        }
+        try await findOutcomes(ofExpired: expired, at: finality, into: &survey)
     }
 
-    // MARK: The proof of absence
-
-    /// An expired transaction was never mined if the history of its reference account doesn't have it, on a node that
-    /// has every block of its lifetime. That is checked before the search, because a node indexes blocks late, and
-    /// after it, because a node prunes.
-    private func outcome(ofExpired lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
-        let hadHistory = try await hasHistory(for: lookup, at: finality)
-        let reference = chain.reference(for: lookup.paymentID)
-        var last: TransactionID?
-        for _ in 0..<Self.mostPages {
-            guard let page = try await calls.history(of: reference, before: last, reaching: finality.block) else {
-                return .missingBlocks
+    private func findOutcomes(
+        ofExpired lookups: [Lookup], at finality: Finality, into survey: inout ExpiringSurvey
+    ) async throws(SignerError) {
+        var successors: [Int64: SolanaBlock?] = [:]
+        var historyCount = 0
+        for lookup in lookups {
+            do throws(SignerError) {
+                if let id = lookup.id, let transaction = lookup.transaction {
+                    survey.sightings[lookup.slot] = try await search(
+                        for: id, of: transaction, after: lookup.searchedBlock, in: &successors)
+                } else if historyCount < Self.mostHistories {
+                    historyCount += 1
+                    survey.sightings[lookup.slot] = try await searchHistory(for: lookup, at: finality)
+                } else {
+                    // It comes first in the next survey.
+                    survey.examined.removeAll { $0 == lookup.slot }
+                }
+            } catch {
+                survey.sightings[lookup.slot] = try .unprovable(after: error)
             }
-            if let own = page.found.first(where: { isTransaction($0.id, of: lookup) }) { return own.sighting }
-            last = page.found.last?.id
-            guard page.isLastPage else { continue }
-            guard hadHistory, try await hasHistory(for: lookup, at: finality) else { return .missingBlocks }
-            return .absent
         }
-        return .unprovable(reason: "Its transaction has expired, but its reference account has too long a history.")
-    }
-
-    /// A transaction's ID is its payer's signature, so that shows whether it has the attempt's message.
-    private func isTransaction(_ id: TransactionID, of lookup: Lookup) -> Bool {
-        if let known = lookup.id { return known == id }
-        return lookup.transaction.map { Ed25519.verify(id, of: $0.message, publicKey: chain.address) } ?? false
-    }
-
-    private func hasHistory(for lookup: Lookup, at finality: Finality) async throws(SignerError) -> Bool {
-        guard let transaction = lookup.transaction else {
-            // The audit log tells only when it was signed.
-            guard let start = try await calls.time(ofSlot: calls.firstAvailableSlot()),
-                lookup.requested.hasReached(start.adding(Self.clockError))
-            else { return false }
-            return try await calls.height(ofSlot: finality.block) != nil
-        }
-        let end = SolanaChain.expiry(of: transaction)
-        guard let start = try await calls.height(ofSlot: transaction.firstSlot),
-            (1...2 * SolanaChain.longestLifetime).contains(end - start)
-        else { return false }
-        // Across a gap, the same number of blocks would reach a greater height.
-        let slots = try await calls.slots(from: transaction.firstSlot, count: end - start + 1)
-        guard slots.count == end - start + 1, slots[0] == transaction.firstSlot else { return false }
-        return try await calls.height(ofSlot: slots[slots.count - 1]) == end
     }
 }

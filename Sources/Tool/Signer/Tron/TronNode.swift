@@ -132,7 +132,12 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
             if mayBeFinal, let found = try await calls.receipt(of: id, solid: true) {
                 survey.sightings[lookup.slot] = .final(receipt(found, of: id, lookup))
             } else if hasExpired {
-                survey.sightings[lookup.slot] = try await search(for: id, lookup, at: finality, in: &blocks)
+                do throws(SignerError) {
+                    survey.sightings[lookup.slot] = try await search(for: id, lookup, at: finality, in: &blocks)
+                } catch {
+                    // java-tron has no codes for its errors, so a refusal can't be told from an outage.
+                    survey.failure = error
+                }
             } else if let found = try await calls.receipt(of: id, solid: false) {
                 survey.sightings[lookup.slot] = .mined(receipt(found, of: id, lookup))
             } else if lookup.receipt != nil {
@@ -166,10 +171,24 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
         if lookup.transaction == nil { expiry = min(expiry, signed + Self.clockError + TronChain.longestLifetime) }
         var last = lookup.searchedBlock ?? lookup.transaction?.referenceBlock
         if last == nil { last = try await block(before: signed - Self.clockError, finality) }
-        guard var last else { return .missingBlocks }
+        guard let first = last else { return .missingBlocks }
+        return try await search(for: id, lookup, after: first, through: expiry, in: &blocks)
+    }
+
+    private func search(
+        for id: TransactionID, _ lookup: Lookup, after first: Int64, through expiry: Int64,
+        in blocks: inout [Int64: TronBlock]
+    ) async throws(SignerError) -> Sighting {
+        var last = first
         while blocks[last + 1] != nil || blocks.count < Self.mostBlocks {
             if blocks[last + 1] == nil {
-                blocks[last + 1] = try await calls.solidBlock(last + 1, withTransactions: true)
+                do throws(SignerError) {
+                    blocks[last + 1] = try await calls.solidBlock(last + 1, withTransactions: true)
+                } catch {
+                    // A node that limits its rate must not make the search start over.
+                    guard last != first else { throw error }
+                    break
+                }
             }
             guard let block = blocks[last + 1] else { return .missingBlocks }
             if let succeeded = block.transactions[id] { return sighting(id, in: block, succeeded: succeeded, lookup) }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
 import Intent
 import Networks
 import Primitives
@@ -112,12 +113,18 @@ extension SimulatedNode: SolanaCalls {
     }
 
     func slots(from first: Int64, count: Int64) throws(SignerError) -> [Int64] {
-        let (start, end) = (max(first / 2, firstKeptBlock), lastFinalBlock(in: try view()).number)
+        let (start, end) = (max((first + 1) / 2, firstKeptBlock), lastFinalBlock(in: try view()).number)
         return stride(from: start, through: end, by: 1).prefix(Int(count)).map { 2 * $0 }
     }
 
     func height(ofSlot slot: Int64) throws(SignerError) -> Int64? {
         try slot / 2 <= lastFinalBlock(in: view()).number && hasIndexed(slot / 2) ? slot / 2 : nil
+    }
+
+    func block(inSlot slot: Int64) throws(SignerError) -> SolanaBlock? {
+        guard let height = try height(ofSlot: slot) else { return nil }
+        let signatures = chain.blocks[Int(height)].transactions.map { Base58.usual.encode($0.id) }
+        return SolanaBlock(slot: slot, parent: slot - 2, height: height, signatures: Set(signatures))
     }
 
     func time(ofSlot slot: Int64) throws(SignerError) -> Moment? {

@@ -68,12 +68,14 @@ extension Simulation {
     }
 
     private func words(for payment: Payment<Family>) -> String {
-        "\(payment.id ?? "no id"): \(payment.state) \(payment.attempts.map { "\($0.slot) \($0.signature) \($0.status)" })"
+        let attempts = payment.attempts.map { "\($0.slot) \($0.signature) \($0.status)" }
+        return "\(payment.id ?? "no id"): \(payment.state) \(attempts)"
     }
 
     private var unsettled: [String] {
         invoices.ids.filter { id in
             if case .rejected = gateway.rulings[id] {
+                if invoices.reported[id] == nil { return !refusedIDs.contains(id) }
                 return ![.rejected, .cancelled].contains(invoices.reported[id]) && invoices.settled[id] == nil
             }
             return invoices.settled[id] == nil

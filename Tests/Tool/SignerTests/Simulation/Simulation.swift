@@ -74,6 +74,8 @@ final class Simulation<World: SimulatedWorld> {
     var requestedCount = 0
     /// The ids that the client no longer wants paid.
     var cancelledIDs: Set<String> = []
+    /// The ids whose request got a rejection. After a dry run, the journal has no row for that.
+    private(set) var refusedIDs: Set<String> = []
     /// The ids whose request has no reply yet.
     private(set) var inFlight: Set<String> = []
     /// How often each fault and each state has occurred.
@@ -134,8 +136,10 @@ final class Simulation<World: SimulatedWorld> {
 
     private func begin(_ action: EngineAction<Family>) throws {
         switch action {
-        case .reply(let call, _, _):
-            if let name = calls.removeValue(forKey: call) { inFlight.remove(name) }
+        case .reply(let call, let result, _):
+            guard let name = calls.removeValue(forKey: call) else { return }
+            inFlight.remove(name)
+            if case .failure(let error) = result, error.setback == .rejected { refusedIDs.insert(name) }
         case .notify: break
         case .sign(let order):
             guard signer.engine?.isRestored != true else {

@@ -170,7 +170,9 @@ extension LackingTransactions: EnumerableFlag {
 }
 
 extension SignerClient {
-    static let expiryRemark = "Waiting until the transactions from before the restore have expired. That takes minutes."
+    static let expiryRemark =
+        "Waiting until the transactions from before the restore have expired. That takes minutes, and requires nodes "
+        + "that keep their transaction history."
 
     /// Waits out the expiry on Solana and Tron.
     func confirm(lacking: LackingTransactions? = nil, remarkingOn output: CommandOutput) async throws -> JSONValue {

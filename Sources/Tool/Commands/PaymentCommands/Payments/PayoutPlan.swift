@@ -22,7 +22,7 @@ struct PayoutPlan {
         var request: PaymentList.Row {
             var request = PaymentList.Row(
                 number: row.number, id: row.id, to: entry.to, amount: entry.amount, note: row.note)
-            request.network = entry.chain.word
+            request.network = entry.namesChain ? entry.chain.word : nil
             return request
         }
 

@@ -46,7 +46,7 @@ extension ReportedPayment {
         let cancel = "renclave payments cancel\(access?.repeated ?? "") \(word.hasPrefix("-") ? "-- " : "")\(word)"
         switch state {
         case .waiting:
-            let stop = goesOn ? "It goes on after Ctrl-C; to give it up, run \(cancel)" : nil
+            let stop = goesOn ? "It continues after Ctrl-C. To cancel it, run \(cancel)" : nil
             guard let request = inboxRequest else { return stop }
             return (stop.map { "\($0). " } ?? "") + "Approvers run: renclave inbox approve \(request.shellWord)"
         case .stuck where isCancelling: return "It can still be mined. Do not pay again until its state is cancelled."

@@ -34,7 +34,7 @@ struct SendCommand: ToolCommand {
     @Argument(help: ArgumentHelp("The amount and its symbol from the rules, such as 2500 USDC.", valueName: "amount"))
     var amount: [String] = []
 
-    @Option(help: ArgumentHelp("The receiver: a name from the rules, or an address.", valueName: "name"))
+    @Option(help: ArgumentHelp("The recipient: a name from the rules, or an address.", valueName: "name"))
     var to: String?
 
     @Option(help: ArgumentHelp("Your name for this payment, such as an invoice's number.", valueName: "text"))
@@ -128,7 +128,7 @@ struct SendCommand: ToolCommand {
         }
         if isOpen { client.carryOn() }
         if plan.hasWork, plan.isList {
-            session.output.remark("If you interrupt this, what is asked for goes on. The same command pays the rest.")
+            session.output.remark("If you interrupt this, requested payments continue. Run it again to pay the rest.")
         }
         var payout = Payout(plan, client: client, access: signer, output: session.output)
         var interruption: (any Error)?

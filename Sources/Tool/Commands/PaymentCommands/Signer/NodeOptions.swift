@@ -24,7 +24,8 @@ struct NodeOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Send a node the headers in this file, each as \"Name: value\". The first file is for the first node, "
-                + "and so on. (default: the text of \(headerVariable), for the first node)",
+                + "and so on. With several chains, give each as CHAIN=FILE. (default: the text of \(headerVariable), "
+                + "for the first node)",
             valueName: "file"),
         completion: .file())
     var nodeHeaderFile: [String] = []
@@ -81,8 +82,9 @@ struct NodeOptions: ParsableArguments {
         let inVariable = (session.environment(Self.urlVariable) ?? "").split(whereSeparator: \.isWhitespace)
         let given = node.isEmpty ? inVariable.map(String.init) : node
         guard nodeHeaderFile.count <= given.count else { throw .misuse("--node-header-file needs --node.") }
+        let headers = try headerTexts(for: given.map { Self.parts(of: $0).name }, in: session)
         var chains: [ChainNodes] = []
-        for (place, text) in given.enumerated() {
+        for (text, headerText) in zip(given, headers) {
             let (name, url) = Self.parts(of: text)
             let chain = name.flatMap { ChainName(String($0)) }
             guard name == nil || chain != nil else {
@@ -94,7 +96,7 @@ struct NodeOptions: ParsableArguments {
             if !node.isEmpty, address.hasPassword {
                 session.output.remark("Warning: Other users can see the password in --node. Use \(Self.urlVariable).")
             }
-            try address.addHeaders(try headerText(forNode: place, in: session))
+            try address.addHeaders(headerText)
             if let known = chains.firstIndex(where: { $0.chain == chain }) {
                 chains[known].nodes.append(address)
             } else {
@@ -104,11 +106,35 @@ struct NodeOptions: ParsableArguments {
         return chains
     }
 
-    /// One provider must not get the key for another.
-    private func headerText(forNode place: Int, in session: CommandSession) throws(CommandFailure) -> String {
-        guard let nodeHeaderFile = nodeHeaderFile.dropFirst(place).first else {
-            return place == 0 ? session.environment(Self.headerVariable) ?? "" : ""
+    /// One provider must not get the key for another, so with several chains, each file must name its chain.
+    ///
+    /// - Parameter names: the name before each node's URL.
+    private func headerTexts(for names: [Substring?], in session: CommandSession) throws(CommandFailure) -> [String] {
+        let chains = names.map { $0.flatMap { ChainName(String($0)) } }
+        let hasOneChain = chains.allSatisfy { $0 == chains[0] }
+        var texts = [String?](repeating: nil, count: names.count)
+        if nodeHeaderFile.isEmpty, !names.isEmpty, let text = session.environment(Self.headerVariable), !text.isEmpty {
+            guard hasOneChain else { throw Self.unclearHeaders }
+            texts[0] = text
         }
+        for given in nodeHeaderFile {
+            let (name, file) = Self.parts(of: given)
+            let chain = name.flatMap { ChainName(String($0)) }
+            guard chain != nil || hasOneChain else { throw Self.unclearHeaders }
+            guard let place = chains.indices.first(where: { texts[$0] == nil && (chain == nil || chains[$0] == chain) })
+            else { throw .misuse("Each --node-header-file CHAIN=FILE needs its own --node CHAIN=URL.") }
+            texts[place] = try headerText(in: chain == nil ? given : file, session)
+        }
+        return texts.map { $0 ?? "" }
+    }
+
+    private static var unclearHeaders: CommandFailure {
+        .misuse(
+            "With nodes of several chains, it is unclear which node gets the headers.",
+            hint: "Give them as --node-header-file CHAIN=FILE, and not in \(headerVariable).")
+    }
+
+    private func headerText(in nodeHeaderFile: String, _ session: CommandSession) throws(CommandFailure) -> String {
         let content = "list of the node's headers"
         MemberFiles.warnIfOpenToOthers(nodeHeaderFile, content, in: session)
         let bytes = try MemberFiles.read(nodeHeaderFile, content, isNamed: false, in: session)

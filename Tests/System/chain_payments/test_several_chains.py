@@ -1,0 +1,188 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""One signer for several chains: which chain a payment is for, mixed lists, and ids in the `sign` call."""
+
+import base64
+import contextlib
+import json
+import shutil
+import sqlite3
+
+import pytest
+from evm import DOLLAR, ETHER
+from geth_node import METHODS, HTTPFailure
+from instances import ROOT
+from jsonschema import Draft202012Validator
+from payer import ANN, Payer, raising
+from solders.hash import Hash
+from solders.message import Message
+from solders.pubkey import Pubkey
+from solders.system_program import transfer
+from tronpy.keys import to_raw_address
+
+
+@pytest.fixture
+def funded(payer):
+    payer.start().mint()
+    payer.solana.fund()
+    payer.tron.fund()
+    return payer
+
+
+def test_one_list_pays_on_three_families_and_a_second_run_pays_nothing(funded):
+    payer = funded
+    payer.office.trial.write("list.csv", "id,to,amount,chain\na,Ann,0.5 ETH,\nb,Ann,25 USDC,\nc,Ann,500 USDT,Tron\n"
+                             "d,Ann,3 USD,1337\ne,Ann,1 SOL,Solana mainnet\n")
+    shown = payer.run("send --file list.csv --dry-run").stdout
+    assert all(words in shown for words in ("25 USDC on Solana", f"{payer.tron.address} on Tron", "5 of 5 to pay"))
+    with payer.solana.mining(), payer.tron.mining(), payer.node.mining(0.05):
+        assert "5 of 5 mined" in payer.run("send --file list.csv --yes").stdout
+        assert "Nothing was paid now" in payer.run("send --file list.csv --yes").stdout
+    assert (payer.paid(), payer.dollars(ANN)) == ([ETHER // 2, 0], 3 * DOLLAR)
+    assert [each.dollars(each.ann) for each in (payer.solana, payer.tron)] == [25 * DOLLAR, 500 * DOLLAR]
+    listed = json.loads(payer.run("payments --json").stdout)["payments"]
+    assert [each["chain"] for each in listed] == ["solana", "1337", "tron", "solana", "1337"]
+
+
+def test_an_asset_that_fits_two_chains_is_a_question(funded):
+    question = funded.order("invoice", "3 USD")
+    assert (question["reason"], question["field"]) == ("missing_field", "chain")
+    assert "chain 1337 and Solana" in question["error"]
+    assert "--chain 1337" in funded.run("send 3 USD --to Ann --id invoice --yes", 1).stderr
+    assert not funded.gateway.signed
+    assert funded.order("by address", "3 USD", ANN)["chain"] == "1337"
+    assert funded.order("by sender", "3 USD", **{"from": funded.address})["chain"] == "1337"
+
+
+def test_a_payment_that_fits_no_chain_is_refused_with_the_cause(funded, subtests):
+    tron, solana = funded.tron.stranger, funded.solana.stranger
+    for to, amount, fields, words in [
+            (tron, "1 USDC", {}, "one asset of Tron"), (solana, "1 USDT", {}, "one asset of Solana"),
+            (tron, "1 USDC", {"chain": "solana"}, "is on Tron, but the payment is for Solana"),
+            (ANN, "1 USDT", {"chain": "tron"}, "is on an EVM chain"),
+            (tron[:-1] + "1", "1 USDT", {}, "not an address"),
+            ("Ann", "1 USDC", {"chain": "base"}, "no node for it"), ("Ann", "1 SOL", {"chain": "sol"}, "not a chain"),
+            ("Nobody", "1 USDT", {}, "neither an address nor a name"), ("Miner", "1 BTC", {}, "it only signs"),
+            ("bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4", "1 BTC", {}, "it only signs"),
+            ("Ann", "1 BTC", {"chain": "bitcoin"}, "it only signs"), ("Ann", f"{2**64} SOL", {}, "is more than")]:
+        with subtests.test(words):
+            assert words in funded.order("invoice", amount, to, **fields)["error"]
+    assert not funded.gateway.signed
+
+
+def test_a_signer_without_a_node_for_the_recipients_chain_says_so(payer):
+    ran = payer.office.trial.run(payer.gateway.url, f"renclave send 1 USDT --to {payer.tron.ann} --id invoice --yes "
+                                 f"--type hot --data 1 --caller payouts.pem --node solana={payer.solana.node.url}", 1)
+    assert "is on Tron, but the signer has no node" in ran.stderr and "--node tron=URL" in ran.stderr
+
+
+def test_a_node_that_is_down_holds_up_no_other_chain(payer):
+    payer.node.faults = dict.fromkeys(METHODS, raising(HTTPFailure(502)))
+    payer.solana.node.http_status = 502
+    payer.start().tron.fund()
+    assert payer.order("invoice", "1 USDT", payer.tron.stranger)["state"] == "sent"
+
+
+@pytest.mark.parametrize(("nodes", "words"), [
+    ("bitcoin=URL", "only signs"), ("base=URL --node URL", "unclear"), ("tron=URL --node tron-nile=URL", "only one"),
+    ("base=URL", "is on chain 1337"), ("URL --node tron=URL --node-header-file key", "CHAIN=FILE"),
+    ("tron=URL --node-header-file solana=key", "needs its own")])
+def test_nodes_whose_chains_are_unclear_stop_the_start(payer, nodes, words):
+    ran = payer.office.trial.run(
+        payer.gateway.url, "renclave signer --type hot --data 1 --caller payouts.pem --listen 127.0.0.1:0 --state none "
+        f"--node {nodes.replace('URL', payer.node.url)}", 1 if "1337" in words else 2)
+    assert words in ran.stderr
+
+
+def test_a_header_file_goes_only_to_the_node_of_the_chain_that_it_names(payer):
+    payer.office.trial.write("solana.headers", "X-Key: secret\n")
+    payer.start("--node-header-file", "solana=solana.headers").solana.fund()
+    payer.order("invoice", "1 SOL")
+    assert payer.solana.node.last_headers["X-Key"] == "secret" and "X-Key" not in payer.node.last_headers
+
+
+def test_a_chain_that_a_recovery_had_no_node_for_needs_its_own_recovery(funded):
+    funded.order("invoice", "1 SOL")
+    funded.solana.mine()
+    funded.lose_disk()
+    funded.signer = Payer.another_signer(funded)
+    assert "The journal is complete" in funded.run("payments recover").stdout
+    funded.stop()
+    assert funded.start().order("invoice", "1 SOL")["reason"] == "needs_confirmation"
+
+
+def signing(payer, blockhash):
+    sender, ann = map(Pubkey.from_string, (payer.solana.address, payer.solana.ann))
+    message = Message.new_with_blockhash([transfer({"from_pubkey": sender, "to_pubkey": ann, "lamports": 10**6})],
+                                         sender, Hash(bytes([blockhash]) * 32))
+    return {"chain": "solana", "transaction": base64.b64encode(bytes(message)).decode(), "payment_id": "invoice"}
+
+
+def ether(nonce, gas_price):
+    return {"chain": "ethereum", "payment_id": "ether", "transaction": {
+        "chainId": 1337, "nonce": nonce, "to": ANN, "value": 1, "gas": 21_000, "gasPrice": gas_price}}
+
+
+def test_sign_warns_when_it_signs_an_id_for_a_second_transaction_also_after_a_restart(funded):
+    def warns(body):
+        status, signed = funded.signer.ask("sign", body)
+        assert status == 200 and signed["signed_transaction"]
+        return "warning" in signed
+
+    assert [*map(warns, [signing(funded, 1), signing(funded, 1), ether(0, 1), ether(0, 2)])] == [False] * 4
+    funded.restart()
+    assert warns(signing(funded, 2)) and warns(ether(1, 2))
+    assert funded.order("invoice", "1 SOL")["reason"] == "id_conflict"
+    funded.order("paid", "1 SOL")
+    assert warns(signing(funded, 3) | {"payment_id": "paid"})
+
+
+def test_a_recovery_waits_on_a_signer_that_has_run_for_long_and_frees_no_id_that_sign_has_signed(funded):
+    funded.order("earlier", "1 SOL")
+    with funded.solana.mining(), funded.tron.mining():
+        funded.run("payments recover")
+        funded.signer.ask("sign", signing(funded, 1))
+        assert "have expired" in funded.run("payments recover").stderr
+    assert funded.order("invoice", "0.001 SOL")["reason"] == "id_conflict"
+
+
+def test_with_require_id_sign_refuses_a_second_transaction_also_within_a_batch(payer):
+    results = payer.start("--require-id").signer.ask(
+        "sign/batch", {"requests": [signing(payer, 1), signing(payer, 2)]})[1]["results"]
+    assert [(each["status"], "signed_transaction" in each) for each in results] == [(200, True), (409, False)]
+    assert payer.signer.ask("sign", signing(payer, 3))[1]["reason"] == "id_conflict" and not payer.gateway.signed
+    assert payer.signer.ask("sign", signing(payer, 1))[0] == 200
+
+
+def test_the_responses_have_only_the_fields_of_the_signers_own_description(funded):
+    document, row = funded.signer.ask("openapi.json")[1], {"id": "a", "to": "Ann", "amount": "1 USDT"}
+    for schema in document["components"]["schemas"].values():
+        schema["additionalProperties"] = False
+    rows = [row, row | {"id": "b", "amount": "5000 USDC"}, row | {"id": "c", "to": "Nobody"}]
+    for path, body in [*(("payments", each) for each in (*rows, None)), ("payments/check", {"payments": rows}),
+                       ("events", None), ("budgets", None), ("payments/confirm", {}), ("payments/recover", {})]:
+        status, response = funded.signer.ask(path, body)
+        described = document["paths"][f"/{path}"]["get" if body is None else "post"]["responses"]
+        schema = described.get(str(status), described["default"])["content"]["application/json"]["schema"]
+        Draft202012Validator(document | schema).validate(response)
+
+
+def test_a_journal_of_version_19_opens_whole(payer):
+    source = ROOT / "Tests/Vectors/files/19/signer"
+    payer.state.mkdir()
+    shutil.copy(source / "payments.sqlite", payer.journal)
+    payer.start()
+    for name in "payments", "events":
+        assert payer.signer.ask(name)[1] == json.loads((source / f"{name}.json").read_text())
+    assert payer.order("signed", "1 SOL")["reason"] == "id_conflict"
+    payer.stop()
+    # A signer reads the transactions only of its own addresses.
+    with contextlib.closing(sqlite3.connect(payer.journal)) as journal, journal:
+        for row in ((bytes(Pubkey.from_string(payer.solana.address)), "solana"),
+                    (to_raw_address(payer.tron.address)[1:], "tron")):
+            journal.execute("DELETE FROM accounts WHERE address = ? AND chain_id = ?", row)
+            journal.execute("UPDATE accounts SET address = ? WHERE chain_id = ?", row)
+    payer.start()
+    for chain in payer.solana, payer.tron:
+        assert payer.order(f"{chain.name} final", f"1 {chain.coin}")["state"] == "mined"
+        assert payer.cancel(f"{chain.name} sent")["cancelling"]

@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""What is Solana's own: token programs, accounts that aren't wallets, the reference, and nodes with gaps."""
+
+import base64
+import json
+
+import pytest
+from chain_payer import PYUSD, VAULT
+from evm import DOLLAR
+from payer import raising
+from solana_chain import USDC, token_amount
+from solana_node import DEVNET
+from solana_rpc import RPCError
+from solders.transaction import Transaction
+
+
+@pytest.fixture
+def solana(payer):
+    payer.start().solana.fund()
+    return payer.solana
+
+
+def test_token_2022_is_paid_into_a_new_account(payer, solana):
+    payer.order("invoice", "25 PYUSD")
+    solana.mine()
+    assert payer.reaches("invoice", "mined") and solana.node.chain.token_balance(solana.ann, PYUSD) == 25 * DOLLAR
+
+
+def test_a_token_account_or_a_mint_is_no_recipient_unless_the_rules_name_the_account(payer, solana, subtests):
+    chain = solana.node.chain
+    account = chain.give_tokens(solana.stranger, 0)
+    for to, words in (account, "token account"), (USDC, "contract"), (chain.create_mint(solana.stranger), "mint"):
+        for amount in "1 USDC", "1 SOL":
+            with subtests.test(f"{words}, {amount}"):
+                refusal = payer.order("invoice", amount, str(to))
+                assert (refusal["reason"], refusal["field"]) == ("out_of_range", "to") and words in refusal["error"]
+    assert not payer.gateway.signed
+    chain.set_account(VAULT, chain.account(account))
+    assert "another token" in payer.order("invoice", "1 PYUSD", "Vault")["error"]
+    payer.order("invoice", "1 USDC", "Vault")
+    solana.mine()
+    assert token_amount(chain.account(VAULT)) == DOLLAR
+
+
+def test_too_little_sol_for_the_rent_or_too_few_tokens_are_refused_before_signing(payer):
+    payer.start().solana.fund(coins=0.002, dollars=10)
+    refusals = [payer.order("invoice", amount) for amount in ("1 USDC", "11 USDC", "0.0019 SOL")]
+    assert [each["reason"] for each in refusals] == ["insufficient_funds"] * 3 and not payer.gateway.signed
+    assert "has 0.002 SOL" in refusals[0]["error"] and "has 10 of the token" in refusals[1]["error"]
+
+
+def test_what_the_simulation_fails_is_refused_before_signing(payer, solana):
+    solana.node.chain.give_tokens(solana.ann, 0)
+    solana.node.chain.freeze(solana.ann)
+    assert "would fail" in payer.order("frozen", "1 USDC")["error"]
+    assert "would fail" in payer.order("dust", "0.0001 SOL")["error"] and not payer.gateway.signed
+
+
+def test_a_transfer_that_fails_in_its_block_is_failed_only_once_that_is_final(payer, solana):
+    solana.node.chain.give_tokens(solana.ann, 0)
+    payer.order("invoice", "1 USDC")
+    solana.node.chain.freeze(solana.ann)
+    solana.mine()
+    before = solana.node.count("getSignatureStatuses")
+    payer.until("it was looked up", lambda: solana.node.count("getSignatureStatuses") > before + 1)
+    assert payer.payment("invoice")["state"] == "sent"
+    solana.finalize()
+    assert payer.is_final("invoice")["state"] == "failed"
+
+
+def test_a_new_transaction_keeps_the_reference_and_offers_a_higher_fee_within_the_rules(payer, solana):
+    solana.node.drops, solana.node.priority_fee = True, 10**12
+    payer.order("invoice", "1 USDC")
+    solana.expire()
+    payer.has_signed(2)
+    first, second = (Transaction.from_bytes(base64.b64decode(each["signed_transaction"])).message
+                     for each in payer.gateway.signed)
+    assert first.account_keys == second.account_keys and b"invoice" not in bytes(first)
+    assert [int.from_bytes(each.instructions[1].data[1:], "little") for each in (first, second)] == [10**6, 4 * 10**6]
+
+
+@pytest.mark.parametrize("fault", ["gap", "no history", "late index"])
+def test_a_paid_transaction_that_the_node_does_not_show_is_not_built_again(payer, solana, fault):
+    payer.order("invoice", "1 USDC")
+    payer.kill()
+    solana.mine()
+    node, slot = solana.node, solana.node.chain.head.slot
+    solana.expire()
+    node.status_cache_blocks = 0
+    node.gap = range(slot, slot + 1) if fault == "gap" else range(0)
+    node.has_history, node.index_lag = fault != "no history", 220 * (fault == "late index")
+    payer.start().reaches("invoice", "stuck")
+    node.gap, node.has_history, node.index_lag = range(0), True, 0
+    assert payer.is_final("invoice")["state"] == "mined" and len(payer.gateway.signed) == 1
+
+
+def test_a_balancer_whose_backends_have_different_histories_does_not_make_it_pay_twice(payer, solana):
+    payer.order("invoice", "1 USDC")
+    payer.kill()
+    solana.expire()
+    pruned = solana.node.peer()
+    pruned.status_cache_blocks, pruned.pruned_below = 0, pruned.chain.head.slot - 60
+    for method in "getSignatureStatuses", "getSignaturesForAddress":
+        solana.node.faults[method] = lambda parameters, method=method: pruned.honest(method, parameters)
+    assert "is in slot" in payer.start().reaches("invoice", "stuck")["explanation"]
+    solana.node.faults.clear()
+    assert payer.is_final("invoice")["state"] == "mined" and len(payer.gateway.signed) == 1
+
+
+def test_a_node_that_refuses_blocks_leaves_one_payment_stuck_and_holds_up_no_other(payer, solana):
+    solana.node.drops, solana.node.faults["getBlock"] = True, raising(RPCError("Not in your plan", -32601))
+    payer.order("expired", "1 USDC")
+    solana.expire()
+    assert "Not in your plan" in payer.reaches("expired", "stuck")["explanation"]
+    payer.order("dropped", "2 USDC")
+    solana.node.drops = False
+    payer.until("it is sent again", lambda: solana.mine() or solana.mined())
+    assert payer.reaches("dropped", "mined") and solana.dollars(solana.ann) == 2 * DOLLAR
+
+
+def test_a_recovery_does_not_take_a_gap_in_the_ledger_for_an_unpaid_id(payer, solana):
+    payer.order("invoice", "1 USDC")
+    solana.mine()
+    solana.node.gap, solana.node.status_cache_blocks = [solana.node.chain.head.slot], 0
+    payer.lose_disk()
+    payer.start()
+    with solana.mining(), payer.tron.mining():
+        unsettled = json.loads(payer.run("payments recover --json").stdout)["unsettled"]
+    assert [each["state"] for each in unsettled] == [payer.order("invoice", "1 USDC")["state"]] == ["stuck"]
+    solana.node.gap = range(0)
+    assert payer.is_final("invoice")["state"] == "mined" and len(payer.gateway.signed) == 1
+
+
+def test_a_node_on_another_cluster_stops_the_start_or_gets_no_payment(payer, solana):
+    payer.kill()
+    solana.node.genesis = DEVNET
+    ran = payer.office.trial.run(payer.gateway.url, "renclave signer --type hot --data 1 --caller payouts.pem "
+                                 f"--listen 127.0.0.1:0 --state none --node solana={solana.node.url}", 1)
+    assert "is on solana-devnet, but the command line says solana" in ran.stderr
+    solana.node.http_status = 502
+    payer.start()
+    solana.node.http_status = None
+    assert payer.order("invoice", "1 SOL")["reason"] == "bad_chain_id" and not payer.gateway.signed
