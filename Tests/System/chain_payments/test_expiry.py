@@ -79,6 +79,17 @@ def test_a_signature_that_the_gateway_keeps_and_sends_at_the_last_moment_is_the_
     assert chain.mined() == [kept["transaction_id"]] and len(payer.gateway.signed) == 1
 
 
+def test_a_transaction_in_its_last_possible_block_is_found_although_the_node_has_no_receipts(payer, chain):
+    chain.node.drops = True
+    payer.order("invoice", f"1 {chain.coin}")
+    payer.kill()
+    chain.submit_at_last_moment(payer.gateway.signed[0]["signed_transaction"])
+    chain.expire()
+    chain.hide_receipts()
+    payer.start().reaches("invoice", "stuck", "mined")
+    assert len(chain.mined()) == len(payer.gateway.signed) == 1
+
+
 def test_a_refused_payment_is_rejected_only_once_what_the_gateway_may_have_kept_has_expired(payer, chain):
     payer.gateway.lie = 403, "not_permitted"
     order(payer, chain)

@@ -101,12 +101,18 @@ def test_a_header_file_goes_only_to_the_node_of_the_chain_that_it_names(payer):
     assert payer.solana.node.last_headers["X-Key"] == "secret" and "X-Key" not in payer.node.last_headers
 
 
-def test_a_chain_that_a_recovery_had_no_node_for_needs_its_own_recovery(funded):
-    funded.order("invoice", "1 SOL")
+@pytest.mark.parametrize("has_snapshot", [False, True])
+def test_a_chain_that_a_recovery_had_no_node_for_needs_its_own_recovery(funded, folder, has_snapshot):
+    funded.order("earlier", "1 SOL")
+    funded.stop()
+    shutil.copytree(funded.state, folder / "snapshot")
+    funded.start().order("invoice", "1 SOL")
     funded.solana.mine()
     funded.lose_disk()
+    if has_snapshot:
+        shutil.copytree(folder / "snapshot", funded.state)
     funded.signer = Payer.another_signer(funded)
-    assert "The journal is complete" in funded.run("payments recover").stdout
+    assert "that this signer doesn't serve" in funded.run("payments recover").stderr
     funded.stop()
     assert funded.start().order("invoice", "1 SOL")["reason"] == "needs_confirmation"
 

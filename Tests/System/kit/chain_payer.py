@@ -69,6 +69,10 @@ class Solana:
     def prune(self, is_pruned=True):
         self.node.status_cache_blocks, self.node.pruned_below = 0, self.node.chain.head.slot - 60 if is_pruned else 0
 
+    def hide_receipts(self):
+        self.node.faults["getSignatureStatuses"] = lambda parameters: self.node.honest(
+            "getSignatureStatuses", parameters) | {"value": [None] * len(parameters[0])}
+
     def mining(self):
         return self.node.mining(0.05, 5)
 
@@ -115,6 +119,9 @@ class Tron:
 
     def prune(self, is_pruned=True):
         self.node.pruned_below = self.node.head.number - 22 if is_pruned else 0
+
+    def hide_receipts(self):
+        self.node.has_history = False
 
     def mining(self):
         return self.node.mining(0.05)

@@ -64,8 +64,9 @@ def test_a_journal_of_version_18_opens_whole(payer):
     source = ROOT / "Tests/Vectors/files/18/signer"
     payer.state.mkdir()
     shutil.copy(source / "payments.sqlite", payer.journal)
-    reported = json.loads((source / "payments.json").read_text())["payments"]
-    assert payer.start().signer.ask("payments")[1]["payments"] == [each | {"chain": "1337"} for each in reported]
+    found = payer.start().signer.ask("payments")[1]["payments"]
+    for new, old in zip(found, json.loads((source / "payments.json").read_text())["payments"], strict=True):
+        assert old.items() <= new.items() and new.keys() - old.keys() <= {"chain", "reason"}
     assert payer.refusal("mined")["reason"] == "id_conflict"
     payer.pay("new", 9)
     assert payer.paid() == [9]

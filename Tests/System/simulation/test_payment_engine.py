@@ -66,8 +66,7 @@ FAULTS = {
     "transactions are broadcast during a freeze": ("Engine+Watching", "isFrozen ?? broadcaster.isFrozen", "false"),
 }
 FAULTS_ON_SOLANA = {
-    "a missing status proves absence": (
-        "SolanaNode+Absence", "block.signatures.contains(Base58.usual.encode(id))", "false"),
+    "a missing status proves absence": ("SolanaNode+Absence", "block.signatures.contains(signature)", "false"),
     "the search of blocks ends one early": (
         "SolanaNode+Absence", "block.height >= SolanaChain.expiry(of: transaction)",
         "block.height >= SolanaChain.expiry(of: transaction) - 1"),

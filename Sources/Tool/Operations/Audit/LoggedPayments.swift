@@ -32,6 +32,8 @@ package struct LoggedPayments: Sendable {
     package let accounts: [Account]
     /// Of the newest entry, in milliseconds since 1970.
     package private(set) var lastTime: Int64?
+    /// Whether it has left out ids on Solana or Tron, because their address is not one of `accounts`.
+    package private(set) var hasOtherPayers = false
     /// Without a nonce, each has a number of its own.
     private var signatures: [(nonce: UInt64, time: Int64, json: JSONValue)] = []
     /// Whether earlier entries have the first actions of the next signature.
@@ -51,9 +53,12 @@ package struct LoggedPayments: Sendable {
         let isLong = hasMoreActions
         if event.kind != .approval { hasMoreActions = event.kind == .actions }
         let movements = entry.movements
-        guard event.kind == .signature, let first = movements.first, let hash = facts.transaction,
-            let account = accounts.first(where: { $0.pays(first) })
-        else { return }
+        guard event.kind == .signature, let first = movements.first, let hash = facts.transaction else { return }
+        guard let account = accounts.first(where: { $0.pays(first) }) else {
+            let expires = ["solana", "tron"].contains(first.chain)
+            hasOtherPayers = hasOtherPayers || expires && facts.paymentID != nil
+            return
+        }
         let nonce = account.network == .ethereum ? facts.replacementKey.flatMap(Self.nonce) : nil
         // Without a nonce, a transaction matters only for its id.
         guard account.network == .ethereum ? nonce != nil : facts.paymentID != nil else { return }

@@ -101,17 +101,12 @@ enum Sighting: Equatable, Sendable {
     case searched(through: Int64)
     /// It has expired, and the node can't show whether it was mined.
     case unprovable(reason: String)
+    /// It has expired, and a call of its proof has failed. That may last, so it must not fail the whole survey.
+    case interrupted(cause: String)
 
     static let missingBlocks = unprovable(
         reason: "Its transaction has expired, but the node doesn't have all blocks that could hold it, so it may be "
             + "paid. Add a node with a longer history.")
-
-    /// A node that refuses a call of one proof may do so for ever, and that must not hold up the other payments.
-    static func unprovable(after error: SignerError) throws(SignerError) -> Sighting {
-        guard error.isOf(.nodeRefused) else { throw error }
-        return .unprovable(
-            reason: "Its transaction has expired, but it may be paid. \(error.sentence) Add another node.")
-    }
 }
 
 /// What to ask a node about the attempts that are not final.
@@ -143,6 +138,27 @@ protocol ExpiringNode {
     func examine(
         _ request: ExpiringSurveyRequest<Chain>, at finality: Finality, into survey: inout ExpiringSurvey
     ) async throws(SignerError)
+}
+
+extension ExpiringSurvey {
+    /// Ends at the first call that fails. An attempt that gets no turn comes first in the next survey.
+    ///
+    /// - Parameter prove: returns nil if this survey has done enough work of that kind.
+    mutating func findOutcomes<Chain>(
+        ofExpired lookups: [ExpiringLookup<Chain>],
+        _ prove: (ExpiringLookup<Chain>) async throws(SignerError) -> Sighting?
+    ) async {
+        for lookup in lookups {
+            do throws(SignerError) {
+                sightings[lookup.slot] = try await prove(lookup)
+            } catch {
+                sightings[lookup.slot] = .interrupted(cause: error.sentence)
+                break
+            }
+        }
+        let skipped = Set(lookups.map(\.slot).filter { sightings[$0] == nil })
+        examined.removeAll(where: skipped.contains)
+    }
 }
 
 extension ExpiringNode {

@@ -21,6 +21,8 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     /// Bounds the lookups of one survey, for unmined and for mined attempts each.
     private static var mostLookups: Int { 256 }
     private static var pauseAfterFailedProof: Duration { .seconds(5) }
+    /// A payment isn't `stuck` just because a node has limited its rate for a moment.
+    private static var mostInterruptions: Int { 2 }
 
     let chain: Chain
     private(set) var stored: ExpiryLedger
@@ -34,6 +36,8 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     private var lastLookups: [Slot: Moment] = [:]
     private var searchedBlocks: [Slot: Int64] = [:]
     private var failedProofs: [Slot: Moment] = [:]
+    /// How often in a row a call of each proof has failed.
+    private var interruptions: [Slot: Int] = [:]
 
     init(_ chain: Chain, stored: ExpiryLedger, at now: Moment) {
         self.chain = chain
@@ -168,6 +172,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         after sighting: Sighting, in slot: Slot, _ present: SlotStatus, at now: Moment
     ) -> SlotStatus {
         failedProofs[slot] = nil
+        let count = (interruptions.removeValue(forKey: slot) ?? 0) + 1
         switch sighting {
         case .mined(let receipt): return .mined(receipt)
         case .final(let receipt): return .final(receipt)
@@ -176,6 +181,11 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         case .searched(let block):
             searchedBlocks[slot] = block
             return present
+        case .interrupted(let cause):
+            let reason = "Its transaction has expired, but the node doesn't show whether it was mined. \(cause)"
+            let lasting = status(after: .unprovable(reason: reason), in: slot, present, at: now)
+            interruptions[slot] = count
+            return count > Self.mostInterruptions ? lasting : present
         case .unprovable(let reason):
             failedProofs[slot] = now.adding(Self.pauseAfterFailedProof)
             // A node that has pruned a receipt doesn't make a payment unpaid.
@@ -187,6 +197,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         lastLookups[slot] = nil
         searchedBlocks[slot] = nil
         failedProofs[slot] = nil
+        interruptions[slot] = nil
     }
 
     // MARK: After a restore

@@ -60,10 +60,9 @@ extension Records {
     func account(_ address: [UInt8], on chainID: String, startingWith family: some ColumnValue) throws -> AccountRow {
         let sql = "SELECT * FROM accounts WHERE chain_id = ? AND address = ?"
         if let row = try database.run(sql, [chainID, address]).first { return try AccountRow(row) }
-        let isBackup = try !database.run("SELECT 1 FROM sqlite_schema WHERE name = 'is_backup'").isEmpty
         let added = try database.run(
             "INSERT INTO accounts (chain_id, address, head, is_restored, family) VALUES (?, ?, 0, ?, ?) RETURNING *",
-            [chainID, address, isBackup, family])
+            [chainID, address, stopsNewAccounts(), family])
         guard let row = added.first else { throw JournalFault.damaged("an account cannot be added") }
         return try AccountRow(row)
     }
@@ -87,11 +86,25 @@ extension Records {
     /// Makes every signer that opens this journal wait for a recovery or a confirmation.
     func markAsRestored() throws {
         try database.run("UPDATE accounts SET is_restored = 1")
-        try markLaterAccountsAsRestored()
+        try stopNewAccounts()
     }
 
-    /// The journal may lack their payments too. An empty table is the mark.
-    func markLaterAccountsAsRestored() throws {
+    /// The journal may also lack payments on chains that the recovering signer has no node for. Without a nonce,
+    /// nothing would show that later. Only the first recovery stops those, or two signers could never finish.
+    func markAsRecovered() throws {
+        guard try !stopsNewAccounts() else { return }
+        for account in try accounts() where account.chain.evmID == nil {
+            try database.run("UPDATE accounts SET is_restored = 1 WHERE number = ?", [account.number])
+        }
+        try stopNewAccounts()
+    }
+
+    /// They can have made payments that the journal doesn't have. An empty table is the mark.
+    private func stopNewAccounts() throws {
         try database.execute(script: "CREATE TABLE IF NOT EXISTS is_backup (none)")
+    }
+
+    private func stopsNewAccounts() throws -> Bool {
+        try !database.run("SELECT 1 FROM sqlite_schema WHERE name = 'is_backup'").isEmpty
     }
 }

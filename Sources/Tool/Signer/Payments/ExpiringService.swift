@@ -33,7 +33,7 @@ extension ExpiringService {
             // Another node may have the history that this one lacks, or may deliver what this one has dropped.
             let hasFailed = survey.sightings.values.contains { sighting in
                 switch sighting {
-                case .unprovable, .absent: true
+                case .unprovable, .interrupted, .absent: true
                 case .mined, .final, .reorged, .searched: false
                 }
             }

@@ -70,10 +70,10 @@ struct Recovery: Sendable {
             }
             _ = try chain.context.payer(signature.sender)
         }
-        // The log may have payments on chains that this signer has no node for.
-        try await payments.journal.write { try $0.markLaterAccountsAsRestored() }
+        try await payments.journal.write { try $0.markAsRecovered() }
         var (accounts, obstacles) = ([WrittenJSON](), [WrittenJSON]())
         var (conflicts, surveys) = ([String](), [Reply]())
+        var recovered: [(any PayingChain, Payer)] = []
         for (chain, payer) in payments.accounts {
             let name = try await chain.context.nodes.chain()
             accounts.append(.object([("chain_id", .text(name.id)), ("address", .text(payer.address.description))]))
@@ -81,16 +81,34 @@ struct Recovery: Sendable {
                 let own = signatures.filter { $0.chain == name && $0.sender == payer.address }
                 conflicts += try await chain.recover(own, of: payer)
                 surveys.append(try await chain.survey(payer))
-                if isComplete { _ = try await chain.confirm(payer, .byAuditLog) }
+                recovered.append((chain, payer))
             } catch let error as SignerError where error.isOf(.needsConfirmation) || error.isOf(.addressInUse) {
                 guard isComplete || error.isOf(.addressInUse) else { throw error }
                 obstacles.append(error.body)
             }
+        }
+        // All accounts or none, because the next call would make a confirmed one wait again.
+        if isComplete {
+            obstacles +=
+                surveys.contains(.awaitsExpiry) ? [SignerError.awaitsExpiry.body] : try await confirm(recovered)
         }
         return .object([
             ("accounts", .list(accounts)), ("awaits_expiry", WrittenJSON(.bool(surveys.contains(.awaitsExpiry)))),
             ("up_to_date", WrittenJSON(.bool(surveys.allSatisfy { $0 == .surveyed(isUpToDate: true) }))),
             ("conflicts", .list(conflicts.map(WrittenJSON.text))), ("obstacles", .list(obstacles)),
         ])
+    }
+
+    /// - Returns: the obstacles.
+    private func confirm(_ accounts: [(any PayingChain, Payer)]) async throws -> [WrittenJSON] {
+        var obstacles: [WrittenJSON] = []
+        for (chain, payer) in accounts {
+            do {
+                _ = try await chain.confirm(payer, .byAuditLog)
+            } catch let error as SignerError where error.isOf(.needsConfirmation) {
+                obstacles.append(error.body)
+            }
+        }
+        return obstacles
     }
 }

@@ -24,13 +24,16 @@ extension SolanaNode {
     /// doesn't matter which node has sent it.
     ///
     /// - Parameter successors: the block after each slot, or nil if the node doesn't have it. One survey shares them.
+    /// - Returns: nil if the survey has read enough blocks for other transactions.
     func search(
         for id: TransactionID, of transaction: SolanaTransaction, after searched: Int64?,
         in successors: inout [Int64: SolanaBlock?]
-    ) async throws(SignerError) -> Sighting {
-        let first = searched ?? transaction.firstSlot
+    ) async throws(SignerError) -> Sighting? {
+        let (first, signature) = (searched ?? transaction.firstSlot, Base58.usual.encode(id))
         var last = first
         var slots: ArraySlice<Int64> = []
+        // Before any obstacle, the progress is reported, so that the next survey doesn't read the same blocks.
+        var progress: Sighting? { last == first ? nil : .searched(through: last) }
         while successors[last] != nil || successors.count < Self.mostBlocks {
             if successors[last] == nil {
                 do throws(SignerError) {
@@ -40,21 +43,21 @@ extension SolanaNode {
                     }
                     successors[last] = .some(try await block(in: slots.first))
                 } catch {
-                    // A node that limits its rate must not make the search start over.
-                    guard last != first else { throw error }
+                    guard progress != nil else { throw error }
                     break
                 }
             }
-            guard let block = successors[last] ?? nil, block.parent == last else { return .missingBlocks }
-            guard !block.signatures.contains(Base58.usual.encode(id)) else {
-                return .unprovable(
-                    reason: "Its transaction is in slot \(block.slot), but the node doesn't say whether it has "
-                        + "succeeded. Add a node that keeps its transaction history.")
+            guard let block = successors[last] ?? nil, block.parent == last else { return progress ?? .missingBlocks }
+            guard !block.signatures.contains(signature) else {
+                let reason =
+                    "Its transaction is in slot \(block.slot), but the node doesn't say whether it has succeeded. "
+                    + "Add a node that keeps its transaction history."
+                return progress ?? .unprovable(reason: reason)
             }
             if block.height >= SolanaChain.expiry(of: transaction) { return .absent }
             last = block.slot
         }
-        return .searched(through: last)
+        return progress
     }
 
     private func block(in slot: Int64?) async throws(SignerError) -> SolanaBlock? {

@@ -128,29 +128,14 @@ struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
                 }
             }
         }
-        try await findOutcomes(ofExpired: expired, at: finality, into: &survey)
-    }
-
-    private func findOutcomes(
-        ofExpired lookups: [Lookup], at finality: Finality, into survey: inout ExpiringSurvey
-    ) async throws(SignerError) {
         var successors: [Int64: SolanaBlock?] = [:]
         var historyCount = 0
-        for lookup in lookups {
-            do throws(SignerError) {
-                if let id = lookup.id, let transaction = lookup.transaction {
-                    survey.sightings[lookup.slot] = try await search(
-                        for: id, of: transaction, after: lookup.searchedBlock, in: &successors)
-                } else if historyCount < Self.mostHistories {
-                    historyCount += 1
-                    survey.sightings[lookup.slot] = try await searchHistory(for: lookup, at: finality)
-                } else {
-                    // It comes first in the next survey.
-                    survey.examined.removeAll { $0 == lookup.slot }
-                }
-            } catch {
-                survey.sightings[lookup.slot] = try .unprovable(after: error)
+        await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
+            if let id = lookup.id, let transaction = lookup.transaction {
+                return try await search(for: id, of: transaction, after: lookup.searchedBlock, in: &successors)
             }
+            historyCount += 1
+            return historyCount > Self.mostHistories ? nil : try await searchHistory(for: lookup, at: finality)
         }
     }
 }

@@ -121,7 +121,7 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
         let head = try await calls.newestBlock(solid: false).number
         survey.head = head
         guard head != request.unchangedHead else { return }
-        var blocks: [Int64: TronBlock] = [:]
+        var expired: [Lookup] = []
         for lookup in request.lookups {
             survey.examined.append(lookup.slot)
             let hasExpired = lookup.hasExpired(by: finality)
@@ -132,17 +132,16 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
             if mayBeFinal, let found = try await calls.receipt(of: id, solid: true) {
                 survey.sightings[lookup.slot] = .final(receipt(found, of: id, lookup))
             } else if hasExpired {
-                do throws(SignerError) {
-                    survey.sightings[lookup.slot] = try await search(for: id, lookup, at: finality, in: &blocks)
-                } catch {
-                    // java-tron has no codes for its errors, so a refusal can't be told from an outage.
-                    survey.failure = error
-                }
+                expired.append(lookup)
             } else if let found = try await calls.receipt(of: id, solid: false) {
                 survey.sightings[lookup.slot] = .mined(receipt(found, of: id, lookup))
             } else if lookup.receipt != nil {
                 survey.sightings[lookup.slot] = .reorged
             }
+        }
+        var blocks: [Int64: TronBlock] = [:]
+        await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
+            try await search(for: lookup, at: finality, in: &blocks)
         }
     }
 
@@ -163,39 +162,36 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
 
     /// Reads the solidified blocks from the reference through the first one that is later than the expiry. The chain
     /// compares the expiry with the parent's time, so that block can still hold the transaction.
+    ///
+    /// - Returns: nil if the survey has read enough blocks for other transactions.
     private func search(
-        for id: TransactionID, _ lookup: Lookup, at finality: Finality, in blocks: inout [Int64: TronBlock]
-    ) async throws(SignerError) -> Sighting {
+        for lookup: Lookup, at finality: Finality, in blocks: inout [Int64: TronBlock]
+    ) async throws(SignerError) -> Sighting? {
         let signed = lookup.requested.milliseconds
         var expiry = lookup.expiry ?? .max
         if lookup.transaction == nil { expiry = min(expiry, signed + Self.clockError + TronChain.longestLifetime) }
-        var last = lookup.searchedBlock ?? lookup.transaction?.referenceBlock
-        if last == nil { last = try await block(before: signed - Self.clockError, finality) }
-        guard let first = last else { return .missingBlocks }
-        return try await search(for: id, lookup, after: first, through: expiry, in: &blocks)
-    }
-
-    private func search(
-        for id: TransactionID, _ lookup: Lookup, after first: Int64, through expiry: Int64,
-        in blocks: inout [Int64: TronBlock]
-    ) async throws(SignerError) -> Sighting {
-        var last = first
+        var first = lookup.searchedBlock ?? lookup.transaction?.referenceBlock
+        if first == nil { first = try await block(before: signed - Self.clockError, finality) }
+        guard var last = first, let id = lookup.id ?? lookup.transaction?.id else { return .missingBlocks }
+        // Before any obstacle, the progress is reported, so that the next survey doesn't read the same blocks.
+        var progress: Sighting? { last == first ? nil : .searched(through: last) }
         while blocks[last + 1] != nil || blocks.count < Self.mostBlocks {
             if blocks[last + 1] == nil {
                 do throws(SignerError) {
                     blocks[last + 1] = try await calls.solidBlock(last + 1, withTransactions: true)
                 } catch {
-                    // A node that limits its rate must not make the search start over.
-                    guard last != first else { throw error }
+                    guard progress != nil else { throw error }
                     break
                 }
             }
-            guard let block = blocks[last + 1] else { return .missingBlocks }
-            if let succeeded = block.transactions[id] { return sighting(id, in: block, succeeded: succeeded, lookup) }
+            guard let block = blocks[last + 1] else { return progress ?? .missingBlocks }
+            if let succeeded = block.transactions[id] {
+                return progress ?? sighting(id, in: block, succeeded: succeeded, lookup)
+            }
             if block.time > expiry { return .absent }
             last += 1
         }
-        return .searched(through: last)
+        return progress
     }
 
     /// A block has no events.

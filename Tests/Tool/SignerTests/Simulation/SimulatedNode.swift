@@ -23,7 +23,7 @@ final class SimulatedNode {
         var poolSize = Int.max
         /// The percentage of transactions that a node without nonces accepts, and never passes on.
         var drops = 0.0
-        /// Tron's nodes can have all blocks, but no receipts.
+        /// A Tron node can have all blocks, but no receipts. So can a balancer on Solana, for statuses.
         var hasReceipts = true
     }
 

@@ -92,7 +92,7 @@ extension SimulatedNode: SolanaCalls {
 
     func statuses(of ids: [TransactionID]) throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?]) {
         let view = try view()
-        return (2 * Int64(view.blocks.count - 1), ids.map { inclusion(of: $0, in: view) })
+        return (2 * Int64(view.blocks.count - 1), ids.map { faults.hasReceipts ? inclusion(of: $0, in: view) : nil })
     }
 
     private func inclusion(of id: TransactionID, in view: View) -> SolanaInclusion? {

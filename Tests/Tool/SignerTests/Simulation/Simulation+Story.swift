@@ -74,11 +74,9 @@ extension Simulation {
 
     private var unsettled: [String] {
         invoices.ids.filter { id in
-            if case .rejected = gateway.rulings[id] {
-                if invoices.reported[id] == nil { return !refusedIDs.contains(id) }
-                return ![.rejected, .cancelled].contains(invoices.reported[id]) && invoices.settled[id] == nil
-            }
-            return invoices.settled[id] == nil
+            guard invoices.settled[id] == nil else { return false }
+            guard case .rejected = gateway.rulings[id] else { return true }
+            return invoices.reported[id].map { ![.rejected, .cancelled].contains($0) } ?? !refusedIDs.contains(id)
         }
     }
 

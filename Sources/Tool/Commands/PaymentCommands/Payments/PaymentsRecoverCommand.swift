@@ -47,6 +47,11 @@ struct PaymentsRecoverCommand: ToolCommand {
         return try await signer.withClient(in: session) { client in
             var log = LoggedPayments(accounts: try await begin(at: client, in: session))
             var obstacles = try await readLogs(into: &log, in: session)
+            if log.hasOtherPayers {
+                session.output.remark(
+                    "Warning: The log has payments on Solana or Tron from addresses that this signer doesn't serve. "
+                        + "If they use this journal, recover it with their wallets and nodes too.")
+            }
             var conflicts: Set<String> = []
             for page in log.pages(of: SignerClient.recoveryPage) + [[]] {
                 var answer = try await client.recover(page)
