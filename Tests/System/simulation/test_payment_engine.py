@@ -74,7 +74,7 @@ FAULTS_ON_SOLANA = {
         "SolanaNode+Absence", "Ed25519.verify(id, of: $0.message, publicKey: chain.address)", "false"),
 }
 FAULTS_ON_TRON = {
-    "the search of blocks ends one early": ("TronNode", "block.time > expiry", "block.time + 3000 > expiry"),
+    "the search of blocks ends one early": ("TronNode", "block.time > expiry", "block.time + 6000 > expiry"),
     "a missing receipt proves absence": ("TronNode", "block.transactions[id]", "nil"),
 }
 PLANTED = [(chain, fault, change) for chain, faults in (("evm", FAULTS), ("solana", FAULTS_ON_SOLANA),

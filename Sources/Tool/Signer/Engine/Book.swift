@@ -163,11 +163,12 @@ struct Book<Chain: ChainTypes>: Sendable {
     }
 
     private mutating func classify(_ slot: Slot) {
-        let attempts = occupants(of: slot).map(\.attempt)
-        let receipt = attempts.lazy.compactMap(\.receipt).first
+        // This runs for every change, and a key path into a generic type is built anew each time.
+        let attempts = occupants(of: slot).map { $0.attempt }
+        let receipt = attempts.first { $0.receipt != nil }?.receipt
         let isUnmined = receipt == nil && attempts.contains { $0.isSent && $0.status == .open }
         mined[slot] = receipt
-        newestTransactions[slot] = attempts.last(where: \.isSent)?.transaction
+        newestTransactions[slot] = attempts.last { $0.isSent }?.transaction
         if isUnmined { unmined.insert(slot) } else { unmined.remove(slot) }
         if receipt == nil, !isUnmined, keysBySlot[slot] != nil {
             undecided.insert(slot)

@@ -105,7 +105,7 @@ extension Engine {
     mutating func describeDelay(in slot: Slot) {
         guard book.unmined.contains(slot) else { return }
         let trouble = broadcaster.trouble(in: slot)
-        for key in Set(book.occupants(of: slot).map(\.key)).sorted() {
+        for key in Set(book.occupants(of: slot).map { $0.key }).sorted() {
             guard let payment = book[key], case .sending(let old) = payment.phase else { continue }
             let isOverdue = now.hasReached(payment.since.adding(settings.stuckAfter))
             // After a restart, the journal's last word stands until the node has replied again.

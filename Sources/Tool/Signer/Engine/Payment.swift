@@ -57,7 +57,7 @@ struct Payment<Chain: ChainTypes>: Sendable {
 
     /// Whether the engine must keep it in memory.
     var isOpen: Bool {
-        if repeatMark != nil || attempts.contains(where: \.status.isWatched) { return true }
+        if repeatMark != nil || attempts.contains(where: { $0.status.isWatched }) { return true }
         return state.name == .waiting
     }
 }

@@ -17,7 +17,8 @@ extension Records {
     func addEvents<Chain: ChainTypes>(
         for changes: [Book<Chain>.Change], of account: AccountRow, head: Int64, at now: Moment
     ) throws {
-        for payment in changes.lazy.filter(\.isNews).map(\.payment) {
+        for change in changes where change.isNews {
+            let payment = change.payment
             let sql = "SELECT number FROM payments WHERE account = ? AND key = ?"
             guard let number: Int64 = try database.run(sql, [account.number, payment.key]).first?["number"] else {
                 throw JournalFault.damaged("a payment has no number")

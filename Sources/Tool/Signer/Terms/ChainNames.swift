@@ -136,7 +136,7 @@ struct ChainNames: Sendable {
 extension Network {
     /// Whether a text has the shape of this network's addresses, even with a typo.
     func mayHaveAddress(_ text: String) -> Bool {
-        let isPlain = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
+        let isPlain = text.utf8.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x7A).contains($0 | 0x20) }
         let isLikeTron = isPlain && text.hasPrefix("T") && (33...35).contains(text.count)
         return switch family {
         case .evm: text.hasPrefix("0x")
