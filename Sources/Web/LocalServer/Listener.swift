@@ -74,18 +74,3 @@ package final class Listener<Handler: Responder>: Service {
         }.get()
     }
 }
-
-/// Runs a connection's work on its event loop. Otherwise a signature waits for another thread to wake at each step.
-private final class LoopExecutor: TaskExecutor {
-    private let loop: any EventLoop
-
-    init(loop: any EventLoop) {
-        self.loop = loop
-    }
-
-    func enqueue(_ job: consuming ExecutorJob) {
-        let job = UnownedJob(job)
-        // The closure keeps this executor alive while the job runs.
-        loop.execute { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }
-    }
-}

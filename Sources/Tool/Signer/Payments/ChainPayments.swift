@@ -221,7 +221,9 @@ final class ChainPayments<Service: ChainService>: PayingChain {
 
     func run() async {
         await withDiscardingTaskGroup { group in
-            for runner in runners.values { group.addTask { await runner.run() } }
+            for runner in runners.values {
+                group.addTask(executorPreference: nextEventLoopExecutor()) { await runner.run() }
+            }
         }
     }
 }
