@@ -4,6 +4,7 @@
 
 import base64
 import concurrent.futures
+import dataclasses
 import datetime
 import json
 import queue
@@ -60,7 +61,9 @@ def test_python_follows_events_across_a_restart_and_a_lost_response(payer, front
     front.losses = 1
     payer.settle()
     seen = [first, *until_final(events)]
-    assert (seen[-1].type, seen[-1].data) == ("payment.mined", signer.wait("a", final=True))
+    # An event has the confirmations of its own moment.
+    final = dataclasses.replace(signer.wait("a", final=True), confirmations=seen[-1].data.confirmations)
+    assert (seen[-1].type, seen[-1].data) == ("payment.mined", final)
     assert "payment.sent" in [event.type for event in seen] and front.losses == 0
     assert signer.events() == client.EventPage(events=seen, cursor=seen[-1].id)
     assert signer.events(after=first.id, limit=1).events == seen[1:2]

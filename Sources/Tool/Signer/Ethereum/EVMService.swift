@@ -200,7 +200,8 @@ extension EVMService {
         var needed = transaction?.highestFee ?? Amount(1)
         // The balance covers all that the transaction shows, so the node counts more, such as a rollup's data fee.
         if let transaction, balance >= transaction.highestFee + transaction.unsigned.value {
-            needed = balance + Amount(1)
+            // The wallet may have been funded since the refusal, so an earlier need is never raised.
+            needed = needs.withLock { $0[address] } ?? balance + Amount(1)
         }
         if balance < needed { note(balance, of: address, needed: needed) }
     }

@@ -26,7 +26,7 @@ struct SignerCommand: ToolCommand {
             """,
         examples: [
             "renclave signer hot.wallet --caller payouts.pem --node http://127.0.0.1:8545",
-            "renclave signer hot.wallet --node solana=http://127.0.0.1:8899 --node tron=http://127.0.0.1:8092",
+            "renclave signer hot.wallet --node solana=http://127.0.0.1:8899",
             #"renclave signer hot.wallet --wait 600 --max-fee "0.02 ETH""#,
         ])
 
