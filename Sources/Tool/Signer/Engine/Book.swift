@@ -163,7 +163,7 @@ struct Book<Chain: ChainTypes>: Sendable {
     }
 
     private mutating func classify(_ slot: Slot) {
-        // This runs for every change, and a key path into a generic type is built anew each time.
+        // This runs for every change, and a key path into a generic type is rebuilt on each use.
         let attempts = occupants(of: slot).map { $0.attempt }
         let receipt = attempts.first { $0.receipt != nil }?.receipt
         let isUnmined = receipt == nil && attempts.contains { $0.isSent && $0.status == .open }
