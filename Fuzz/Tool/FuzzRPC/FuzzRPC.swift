@@ -38,7 +38,7 @@ private func readAsNodeReply(_ bytes: [UInt8]) {
     let message = String(decoding: bytes.prefix(200), as: UTF8.self)
     let isRejection = NodeRejection(message: message) != nil
     precondition(!isRejection || !NodeReply.isOverload(code: nil, message: message), "an overload frees a nonce")
-    guard let receipt = try? Node.receipt(JSONNode(parsing: bytes), of: []) else { return }
+    guard let receipt: NodeReceipt = try? Node.receipt(JSONNode(parsing: bytes), of: []) else { return }
     precondition(receipt.block >= 0 && receipt.blockHash.count == 32)
 }
 
