@@ -1,15 +1,22 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""HAProxy with packaging/haproxy/haproxy.cfg can be reloaded and stopped. Small servers stand in for instances."""
+"""HAProxy with packaging/haproxy/haproxy.cfg serves the console, and can be reloaded and stopped.
+
+Small servers stand in for instances.
+"""
 
 import concurrent.futures
 import contextlib
+import hashlib
 import http.server
+import itertools
+import json
 import re
 import signal
 import ssl
 import threading
 
+import pytest
 from instances import PATIENCE, ROOT, Server, ask, free_port, make_certificate, wait_until
 
 
@@ -23,6 +30,13 @@ class Answer(http.server.BaseHTTPRequestHandler):
         self.send_response(200)
         self.end_headers()
         self.wfile.write(str(self.server.server_port).encode())
+
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        if b"forged" in body:
+            self.send_error(401)
+        else:
+            self.do_GET()
 
     def log_message(self, *_):
         pass
@@ -46,12 +60,13 @@ class StandIn(http.server.ThreadingHTTPServer):
         """HAProxy closes health checks early."""
 
 
-def configure(file, port, instance):
+def configure(file, port, *instances):
     """Replace the default addresses, as an operator does."""
     text = (ROOT / "packaging/haproxy/haproxy.cfg").read_text("utf-8")
+    ports = itertools.cycle(instances)
     for default, address in ((r":3080", f"127.0.0.1:{port}"), (r"127\.0\.0\.1:8404", f"127.0.0.1:{free_port()}"),
                              (r"/run/haproxy/admin\.sock", f"{file}.sock"),
-                             (r"192\.0\.2\.1\d:3000", f"127.0.0.1:{instance}")):
+                             (r"192\.0\.2\.1\d:3000", lambda _: f"127.0.0.1:{next(ports)}")):
         text, count = re.subn(default, address, text)
         assert count > 0, f"the configuration has no {default}"
     file.write_text(text, "utf-8")
@@ -67,10 +82,10 @@ def wait_for_answer(server, wanted, number=0):
 
 
 @contextlib.contextmanager
-def balancer(folder, option, instance, **settings):
+def balancer(folder, option, *instances, **settings):
     file, settings = folder / "haproxy.cfg", settings | {"FLEET_UNPRIVILEGED": "1"}
     server = Server("haproxy", folder, {"haproxy": ["haproxy", option, "-f", file]}, settings)
-    configure(file, server.port, instance.port)
+    configure(file, server.port, *(each.port for each in instances))
 
     def has_ended():
         server.processes["haproxy"].terminate()  # again and again, because it can miss a signal while it reloads
@@ -79,6 +94,58 @@ def balancer(folder, option, instance, **settings):
     with server.running():
         yield server
         wait_until("HAProxy ends", has_ended)
+
+
+def calls_of_console():
+    """The calls that the approvers' role permits, which `renclave console` passes on too."""
+    rows = re.findall(r"(?m)^\| `(GET|POST) (\S+)` \|(?: \S+ \|){3} yes \|", (ROOT / "docs/api.md").read_text())
+    page = "".join(file.read_text() for file in (ROOT / "Sources/Tool/CConsolePage/Page").glob("*.js"))
+    called = set(re.findall(r'\b(?:call|send)\("(/[^"]+)"', page))
+    assert "/audit/period" in called and called <= {path for _, path in rows}
+    return rows
+
+
+@pytest.fixture(scope="module")
+def fleet(shared_folder):
+    """The port of a balancer for three instances."""
+    with contextlib.ExitStack() as stack:
+        yield stack.enter_context(balancer(shared_folder, "-db", *(StandIn(stack) for _ in range(3)))).port
+
+
+def instances_for(port, method, path, token="a program's"):
+    """The instances that get some of nine equal requests."""
+    body, headers = "{}" if method == "POST" else None, {"Authorization": f"Bearer {token}"}
+    answers = [ask(port, method, path, body, headers) for _ in range(9)]
+    assert {status for status, _, _ in answers} == {200}, f"{method} {path}: {answers[0]}"
+    return {instance for _, _, instance in answers}
+
+
+def sign_in(port, token, signature="valid"):
+    body = {"passkey_id": "ZmF5", "token_hash": hashlib.sha256(token.encode()).hexdigest(), "signature": signature}
+    return ask(port, "POST", "/passkeys/sign-in", json.dumps(body))[2]
+
+
+def test_it_passes_on_every_call_of_the_console(fleet):
+    for method, path in calls_of_console():
+        assert instances_for(fleet, method, path)
+
+
+def test_a_console_stays_with_the_gateway_that_accepted_its_last_sign_in(fleet):
+    for token in "first", "second", "first", "first":
+        instance = sign_in(fleet, token)
+        assert instances_for(fleet, "GET", "/inbox", token) == {instance}
+        assert instances_for(fleet, "POST", "/audit/signatures", token) == {instance}
+
+
+def test_a_token_without_an_accepted_sign_in_is_balanced(fleet):
+    sign_in(fleet, "a program's", signature="forged")
+    assert len(instances_for(fleet, "POST", "/sign")) > 1
+
+
+def test_a_client_reads_audit_files_through_the_gateway_that_listed_them(fleet):
+    listing, = instances_for(fleet, "GET", "/audit/files?since_ms=0")
+    assert instances_for(fleet, "POST", "/audit/lines") == {listing}
+    assert instances_for(fleet, "GET", "/audit/files/content") == {listing}
 
 
 def test_it_uses_the_addresses_in_its_file_and_new_ones_after_a_reload(folder, stack):
