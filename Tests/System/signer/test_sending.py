@@ -5,6 +5,7 @@
 import concurrent.futures
 import http.client
 import json
+import os
 import threading
 
 import pytest
@@ -203,6 +204,9 @@ def test_nothing_is_sent_for_a_client_that_gave_up(sender, node, gateway, first)
     assert asked.wait(PATIENCE)
     connection.sock.shutdown(1)
     assert connection.sock.recv(1) == b""
+    # NIO closes a socket before it marks the channel as inactive. New connections go to each event loop in turn.
+    for _ in range(2 * os.cpu_count()):
+        sender.ask("metrics")
     gone.set()
     wait_until("it has ended", lambda: "request_timeout" in sender.ask("metrics")[1], 0.05)
     assert sendings(node, first) == 0
