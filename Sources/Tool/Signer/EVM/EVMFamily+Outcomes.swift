@@ -173,7 +173,7 @@ extension EVMFamily {
     /// A reorg can undo the transaction that the signer never identified. Its nonce then holds up all later ones.
     private mutating func findingsOfFreedSlots(_ view: ChainView, _ book: Book<Self>, _ now: Moment) -> [Finding] {
         let used = max(view.count, stored.minedCount, stored.finalCount)
-        let freed = book.undecided.filter { $0 >= used && book.isUnexplained($0) }.sorted()
+        let freed = book.undecided.filter { $0 >= used && book.hasAttempt(.unexplained, in: $0) }.sorted()
         unusedSince = Dictionary(uniqueKeysWithValues: freed.map { ($0, unusedSince[$0] ?? now) })
         return freed.filter { now.hasReached((unusedSince[$0] ?? now).adding(Self.longestLag)) }.map { slot in
             nextLookups[slot] = nil
@@ -199,7 +199,7 @@ extension EVMFamily {
             // The signer keeps looking, but less and less often.
             let pause = nextLookups[slot].map { min($0.pause * 5 / 4, .seconds(3600)) } ?? .seconds(1)
             nextLookups[slot] = (now.adding(pause), pause)
-            return !book.isUnexplained(slot)
+            return book.hasAttempt(.open, in: slot)
         }
         guard earlier != nil, let lastFinal = view.lastFinalBlock else { return false }
         return absence.block <= lastFinal && now.hasReached(absence.time.adding(settings.stuckAfter))

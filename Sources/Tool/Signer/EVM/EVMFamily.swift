@@ -130,7 +130,7 @@ struct EVMFamily: ChainFamily {
         newestReading = reading
         // Without a transaction ID there is nothing to look up, so a used nonce is unexplained at once.
         return book.undecided.filter {
-            $0 < reading.minedCount && book.occupants(of: $0).isEmpty && !book.isUnexplained($0)
+            $0 < reading.minedCount && book.occupants(of: $0).isEmpty && book.hasAttempt(.open, in: $0)
         }
         .sorted().map { Finding(slot: $0, status: .unexplained) }
     }

@@ -79,9 +79,9 @@ struct Book<Chain: ChainTypes>: Sendable {
         return undecided.contains(slot) && occupants(of: slot).contains { $0.attempt.isSent }
     }
 
-    /// Whether every attempt in the slot is marked as unexplained.
-    func isUnexplained(_ slot: Slot) -> Bool {
-        payments(in: slot).allSatisfy { !$0.attempts.contains { $0.slot == slot && $0.status == .open } }
+    /// Whether any attempt in a watched slot has this status. A new attempt is open, whatever the earlier ones are.
+    func hasAttempt(_ status: SlotStatus, in slot: Slot) -> Bool {
+        payments(in: slot).contains { $0.attempts.contains { $0.slot == slot && $0.status == status } }
     }
 
     var hasWatchedSlots: Bool { !keysBySlot.isEmpty }
