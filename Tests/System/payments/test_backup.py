@@ -99,6 +99,21 @@ def test_a_payment_that_was_cancelled_since_the_backup_is_reported_so(payer, fol
     assert payer.payment("invoice")["state"] == "cancelled" and payer.paid() == [0]
 
 
+def test_an_unpaid_end_is_final_only_after_the_recovery_and_then_gets_an_event(payer, folder):
+    def ends():
+        events = payer.signer.ask("events")[1]["events"]
+        return [each["data"]["final"] for each in events if each["type"] == "payment.cancelled"]
+
+    payer.start().pay("invoice")
+    payer.cancel("invoice")
+    payer.until("the node has the cancellation", lambda: payer.node.pooled()[0].value == 0)
+    back_up(payer, folder / "backup")
+    payer.settle()
+    assert not restore(payer, folder / "backup").reaches("invoice", "cancelled")["final"] and ends() == [False]
+    payer.tool("recover")
+    assert payer.payment("invoice")["final"] and ends() == [False, True]
+
+
 def test_a_backup_replaces_no_file_unasked_and_leaves_nothing_behind(payer, folder):
     (copies := folder / "copies").mkdir()
     assert "There is no journal" in back_up(payer, copies / "backup", 1).stderr

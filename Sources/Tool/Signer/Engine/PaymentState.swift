@@ -119,6 +119,9 @@ extension Payment {
         }
     }
 
+    /// What clients are told. A restored journal can lack the very attempt that has paid it.
+    func isReportedAsFinal(whileRestored isRestored: Bool) -> Bool { isFinal && (!isRestored || state.name == .mined) }
+
     /// Empty unless the payment is being broadcast.
     var sending: Sending {
         if case .sending(let sending) = phase { sending } else { Sending() }

@@ -15,7 +15,7 @@ struct PaymentEvent: Sendable {
 extension Records {
     /// Belongs in the transaction that commits the changes.
     func addEvents<Chain: ChainTypes>(
-        for changes: [Book<Chain>.Change], of account: AccountRow, head: Int64, at now: Moment
+        for changes: [Book<Chain>.Change], of account: AccountRow, head: Int64, isRestored: Bool, at now: Moment
     ) throws {
         for change in changes where change.isNews {
             let payment = change.payment
@@ -26,10 +26,33 @@ extension Records {
             let entry = JournalEntry(number: number, account: account.number, payment: payment.withoutContent)
             var report = PaymentReport(entry, of: account, caller: nil)
             report.head = head
-            try database.run(
-                "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (randomblob(8), ?, ?, ?, ?)",
-                [number, now, payment.state.name, report.json.bytes])
+            report.isRestored = isRestored
+            try addEvent(report, at: now)
         }
+    }
+
+    /// Announces the payments that have ended unpaid while the account was restored, now that this is final.
+    func addEventsAfterRecovery(of account: Int64, at now: Moment) throws {
+        let sql = """
+            SELECT payment, body FROM events WHERE state IN ('failed', 'replaced', 'cancelled')
+            AND number IN (SELECT max(number) FROM events GROUP BY payment) ORDER BY number
+            """
+        for row in try database.run(sql) {
+            guard let isFinal = try? JSONNode(parsing: row["body"] as [UInt8]).object().required("final").truth() else {
+                throw JournalFault.damaged("an event is not JSON")
+            }
+            guard !isFinal else { continue }
+            let found: [JournalEntry<UnreadChain>] = try entries("WHERE number = ?", row["payment"] as Int64)
+            for entry in found where entry.account == account && entry.payment.isFinal {
+                try addEvent(report(on: entry, caller: nil), at: now)
+            }
+        }
+    }
+
+    private func addEvent(_ report: PaymentReport, at now: Moment) throws {
+        try database.run(
+            "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (randomblob(8), ?, ?, ?, ?)",
+            [report.number, now, report.payment.state.name, report.json.bytes])
     }
 
     /// The oldest first.

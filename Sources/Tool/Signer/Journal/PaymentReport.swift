@@ -12,6 +12,7 @@ struct PaymentReport: Sendable {
     let account: AccountRow
     /// The newest block that is known.
     var head: Int64
+    var isRestored: Bool
     private let continues: Bool
 
     /// - Parameter caller: of the signer that reports; nil for a reader of the journal, which speaks for every signer.
@@ -20,6 +21,7 @@ struct PaymentReport: Sendable {
         payment = entry.payment
         self.account = account
         head = account.head
+        isRestored = account.isRestored
         continues = entry.payment.continues(as: caller ?? entry.payment.caller ?? "")
     }
 
@@ -50,7 +52,8 @@ struct PaymentReport: Sendable {
         return .object([
             ("number", number(self.number)), ("id", payment.id.map(WrittenJSON.text)),
             ("note", payment.note.map(WrittenJSON.text)), ("state", .text(state.name.rawValue)),
-            ("final", WrittenJSON(.bool(payment.isFinal))), ("chain", .text(account.chain.word)),
+            ("final", WrittenJSON(.bool(payment.isReportedAsFinal(whileRestored: isRestored)))),
+            ("chain", .text(account.chain.word)),
             ("chain_id", .text(account.chain.id)), ("from", .text(account.sender.description)),
             ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
             ("amount", summary.amount.map(WrittenJSON.text)),

@@ -165,12 +165,13 @@ final class AccountRunner<Service: ChainService>: Sendable {
     }
 
     private func step(_ event: Event<Family>, _ state: inout State) async throws -> [EngineAction<Family>] {
-        let (now, before) = (state.clock.now(), state.engine?.family.stored)
+        let (now, before, wasRestored) = (state.clock.now(), state.engine?.family.stored, state.engine?.isRestored)
         guard let step = state.engine?.step(event, at: now), let row = state.row else { return [] }
-        if step.hasChanges {
-            try await context.journal.write { [head = state.engine?.head ?? 0] records in
+        if step.hasChanges, let head = state.engine?.head, let isRestored = state.engine?.isRestored {
+            try await context.journal.write { records in
                 try records.commit(step, of: row.number)
-                try records.addEvents(for: step.payments, of: row, head: head, at: now)
+                try records.addEvents(for: step.payments, of: row, head: head, isRestored: isRestored, at: now)
+                if wasRestored == true, !isRestored { try records.addEventsAfterRecovery(of: row.number, at: now) }
             }
         }
         for change in step.payments { context.monitor.log(change, on: row.chain) }

@@ -24,10 +24,14 @@ final class Invoices<World: SimulatedWorld> {
     private(set) var continuing: Set<String> = []
     /// The ids whose state was reported as final.
     private(set) var settled: [String: StateName] = [:]
+    /// The ids that have ended unpaid in a restored journal, which reports that as final only after its recovery.
+    private(set) var withheld: Set<String> = []
     private var amounts: [String: UInt64] = [:]
     /// How many ids may still be paid with each amount. Some invoices are equal but for their ids.
     private var allowances: [UInt64: Int] = [:]
     private var owners: [TransactionID: String] = [:]
+    /// What was reported about the ids of each amount, to explain a violation.
+    private var histories: [UInt64: [String]] = [:]
 
     func add(amount: UInt64, continues: Bool) -> String {
         let id = "INV-\(ids.count)"
@@ -41,7 +45,11 @@ final class Invoices<World: SimulatedWorld> {
         return id
     }
 
-    func forgetReports() { reported = [:] }
+    func forgetReports() {
+        reported = [:]
+        withheld = []
+        for amount in histories.keys { histories[amount]?.append("the journal is lost") }
+    }
 
     /// No id is mined twice, and none that was reported as unpaid for good is mined at all.
     func check(_ block: SimulatedChain.Block, of chain: SimulatedChain) throws {
@@ -53,18 +61,23 @@ final class Invoices<World: SimulatedWorld> {
     private func checkAllowance(_ amount: UInt64, _ chain: SimulatedChain) throws {
         let (paid, allowed) = (chain.timesPaid[amount] ?? 0, allowances[amount] ?? 0)
         guard paid > allowed else { return }
-        throw Violation(description: "the amount \(amount) was paid \(paid) times, but only \(allowed) ids allow it")
+        let finding = "the amount \(amount) was paid \(paid) times, but only \(allowed) ids allow it"
+        throw Violation(description: ([finding] + histories[amount, default: []]).joined(separator: "\n"))
     }
 
     /// Checks a payment that the journal has just committed.
     ///
     /// - Parameter mayForget: whether the journal is being recovered, and doesn't have all of the past yet.
     func check(
-        _ payment: Payment<Family>, on chain: SimulatedChain, mayForget: Bool
+        _ payment: Payment<Family>, on chain: SimulatedChain, mayForget: Bool, isRestored: Bool
     ) throws {
         guard let id = payment.id, let amount = amounts[id] else { return }
         let state = payment.state
-        reported[id] = state.name
+        if reported.updateValue(state.name, forKey: id) != state.name || payment.isFinal {
+            let attempts = payment.attempts.map { "\($0.slot) \($0.id == nil ? "unsigned" : "signed")" }
+            histories[amount, default: []].append(
+                "block \(chain.head.number): \(id) is \(state.name), final: \(payment.isFinal), attempts: \(attempts)")
+        }
         if case .waiting(_, continues: true) = state { continuing.insert(id) } else { continuing.remove(id) }
         if case .mined(let receipt) = state,
             chain.signed[receipt.transaction].map({ $0.amount == amount && $0.result == .paid }) != true
@@ -74,6 +87,7 @@ final class Invoices<World: SimulatedWorld> {
         if Family.transactionsExpire, [.rejected, .cancelled].contains(state.name), !mayForget {
             try requireNoLiveTransaction(for: id, on: chain)
         }
+        withheld.remove(id)
         guard payment.isFinal else {
             if [.failed, .replaced].contains(state.name) {
                 throw Violation(description: "\(id) is \(state.name) too early")
@@ -81,6 +95,10 @@ final class Invoices<World: SimulatedWorld> {
             if settled[id] != nil, !mayForget {
                 throw Violation(description: "\(id) was final, and is now \(state.name)")
             }
+            return
+        }
+        guard payment.isReportedAsFinal(whileRestored: isRestored) else {
+            withheld.insert(id)
             return
         }
         if case .mined(let receipt) = state {

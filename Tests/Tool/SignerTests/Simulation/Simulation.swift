@@ -120,8 +120,12 @@ final class Simulation<World: SimulatedWorld> {
         if step.hasChanges, dice.chance(crashes) { return crash() }
         try signer.commit(step)
         if let family = signer.engine?.family { World.prepare(node, for: family) }
+        let isRestored = signer.engine?.isRestored == true
+        for payment in isRestored ? [] : try invoices.withheld.sorted().compactMap(signer.payment(withID:)) {
+            try invoices.check(payment, on: chain, mayForget: hasLostJournal, isRestored: false)
+        }
         for change in step.payments {
-            try invoices.check(change.payment, on: chain, mayForget: hasLostJournal)
+            try invoices.check(change.payment, on: chain, mayForget: hasLostJournal, isRestored: isRestored)
             let state = change.payment.state.name
             if change.payment.hasExpiredTooOften { seen["third expiry", default: 0] += 1 }
             if state != change.stateBefore { seen[state.rawValue, default: 0] += 1 }

@@ -29,6 +29,16 @@ struct PaymentSimulationTests {
         try await run(SimulatedTron.self, seeds: Array(0..<10), reaching: ["last moment"])
     }
 
+    @Test("a restored backup does not report a cancellation as final, because the id may have been paid since")
+    func restoredBackup() async throws {
+        try await Simulation<SimulatedEVM>(seed: 1399).run()
+    }
+
+    @Test("a nonce that a reorg has freed is reused, also with a newer unsigned attempt", arguments: [2060, 2605])
+    func freedNonce(seed: UInt64) async throws {
+        try await Simulation<SimulatedEVM>(seed: seed).run()
+    }
+
     private func run<World: SimulatedWorld>(_: World.Type, seeds: [Int], reaching special: Set<String>) async throws {
         let chosen = ProcessInfo.processInfo.environment["RENCLAVE_PAYMENTS_SEED"].flatMap { Int($0) }
         var seen: Set<String> = []
