@@ -90,7 +90,7 @@ COPY LICENSE THIRD-PARTY-NOTICES.md /app/
 COPY docs /app/docs
 COPY docker/scripts/ask.sh docker/scripts/check-network.sh docker/scripts/healthcheck.sh \
     docker/scripts/start-gateway.sh docker/scripts/start-server.sh docker/scripts/start-services.sh \
-    docker/scripts/supervise.sh /app/scripts/
+    docker/scripts/rotate-log.sh docker/scripts/supervise.sh /app/scripts/
 COPY docker/scripts/no-nitro.sh /app/bin/renclave-enclave
 
 # A gateway on loopback cannot be reached from outside the container. The documentation maps either port.

@@ -24,4 +24,4 @@ This gateway requires a token. To try it, paste these lines into another termina
   curl --oauth2-bearer "\$RENCLAVE_TOKEN" ${2:-$phrase}
 END
 fi
-exec renclave-host
+exec "$(dirname "$0")/rotate-log.sh" renclave-host

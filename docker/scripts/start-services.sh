@@ -14,7 +14,7 @@
 # Both processes get all other settings unchanged. As root, each process runs as its own user, and this script sets
 # ENCLAVE_SOCKET_GROUP, ENCLAVE_ALLOWED_UIDS and ENCLAVE_UID to match. With NET_ADMIN and /dev/net/tun it also creates
 # the TAP device, and removes it at the end unless it existed before. As another user, both processes run as that user.
-# Neither process keeps any capability.
+# Neither process keeps any capability. With AUDIT_FILE, rotate-log.sh from this folder rotates the audit log.
 set -uo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd) || exit 1
@@ -158,6 +158,7 @@ prepare() {
     export ENCLAVE_SOCKET HOST_PORT=${HOST_PORT:-3000,8080}
     mapfile -t as_enclave < <(confine "$enclave_uid")
     mapfile -t as_gateway < <(confine "$gateway_uid")
+    [[ -z ${AUDIT_FILE:-} || ! -x $here/rotate-log.sh ]] || as_gateway+=("$here/rotate-log.sh")
     umask 077
 }
 

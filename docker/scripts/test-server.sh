@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Tests server/docker-compose.yml with the existing image: a ceremony, payments, and a restart that keeps a budget's
-# count. Prints one line per check and a summary. The exit code is 0 if all passed.
+# Tests server/docker-compose.yml with the existing image: a ceremony, payments, a rotation of the audit log, and a
+# restart that keeps a budget's count. Prints one line per check and a summary. The exit code is 0 if all passed.
 #
 #   docker/scripts/test-server.sh
 #
@@ -56,6 +56,16 @@ test_payments() {
     says "6 of 10 ETH are paid" Signed "$(pay 6)"
 }
 
+test_rotation() {
+    local deadline=$((SECONDS + ready_seconds)) log=/var/lib/renclave/audit.jsonl
+    inside touch /var/lib/renclave/rotate-now
+    until inside bash -c "test -s $log.2*Z && test -s $log" || ((SECONDS > deadline)); do sleep 1; done
+    serves "the gateway is back after a rotation of the audit log"
+    inside bash -c "cat $log.2*Z" >old.jsonl
+    inside cat "$log" >new.jsonl
+    run "… and both files verify" renclave audit verify old.jsonl new.jsonl
+}
+
 test_restart() {
     run "docker-compose down" compose down
     run "… and up again" compose up -d
@@ -72,5 +82,6 @@ serve_podman
 trap leave EXIT
 test_first_start
 test_payments
+test_rotation
 test_restart
 finish

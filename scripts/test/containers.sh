@@ -35,7 +35,7 @@ lay_out_image() {
     install -d -m 0755 "$folder"/app{,/bin,/scripts}
     install -d -m 1777 "$folder/tmp"
     cp "$bin_dir"/{renclave-host,renclave-enclave,renclave-enclave-dev} "$folder/app/bin"
-    cp docker/scripts/start-services.sh "$folder/app/scripts"
+    cp docker/scripts/{start-services,rotate-log}.sh "$folder/app/scripts"
     start=$folder/app/scripts/start-services.sh
     log=$folder/gateway.log # "finish" shows it after a failure
     export HOST_ADDRESS=127.0.0.1 TMPDIR=$folder/tmp
@@ -77,6 +77,21 @@ test_gateway_deaths() {
     done
 }
 
+# test_rotation <command...>
+test_rotation() {
+    local enclave file=$folder/audit/log deadline
+    install -d -m 0777 "$folder/audit"
+    launch env AUDIT_FILE="$file" "$@"
+    enclave=$(enclave_id) deadline=$((SECONDS + ready_seconds))
+    echo entry >>"$file" # an enclave without a key makes none
+    touch "$folder/audit/rotate-now"
+    until [[ -e $file && ! -s $file && $(enclave_id) == "$enclave" ]] || ((SECONDS > deadline)); do sleep 0.1; done
+    equal "a rotation keeps the old file of the audit log" entry "$(cat "$file".2*Z)"
+    same "… and the enclave" "$enclave" "$(enclave_id)"
+    kill -TERM "${running[instance]}"
+    ended "… and the instance still stops with 0" 0
+}
+
 test_as_user() {
     local command=("$start")
     ((EUID != 0)) || command=(setpriv --reuid 10009 --regid 10009 --clear-groups "$start")
@@ -96,6 +111,7 @@ test_as_user() {
     kill -TERM "${running[instance]}"
     ended "it ends with 0 when it is stopped" 0
     equal "… after both processes stop" 2 "$(grep -cE '(renclave-host|renclave-enclave-dev) stopped' "$log")"
+    test_rotation "${command[@]}"
     equal "no directory of a socket is left" '' "$(ls "$folder/tmp")"
     ends "arguments are refused" 2 'takes no arguments' "${command[@]}" --help
     ends "an unknown RENCLAVE_ENCLAVE is refused" 2 'allowed: dev, production' env RENCLAVE_ENCLAVE=x "${command[@]}"
