@@ -41,11 +41,20 @@ spec:
         fsGroup: 10000
         # Otherwise each start opens the journal's files to the group.
         fsGroupChangePolicy: OnRootMismatch
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: application
           image: payouts
           env:
             - {name: RPC_URL, value: "http://127.0.0.1:8550"}
+          # A namespace with the Pod Security level "restricted" requires this. Use your image's user.
+          securityContext:
+            runAsUser: 1000
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
       # It starts before the application, and stops after it.
       initContainers:
         - name: signer
