@@ -15,55 +15,11 @@ import jsonschema
 import pytest
 import yaml
 from chart_objects import CHART, SETTINGS, ChartError, Release, helm, render
+from chart_values import EGRESS, FINGERPRINT, SERVER, SETS
 from run_length import run_length
 
-FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
 DEFAULTS = yaml.load((CHART / "values.yaml").read_text(), chart_objects.Reader)
 VALUES = jsonschema.Draft7Validator(json.loads((CHART / "values.schema.json").read_text()))
-EGRESS = [{"to": [{"ipBlock": {"cidr": "192.0.2.7/32"}}], "ports": [{"protocol": "TCP", "port": 443}]}]
-SERVER = {"mode": "server", "audit": {"enabled": True}}
-
-SETS = {
-    "default": {},
-    "no tokens": {"tokens": "none"},
-    "tokens of the operator": {"tokens": "existing"},
-    "production": {"mode": "production", "expectedQuorumKey": FINGERPRINT, "image": {"digest": "sha256:" + 64 * "a"}},
-    "servers": SERVER,
-    "one server that unlocks itself": SERVER | {"replicas": 1, "server": {"autoUnlock": True, "storageClass": "local"}},
-    "required anti-affinity": {"antiAffinity": "required", "replicas": 5},
-    "anywhere": {"antiAffinity": "none", "topologySpread": {"enabled": False}},
-    "no network policy": {"networkPolicy": {"enabled": False}, "podDisruptionBudget": {"enabled": False}},
-    "clients": {
-        "networkPolicy": {
-            "clients": [
-                {"namespaceSelector": {"matchLabels": {"team": "wallets"}},
-                 "podSelector": {"matchLabels": {"app": "signer"}}},
-                {"ipBlock": {"cidr": "192.0.2.0/24", "except": ["192.0.2.128/25"]}},
-            ],
-            "dns": [{"ipBlock": {"cidr": "169.254.20.10/32"}}],
-        }
-    },
-    "audit log and webhook": {
-        "audit": {"enabled": True, "storageClass": "fast"},
-        "webhook": {"existingSecret": "chat", "signed": True, "format": "slack", "consoleUrl": "https://a.example/"},
-        "networkPolicy": {"egress": EGRESS},
-    },
-    "a webhook without tokens": {"tokens": "none", "webhook": {"existingSecret": "chat"}},
-    "reused values, which lack these": {"audit": None, "webhook": None, "server": None},
-    "monitored": {"podMonitor": {"enabled": True}},
-    "monitored under another name": {"podMonitor": {"enabled": True}, "nameOverride": "signer"},
-    "private root": {"developmentRoot": {"existingSecret": "trial-root"}, "settings": {"MAX_IN_FLIGHT": "256"}},
-    "one instance": {"replicas": 1, "drainSeconds": 0, "gateway": {"port": 8080, "address": "::"}},
-    "everything else": {
-        "fullnameOverride": "on", "imagePullSecrets": [{"name": "registry"}], "nodeSelector": {"disk": "no"},
-        "tolerations": [{"key": "tee", "operator": "Exists", "effect": "NoSchedule"}], "priorityClassName": "high",
-        "podLabels": {"tier": "1"}, "podAnnotations": {"note": "it's \"so\": # yes"},
-        "serviceAccount": {"create": False, "name": "given"}, "podMonitor": {"enabled": True, "labels": {"a": "b"}},
-        "service": {"type": "LoadBalancer", "port": 443, "annotations": {"internal": "true"}},
-        "enclave": {"resources": {"requests": {"cpu": 1, "memory": "64Mi"}, "limits": {"cpu": 2, "memory": "1Gi"}}},
-        "settings": {"QUEUE_LENGTH": "0", "REQUEST_TIMEOUT_MS": "1000"},
-    },
-}
 
 # Values that the schema must refuse.
 REFUSED = {
@@ -247,7 +203,24 @@ def test_an_upgrade_adds_no_tokens():
 def test_an_upgrade_changes_neither_the_tokens_nor_the_pods():
     with api_server({"apiVersion": "v1", "kind": "Secret", "data": {"peer": "YQ=="}}) as url:
         first, later = Release(render({})), Release(render({}, upgraded_on=url))
-    assert later.set == first.set and later.of("Secret")[0].get("data") == {"peer": "YQ=="}
+    assert later.set == first.set and not later.of("Secret")
+
+
+def test_the_tokens_are_no_part_of_the_release_which_a_rollback_would_restore():
+    secret, = Release(render({})).of("Secret")
+    assert secret["metadata"]["annotations"]["helm.sh/hook"] == "pre-install,pre-upgrade"
+
+
+def test_without_a_cluster_only_the_server_level_gets_audit_volumes_by_default():
+    assert [Release(render({"mode": mode})).claims for mode in ("dev", "server")] == [[], ["audit", "enclave"]]
+
+
+@pytest.mark.parametrize(("values", "size", "quota"), [
+    ({}, "10Gi", None), ({}, "1Gi", "250"), ({"replicas": 11}, "10Gi", "500"), ({"replicas": 1}, "100Mi", None),
+    ({"settings": {"AUDIT_COPY_QUOTA_MB": "0"}}, "500M", "0")])
+def test_copies_of_the_peers_logs_get_at_most_half_of_a_volume(values, size, quota):
+    release = Release(render(values | {"audit": {"enabled": True, "size": size}}))
+    assert release.settings.get("AUDIT_COPY_QUOTA_MB") == quota
 
 
 @pytest.mark.parametrize(("file", "text", "fault", "expected"), FAULTS, ids=[f"{row[0]}: {row[3]}" for row in FAULTS])
@@ -261,5 +234,6 @@ def test_a_planted_fault_is_found(tmp_path, file, text, fault, expected):
 
 
 def test_another_number_of_replicas_replaces_no_pod():
-    three, five = (Release(render({"replicas": count})).set["spec"]["template"] for count in (3, 5))
+    small = {"audit": {"enabled": True, "size": "1Gi"}}
+    three, five = (Release(render(small | {"replicas": count})).set["spec"]["template"] for count in (3, 5))
     assert three == five

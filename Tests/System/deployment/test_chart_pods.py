@@ -141,3 +141,21 @@ def test_a_pod_sends_signed_events_and_its_audit_log_outlives_it(cluster, stack,
     pod.stop()
     assert logs(Pod(cluster, values, 0))
     until("a signed event tells of the lost key", lambda: "webhook-signature: v1," in events.read_text())
+
+
+def test_a_pod_rotates_its_audit_log_and_keeps_its_key(cluster, monkeypatch):
+    pod = Pod(cluster, {"replicas": 1, "drainSeconds": 0, "audit": {"enabled": True}}, 0)
+    until("the gateway finds the enclave", pod.information)
+    before, log = key_checks(with_key([pod], cluster, monkeypatch)), pod.folder / "audit/audit.jsonl"
+    until("the ceremony is in the audit log", log.read_text)
+    assert pod.launch(pod.release.gateway, ["touch", "/var/lib/renclave/rotate-now"]).wait() == 0
+    until("a new file has begun", lambda: any(log.parent.glob("audit.jsonl.2*Z")) and log.exists())
+    wait_until_ready([pod])
+    assert key_checks([pod]) == before and pod.stop() == [0, 0]
+
+
+def test_the_gateway_also_starts_in_an_image_without_the_script_that_rotates(cluster):
+    pod = Pod(cluster, {"replicas": 1, "drainSeconds": 0, "audit": {"enabled": True}}, 0)
+    end(pod.gateway, signal.SIGKILL)
+    pod.launch(pod.release.gateway, [word.replace("rotate-log", "missing") for word in pod.release.gateway["command"]])
+    until("the gateway finds the enclave", pod.information)

@@ -10,7 +10,7 @@ replicas: 3
 # The enclave's executable: dev, server or production. The last one is Nitro's, and does not start in a pod.
 mode: dev
 
-# For the mode server, which also needs tokens and audit.enabled. Root on a node, and anyone who may create pods here,
+# For the mode server, which also needs tokens and an audit log. Root on a node, and anyone who may create pods here,
 # run commands in them or read their volumes, can take the key alone. See "The server level" in
 # docs/operating/kubernetes.md.
 server:
@@ -74,8 +74,12 @@ settings: {}
 # A volume for each gateway, with its audit log, its inbox and the last freeze. Without it, production's rules sign
 # nothing. To change this in a release that exists, see "The audit log" in docs/operating/kubernetes.md.
 audit:
-  enabled: false
+  # true, false or auto: "helm install" adds the volumes, and an upgrade keeps what the release has.
+  enabled: auto
+  # Copies of the peers' logs take up to 1,024 MB each, and together at most half of this.
   size: 10Gi
+  # When a new file begins: monthly or never. No file is deleted.
+  rotate: monthly
   # Empty: the cluster's default class.
   storageClass: ""
 

@@ -26,11 +26,65 @@ Copyright (c) the renclave authors
 {{- include "renclave.fullname" . -}}-tokens
 {{- end -}}
 
+{{- /* The names of the running set's volumes or claims, each in brackets. Empty without a set or a cluster. */ -}}
+{{- define "renclave.liveVolumes" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "renclave.fullname" .) -}}
+{{- range .spec.template.spec.volumes }}[{{ .name }}]{{ end -}}
+{{- range .spec.volumeClaimTemplates }}[{{ .metadata.name }}]{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Empty unless the running release has an audit log. This also works while its set is deleted. */ -}}
+{{- define "renclave.hasLiveAuditLog" -}}
+{{- $settings := lookup "v1" "ConfigMap" .Release.Namespace (include "renclave.fullname" .) -}}
+{{- with include "renclave.liveVolumes" . -}}
+{{- if contains "[audit]" . }}yes{{ end -}}
+{{- else -}}
+{{- if ($settings.data).AUDIT_FILE }}yes{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /*
+Empty if the gateways have no volume for an audit log. "helm template" always claims to install, but can list nothing,
+so "auto" adds no volume there: it may be rendering a release that exists.
+*/ -}}
+{{- define "renclave.audited" -}}
+{{- $enabled := toString (.Values.audit).enabled -}}
+{{- if ne $enabled "auto" -}}
+{{- if eq $enabled "true" }}yes{{ end -}}
+{{- else if or (eq .Values.mode "server") (include "renclave.hasLiveAuditLog" .) -}}
+yes
+{{- else if and .Release.IsInstall (not (include "renclave.liveVolumes" .)) -}}
+{{- if lookup "v1" "Secret" .Release.Namespace "" }}yes{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Kubernetes would refuse the set, but only after Helm has changed the settings of the running pods. */ -}}
+{{- define "renclave.requireSameClaims" -}}
+{{- $live := include "renclave.liveVolumes" . -}}
+{{- if and $live (ne (contains "[audit]" $live) (eq (include "renclave.audited" .) "yes")) -}}
+{{- fail "Kubernetes can't add or remove the volumes of a running set: keep audit.enabled as it was, or follow \"Add the volumes to a release\" in docs/operating/kubernetes.md" -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Copies of the peers' logs get at most half of a volume. Empty if the gateway's default of 1024 MB fits. */ -}}
+{{- define "renclave.copyQuota" -}}
+{{- $peers := sub (int .Values.replicas) 1 -}}
+{{- if and $peers (include "renclave.audited" .) (not (.Values.settings).AUDIT_COPY_QUOTA_MB) -}}
+{{- $size := .Values.audit.size -}}
+{{- $megabytes := mul (regexFind "^[0-9]+" $size) (ternary 1000 1 (contains "G" $size)) -}}
+{{- $quota := div $megabytes (mul 2 $peers) -}}
+{{- if lt $quota 1024 }}{{ $quota }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* Empty if the gateways demand no token. After --reuse-values, the value can be missing. */ -}}
 {{- define "renclave.locked" -}}
 {{- if ne (default "auto" .Values.tokens) "auto" -}}
 {{- if ne .Values.tokens "none" }}yes{{ end -}}
-{{- else if or .Release.IsInstall (lookup "v1" "Secret" .Release.Namespace (include "renclave.tokens" .)) -}}
+{{- else if or .Release.IsInstall (contains "[tokens]" (include "renclave.liveVolumes" .)) -}}
+yes
+{{- else if lookup "v1" "Secret" .Release.Namespace (include "renclave.tokens" .) -}}
 yes
 {{- end -}}
 {{- end -}}
@@ -79,7 +133,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
 {{- define "renclave.requireServerValues" -}}
 {{- if not .Values.server -}}
 {{- fail "the mode server needs the values below server: use --values, not --reuse-values" -}}
-{{- else if not (.Values.audit).enabled -}}
+{{- else if not (include "renclave.audited" .) -}}
 {{- fail "the mode server signs nothing without an audit log: set audit.enabled=true" -}}
 {{- else if not (include "renclave.locked" .) -}}
 {{- fail "the mode server needs tokens: set tokens=create or tokens=existing" -}}
@@ -135,7 +189,7 @@ EXPECTED_QUORUM_KEY: {{ . | quote }}
 {{- if .Values.developmentRoot.existingSecret }}
 DEV_ATTESTATION_ROOT_FILE: /run/renclave-root/root.pem
 {{- end }}
-{{- if (.Values.audit).enabled }}
+{{- if include "renclave.audited" . }}
 AUDIT_FILE: /var/lib/renclave/audit.jsonl
 {{- end }}
 LOG_LEVEL: {{ .Values.logLevel | quote }}

@@ -13,3 +13,7 @@ metadata:
     {{- include "renclave.labels" . | nindent 4 }}
 data:
   {{- include "renclave.settings" . | nindent 2 }}
+  {{- /* It depends on the number of replicas, so it is not among the settings whose change replaces the pods. */}}
+  {{- with include "renclave.copyQuota" . }}
+  AUDIT_COPY_QUOTA_MB: {{ . | quote }}
+  {{- end }}

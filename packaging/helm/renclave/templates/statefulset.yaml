@@ -6,8 +6,10 @@ Copyright (c) the renclave authors
 {{- $audit := default dict .Values.audit -}}
 {{- $webhook := default dict .Values.webhook -}}
 {{- $signsEvents := and $webhook.existingSecret $webhook.signed -}}
+{{- $isAudited := include "renclave.audited" . -}}
 {{- $isServer := eq .Values.mode "server" -}}
 {{- if $isServer }}{{ include "renclave.requireServerValues" . }}{{ end -}}
+{{- include "renclave.requireSameClaims" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -63,7 +65,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        {{- if $audit.enabled }}
+        {{- if $isAudited }}
         # A new volume belongs to root. The enclave's files are created later, with their own permissions.
         fsGroup: 10000
         fsGroupChangePolicy: OnRootMismatch
@@ -197,12 +199,30 @@ spec:
         - name: gateway
           image: {{ include "renclave.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if $isAudited }}
+          # An image from before the rotation doesn't have its script.
+          command:
+            - /bin/sh
+            - -c
+            - 'test -x "$1" || shift; exec "$@"'
+            - gateway
+            - /app/scripts/rotate-log.sh
+            - /app/bin/renclave-host
+          {{- else }}
           command: ["/app/bin/renclave-host"]
+          {{- end }}
           envFrom:
             - configMapRef:
                 name: {{ include "renclave.fullname" . | quote }}
-          {{- if or (include "renclave.locked" .) $webhook.existingSecret }}
+          {{- if or (include "renclave.locked" .) $webhook.existingSecret $isAudited }}
           env:
+            {{- if $isAudited }}
+            # Also here, because a rollback that Kubernetes refuses for the set still changes the ConfigMap.
+            - name: AUDIT_FILE
+              value: /var/lib/renclave/audit.jsonl
+            - name: RENCLAVE_ROTATE_LOG
+              value: {{ default "monthly" $audit.rotate | quote }}
+            {{- end }}
             {{- if include "renclave.locked" . }}
             - name: API_TOKENS_FILE
               value: /run/renclave-tokens/tokens
@@ -275,7 +295,7 @@ spec:
               mountPath: /run/renclave-webhook
               readOnly: true
             {{- end }}
-            {{- if $audit.enabled }}
+            {{- if $isAudited }}
             - name: audit
               mountPath: /var/lib/renclave
             {{- end }}
@@ -311,7 +331,7 @@ spec:
               - key: {{ $.Values.developmentRoot.key | quote }}
                 path: root.pem
         {{- end }}
-  {{- if $audit.enabled }}
+  {{- if $isAudited }}
   # No label with a version here: Kubernetes refuses every change of this list.
   volumeClaimTemplates:
     {{- include "renclave.claim" (dict "name" "audit" "values" $audit) | nindent 4 }}
