@@ -124,8 +124,10 @@ test-network: setup-to-test dev-build ## Test the TAP device and the network tes
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/tap-network.sh
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/network-api.sh
 
-test-chart: setup-to-test dev-build ## Test the Helm chart and its pods, without Kubernetes
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_chart*.py
+test-chart: setup-to-test dev-build ## Test the Helm chart on Kubernetes' control plane, and its pods as local processes
+	@scripts/setup.sh --quiet --cluster
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_chart*.py \
+		Tests/System/platforms/test_control_plane.py
 
 test-openapi: setup-to-test dev-build ## Check a running instance against its OpenAPI document, with schemathesis
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/gateway/test_openapi.py

@@ -5,11 +5,12 @@
 # Installs the missing tools and libraries to build, run and test renclave on Debian 12 or 13, and says why each is
 # needed. The PyPI tools in scripts/python-tools.txt go into .build/python, an environment of Debian's own Python.
 # Programs of other Debian releases are only unpacked, into .build/machine and .build/tools. So is promtool, whose
-# package would start a server. Only conda-forge has helm, actionlint, Compose 5 and Vault. They are installed if
-# micromamba is on the PATH; otherwise their tests say that they are skipped.
+# package would start a server. Only conda-forge has helm, Kubernetes, actionlint, Compose 5 and Vault. They are
+# installed if micromamba is on the PATH; otherwise their tests say that they are skipped.
 #
 #   scripts/setup.sh              installs everything to build, run and test
 #   scripts/setup.sh --bench      installs the additional tools for the benchmark; with micromamba, also Vault
+#   scripts/setup.sh --cluster    installs Kubernetes' control plane for the chart's tests, with micromamba (650 MB)
 #   scripts/setup.sh --image      installs the additional tools for enclave images
 #   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc and Python
 #   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
@@ -246,13 +247,15 @@ install_bitcoind() {
 # from_conda <part> <packages…>
 from_conda() {
     say "Installing ${*:2} into $tools/$1."
-    micromamba create --quiet --yes --prefix "$PWD/$tools/$1" --channel conda-forge "${@:2}"
+    micromamba create --quiet --yes --prefix "$PWD/$tools/$1" --override-channels --channel conda-forge "${@:2}"
 }
 
 # Without micromamba there is nothing to install, and the tests that need such a tool say that they were skipped.
 lacks_conda() { ! command -v micromamba >/dev/null; }
 
 has_helm() { command -v helm >/dev/null || [[ -x $tools/helm/bin/helm ]] || lacks_conda; }
+
+has_kubernetes() { [[ -x $tools/kubernetes/bin/kube-apiserver ]] || lacks_conda; }
 
 has_actionlint() { command -v actionlint >/dev/null || [[ -x $tools/actionlint/bin/actionlint ]] || lacks_conda; }
 
@@ -273,6 +276,7 @@ for option in "$@"; do
         --check) check=true ;;
         --quiet) quiet=true ;;
         --bench) wanted=$for_machine$for_bench parts=(python_tools machine vault) ;;
+        --cluster) wanted='' parts=(helm kubernetes) ;;
         --image) wanted=$for_image parts=() ;;
         --nitro) wanted=$for_machine$for_nitro parts=(python_tools machine glibc) ;;
         --machine) wanted=$for_machine parts=(machine) ;;
@@ -283,7 +287,8 @@ for option in "$@"; do
         --debian-only) parts=() ;;
         *)
             say "usage: scripts/setup.sh [--check] [--debian-only] [--quiet]"
-            say "       [--bench | --image | --nitro | --machine | --packages | --release | --server | --build-only]"
+            say "       [--bench | --cluster | --image | --nitro | --machine | --packages | --release | --server |"
+            say "        --build-only]"
             exit 2
             ;;
     esac
@@ -334,6 +339,10 @@ for part in "${missing_parts[@]}"; do
         vault) from_conda vault vault=2.0.1 || say "The benchmark cannot compare with Vault here." ;;
         actionlint) from_conda actionlint actionlint=1.7.12 || say "The workflows cannot be checked here." ;;
         helm) from_conda helm kubernetes-helm=4.2.0 || say "The Helm chart cannot be tested here." ;;
+        kubernetes)
+            from_conda kubernetes etcd=3.4.16 kubernetes-{server,client}=1.34.3 ||
+                say "The Helm chart cannot be tested on a control plane here."
+            ;;
         compose) from_conda compose docker-compose=5.5 || say "Compose 5 cannot be tested here." ;;
     esac
 done
