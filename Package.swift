@@ -203,12 +203,12 @@ let tool: [Target] = [
     .module(
         "Tool/Signer",
         [
-            "CMalloc", "CRecovery", "CSQLite", "Chains", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient",
-            "Intent", "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum", "Rules",
-            "SecretMemory", "Session", "TextFormats", "Wallets", "WebhookSigning", .coreMetrics, .logging, .nioCore,
-            .nioHTTP1, .nioPosix,
-            .serviceLifecycle, .unixSignals,
+            "CMalloc", "CPostgres", "CRecovery", "CSQLite", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
+            "HTTPClient", "Intent", "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum",
+            "Rules", "SecretMemory", "Session", "TextFormats", "Wallets", "WebhookSigning", .coreMetrics, .logging,
+            .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle, .unixSignals,
         ]),
+    .module("Tool/CPostgres"),
     .module("Tool/CRecovery", libraries: ["secp256k1"]),
     .system("Tool/CSQLite"),
     .system("Tool/CMalloc"),

@@ -24,6 +24,7 @@ from company import PRODUCTION, Company
 from instances import MEMBER_ENVIRONMENT, ROOT
 from needs import lacks_tool
 from people import CompanyWithHomes, Person
+from postgres import running_postgres
 from server_company import MACHINES, ServerCompany
 from servers import can_run
 
@@ -65,6 +66,13 @@ def shared_folder():
 def stack():
     with contextlib.ExitStack() as stack:
         yield stack
+
+
+@pytest.fixture(scope="session")
+def postgres():
+    """For tests that need only a database of their own, and leave the server as it is."""
+    with running_postgres() as server:
+        yield server
 
 
 @pytest.fixture(scope="session")

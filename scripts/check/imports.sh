@@ -38,11 +38,11 @@ gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog|13
 gateway_symbols+='|^(secp256k1|renclave_k256)_'
 # Nor may it contain the console's page: the server of that page can have anything approved.
 gateway_symbols+='|^renclave_console_'
-# Nor code that loads the module of a token, or draws QR codes.
-gateway_symbols+='|^renclave_pkcs11_|^qrcodegen_'
+# Nor code that loads libpq or the module of a token, or draws QR codes.
+gateway_symbols+='|^renclave_(pkcs11|postgres)_|^qrcodegen_'
 # Symbols that must not be in an enclave: network code, and code for tokens and QR codes.
 enclave_symbols='^\$s[0-9]+_?(NIO|HTTPClient|HostGateway|TAPNetwork)'
-enclave_symbols+='|^renclave_(network|pkcs11)_|^qrcodegen_|^_?(CNIO|c_nio_|catmc_)'
+enclave_symbols+='|^renclave_(network|pkcs11|postgres)_|^qrcodegen_|^_?(CNIO|c_nio_|catmc_)'
 # Modules that belong to a level or a program: the module, an executable that has it, and all that must not have it.
 confined_modules=(
     'RuleAnalysis renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'

@@ -20,15 +20,15 @@ struct ServedChains: Sendable {
         let (client, state, logger) = (accounts.client, options.sending.state, monitor.logger)
         guard !options.chains.isEmpty else {
             (payments, firstEVM, rules) = (nil, nil, VerifiedRules(client: client, directory: nil))
-            journal = LateJournal(in: state, logger: logger).opened
+            journal = LateJournal(at: state, logger: logger).opened
             return
         }
         var payers: [[Payer]] = []
         for each in options.chains {
             payers.append(try await Self.payers(on: each.chain?.network ?? .ethereum, options, accounts))
         }
-        let journal = await Journal(in: state, logger: logger)
-        let rules = VerifiedRules(client: client, directory: journal.isDurable ? state : nil)
+        let journal = await Journal(at: state, logger: logger)
+        let rules = VerifiedRules(client: client, directory: Self.rulesDirectory(options.sending, journal))
         let (budget, paymentMonitor, caller) = (AnswerBudget(), PaymentMonitor(monitor), options.caller ?? "")
         let chains = zip(options.chains, payers).map { each, payers -> any PayingChain in
             let nodes = Nodes(
@@ -49,6 +49,14 @@ struct ServedChains: Sendable {
         self.journal = { journal }
     }
 
+    private static func rulesDirectory(_ options: SendingOptions, _ journal: Journal) -> String? {
+        switch options.state {
+        case .folder(let path): journal.isDurable ? path : nil
+        case .postgres: options.rulesDirectory.flatMap { JournalFolder(path: $0).prepare() ? $0 : nil }
+        case nil: nil
+        }
+    }
+
     private static func payers(
         on network: Network, _ options: SignerOptions, _ accounts: Accounts
     ) async throws -> [Payer] {
@@ -66,12 +74,12 @@ struct ServedChains: Sendable {
 
 /// A journal that is opened only if it is needed.
 private actor LateJournal {
-    private let directory: String?
+    private let location: JournalLocation?
     private let logger: Logger
     private var opening: Task<Journal, Never>?
 
-    init(in directory: String?, logger: Logger) {
-        self.directory = directory
+    init(at location: JournalLocation?, logger: Logger) {
+        self.location = location
         self.logger = logger
     }
 
@@ -79,7 +87,7 @@ private actor LateJournal {
     @Sendable nonisolated func opened() async -> Journal { await task().value }
 
     private func task() -> Task<Journal, Never> {
-        let task = opening ?? Task { [directory, logger] in await Journal(in: directory, logger: logger) }
+        let task = opening ?? Task { [location, logger] in await Journal(at: location, logger: logger) }
         opening = task
         return task
     }

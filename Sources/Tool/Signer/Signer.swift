@@ -172,6 +172,7 @@ package struct Signer: Sendable {
             }
         case .upcheck: SignerResponse(text: "OK")
         case .healthcheck: await web3Signer.health(of: gateway, rules: paymentCalls?.terms.rules)
+        case .ready: readiness()
         case .metrics: await metrics()
         case .events(let selection):
             await rest("GET /events") {
@@ -184,6 +185,15 @@ package struct Signer: Sendable {
         case .openAPI: SignerResponse(SignerOpenAPI.json)
         case .budgets: await rest("GET /budgets") { try await budgets.answer() }
         }
+    }
+
+    /// Anyone may ask, so the response doesn't say what is wrong with the journal.
+    private func readiness() -> SignerResponse {
+        guard let journal = paymentCalls?.payments.journal, !journal.isUsable || journal.term == nil else {
+            return SignerResponse(text: "OK")
+        }
+        let word = journal.isUsable ? "standby" : "journal_unavailable"
+        return SignerResponse(.object([("status", .text(word))]), status: 503)
     }
 
     private func metrics() async -> SignerResponse {

@@ -96,8 +96,9 @@ class WatchedGateway(HostileGateway):
 class Payer:
     """Its node makes no block by itself. A payment goes to Ann, and has 1 wei, unless its fields say otherwise."""
 
-    def __init__(self, office, folder, stack):
-        self.office, self.state, self._stack = office, folder / "state", stack
+    def __init__(self, office, folder, stack, database=None):
+        """`database` is the URL of a journal in PostgreSQL."""
+        self.office, self.state, self._stack, self.database = office, folder / "state", stack, database
         self.node = stack.enter_context(GethNode().running())
         self.gateway = stack.enter_context(WatchedGateway(office.instance).running())
         self.wallet = {"seed_type": "hot", "seed_data": f"payer {next(WALLETS)}"}
@@ -109,7 +110,7 @@ class Payer:
         return self._stack.enter_context(running_signer(
             self.office.trial, self.gateway.url, "--caller", "payouts.pem", "--node", self.node.url, "--resend-after",
             "0", "--type", self.wallet["seed_type"], "--data", self.wallet["seed_data"], *options,
-            **{"RENCLAVE_SIGNER_STATE": str(self.state)} | settings))
+            **{"RENCLAVE_SIGNER_STATE": self.database or str(self.state)} | settings))
 
     def start(self, *options, **settings):
         """The first start also gives the wallet ether."""

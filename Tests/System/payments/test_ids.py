@@ -11,6 +11,8 @@ from evm import DOLLAR, ETHER
 from evm_chain import FINALITY, GWEI
 from payer import ANN, BEN, FORBIDDEN, LARGE, MAX_FEE, SUBJECTS, TOKEN, call_data, transfer
 
+pytestmark = pytest.mark.both_stores
+
 
 def test_the_same_id_gets_the_first_hash_by_field_or_header_also_after_its_block_and_a_restart(payer):
     first = payer.start().pay("invoice 1/ü")

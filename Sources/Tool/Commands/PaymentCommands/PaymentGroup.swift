@@ -25,7 +25,7 @@ struct PaymentsCommand: ParsableCommand {
         ],
         subcommands: [
             PaymentsListCommand.self, PaymentsShowCommand.self, PaymentsCancelCommand.self, PaymentsConfirmCommand.self,
-            PaymentsBackupCommand.self, PaymentsRecoverCommand.self,
+            PaymentsBackupCommand.self, PaymentsRecoverCommand.self, PaymentsMoveCommand.self,
         ],
         defaultSubcommand: PaymentsListCommand.self)
 }

@@ -50,9 +50,10 @@ extension Records {
     }
 
     private func addEvent(_ report: PaymentReport, at now: Moment) throws {
+        let tag = (0..<8).map { _ in UInt8.random(in: 0...255) }
         try database.run(
-            "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (randomblob(8), ?, ?, ?, ?)",
-            [report.number, now, report.payment.state.name, report.json.bytes])
+            "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (?, ?, ?, ?, ?)",
+            [tag, report.number, now, report.payment.state.name, report.json.bytes])
     }
 
     /// The oldest first.

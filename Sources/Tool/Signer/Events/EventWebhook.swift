@@ -52,12 +52,14 @@ struct EventWebhook: Sendable {
 
     /// Runs until its task is cancelled.
     func run() async {
-        var position: Int64?
+        var (position, term): (Int64?, Term?) = (nil, nil)
         var pauseAfterFailure: Duration?
         while !Task.isCancelled {
             var pause = EventFeed.pollInterval
+            // Another signer may have delivered events meanwhile, or the journal may be restored.
+            if exchange(&term, with: journal.term) != term { position = nil }
             do {
-                if try await deliverPage(after: &position) { pause = .zero }
+                if try await deliverPage(after: &position, in: term) { pause = .zero }
                 if pauseAfterFailure.take() != nil { logger.info("the webhook takes events again") }
             } catch {
                 if pauseAfterFailure == nil {
@@ -74,9 +76,9 @@ struct EventWebhook: Sendable {
     }
 
     /// - Returns: whether there were events.
-    private func deliverPage(after position: inout Int64?) async throws -> Bool {
+    private func deliverPage(after position: inout Int64?, in term: Term?) async throws -> Bool {
         // Signers that share a journal and a URL would mix up the order.
-        guard try journal.lock("webhook-\(Hex.encode(target.digest).prefix(16))") else { return false }
+        guard let term, try journal.lock("webhook-\(Hex.encode(target.digest).prefix(16))") else { return false }
         let first =
             if let position { position } else {
                 try await journal.write { try $0.lastDelivered(to: target.digest) }
@@ -84,12 +86,12 @@ struct EventWebhook: Sendable {
         position = first
         let events = try await journal.read { try $0.events(after: first, limit: Self.pageSize) }
         var failure: Undelivered?
-        for event in events where failure == nil {
+        for event in events where failure == nil && journal.term == term {
             failure = await post(event)
             if failure == nil { position = event.number }
         }
         if let last = position, last > first {
-            try await journal.write { try $0.noteDelivery(of: last, to: target.digest) }
+            try await journal.write(in: term) { try $0.noteDelivery(of: last, to: target.digest) }
         }
         if let failure { throw failure }
         return !events.isEmpty

@@ -33,9 +33,9 @@ extension NonceLedger: StoredLedger {
     func blocksPayments(withIDs: Bool) -> Bool { missing != nil || needsConfirmation && withIDs }
 
     init?(column: Column) {
-        guard let text = String(column: column),
-            let read = try? NonceLedger(JSONNode(parsing: Array(text.utf8)).object())
-        else { return nil }
+        guard let bytes = column.bytes, let read = try? NonceLedger(JSONNode(parsing: bytes).object()) else {
+            return nil
+        }
         self = read
     }
 

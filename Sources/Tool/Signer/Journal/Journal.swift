@@ -8,59 +8,97 @@ import Synchronization
 
 /// What the signer has asked for, signed and sent. It holds no key.
 final class Journal: Sendable {
-    private struct State {
-        var database: Database?
-        /// Of the last use that failed, until ``Journal/recheck()`` finds room for a payment.
+    /// Apart from the store, so that reading it never waits for a disk or a server.
+    private struct Status {
+        /// Of the last use that failed, until ``Journal/recheck()`` finds that it has passed.
         var fault: JournalFault?
+        var term: Term?
+        var isChecking = false
     }
 
-    /// nil if the journal is in memory.
+    private static let standby = SignerError(
+        .addressInUse, "This signer is a standby. Another one sends from the journal in PostgreSQL.",
+        hint: "send through the signer whose GET /ready succeeds; if that one has stopped, try again in a few seconds")
+
+    let isDurable: Bool
+    /// Follows "The journal".
+    private let name: String
+    /// nil unless the journal is a file.
     private let folder: JournalFolder?
     private let logger: Logger
-    private let state = Mutex(State())
+    private let store: Mutex<any JournalStore>
+    private let status = Mutex(Status())
     private let locks = Mutex<Set<String>>([])
 
     /// A fault does not keep the signer from starting, because signatures need no journal.
     ///
-    /// - Parameter directory: nil if there is no place for it.
-    init(in directory: String?, logger: Logger) async {
-        // A journal that exists holds nonces, so nothing is sent without it.
-        folder = directory.map(JournalFolder.init).flatMap { $0.mayHaveFile || $0.prepare() ? $0 : nil }
+    /// - Parameter location: nil if there is no place for it.
+    init(at location: JournalLocation?, logger: Logger) async {
         self.logger = logger
-        if let folder, !folder.mayHaveFile, folder.wasUsed {
-            logger.warning("the journal is gone, so a new one begins", metadata: ["file": "\(folder.file)"])
+        switch location {
+        case .postgres(let url):
+            (folder, name, isDurable) = (nil, "\(url)", true)
+            store = Mutex(PostgresStore(url, logger: logger))
+        case .folder(let path):
+            let folder = Self.usableFolder(at: path, logger: logger)
+            (self.folder, name, isDurable) = (folder, folder?.file ?? "in memory", folder != nil)
+            store = Mutex(SQLiteStore(in: folder))
+        case nil:
+            (folder, name, isDurable) = (nil, "in memory", false)
+            store = Mutex(SQLiteStore(in: nil))
         }
-        if folder == nil {
+        if !isDurable {
+            var metadata: Logger.Metadata = [:]
+            if case .folder(let path) = location { metadata["folder"] = "\(path)" }
             logger.warning(
                 "the journal is only in memory, so ids are refused; give --state a folder that the signer can write",
-                metadata: directory.map { ["folder": "\($0)"] })
+                metadata: metadata)
         }
-        try? await write { _ in }
+        await recheck()
     }
 
-    var isDurable: Bool { folder != nil }
-    var isUsable: Bool { state.withLock { $0.fault == nil } }
+    private static func usableFolder(at path: String, logger: Logger) -> JournalFolder? {
+        let folder = JournalFolder(path: path)
+        // A journal that exists holds nonces, so nothing is sent without it.
+        guard folder.mayHaveFile || folder.prepare() else { return nil }
+        if !folder.mayHaveFile, folder.wasUsed {
+            logger.warning("the journal is gone, so a new one begins", metadata: ["file": "\(folder.file)"])
+        }
+        return folder
+    }
+
+    var isUsable: Bool { status.withLock { $0.fault == nil } }
+    /// nil on a standby.
+    var term: Term? { status.withLock { $0.term } }
 
     func read<Value: Sendable>(_ work: @escaping @Sendable (Records) throws -> Value) async throws -> Value {
-        try await use(writes: false, work)
+        try await use { try $0.transaction(writes: false, work) }
     }
 
-    /// All of the work is on the disk when this returns, and none of it if this throws.
+    /// All of the work is on the disk when this returns. If it throws, the journal has all of it or none.
+    ///
+    /// - Parameter term: the term in which the writer has read the journal, if its changes rest on that.
     @discardableResult
-    func write<Value: Sendable>(_ work: @escaping @Sendable (Records) throws -> Value) async throws -> Value {
-        try await use(writes: true, work)
+    func write<Value: Sendable>(
+        in term: Term? = nil, _ work: @escaping @Sendable (Records) throws -> Value
+    ) async throws -> Value {
+        try await use { [self] store in
+            guard let present = store.term, term ?? present == present else { throw refusalToSend }
+            return try store.transaction(writes: true, work)
+        }
     }
 
-    /// Ends a fault that has passed. A full journal can still change a row, so this writes new pages.
+    /// Ends a fault that has passed. With a database server, it also keeps the lock, or takes it over.
     func recheck() async {
-        guard state.withLock({ $0.fault?.lasts == false }) else { return }
-        do {
-            for sql in JournalSchema.testOfRoom { try await write { _ = try $0.database.run(sql) } }
-        } catch {
-            return
+        guard status.withLock({ !exchange(&$0.isChecking, with: true) }) else { return }
+        defer { status.withLock { $0.isChecking = false } }
+        try? await use { [self] store in
+            let hasFault = !isUsable
+            try store.check(afterFault: hasFault)
+            guard hasFault else { return }
+            status.withLock { $0.fault = nil }
+            logger.info("the journal can be written again")
         }
-        state.withLock { if $0.fault?.lasts == false { $0.fault = nil } }
-        logger.info("the journal can be written again")
     }
 
     func requireDurable() throws(SignerError) {
@@ -71,18 +109,20 @@ final class Journal: Sendable {
     }
 
     /// Makes this process the only one that sends for an address on a chain from this journal.
-    func claim(_ address: Address, on chain: ChainName) throws(SignerError) {
-        guard try !lock("\(chain.id)-\(address)"), let folder else { return }
+    @discardableResult
+    func claim(_ address: Address, on chain: ChainName) throws(SignerError) -> Term {
+        guard let term else { throw refusalToSend }
+        guard try !lock("\(chain.id)-\(address)"), let folder else { return term }
         throw SignerError(
             .addressInUse, "Another signer sends for \(address) on \(chain) from the journal in \(folder.path).",
             hint: "send through that signer, or stop it first")
     }
 
-    /// Takes a lock that ends with this process.
+    /// Takes a lock that ends with the present term.
     ///
     /// - Returns: false if another process has it.
     func lock(_ name: String) throws(SignerError) -> Bool {
-        guard let folder else { return true }
+        guard let folder else { return term != nil }
         do {
             return try locks.withLock { locks throws(JournalFault) in
                 if !locks.contains(name), try folder.lock(name) { locks.insert(name) }
@@ -95,43 +135,33 @@ final class Journal: Sendable {
 
     /// The disk may be slow, so the work runs on a thread that serves no connections. It is never cancelled.
     private func use<Value: Sendable>(
-        writes: Bool, _ work: @escaping @Sendable (Records) throws -> Value
+        _ work: @escaping @Sendable (any JournalStore) throws -> Value
     ) async throws -> Value {
         try await withCheckedThrowingContinuation { caller in
-            NIOThreadPool.singleton.submit { _ in
-                caller.resume(with: Result { try self.useNow(writes: writes, work) })
-            }
+            NIOThreadPool.singleton.submit { _ in caller.resume(with: Result { try self.useNow(work) }) }
         }
     }
 
-    private func useNow<Value: Sendable>(writes: Bool, _ work: @Sendable (Records) throws -> Value) throws -> Value {
-        try state.withLock { state in
+    private func useNow<Value: Sendable>(_ work: @Sendable (any JournalStore) throws -> Value) throws -> Value {
+        try store.withLock { store in
+            defer { status.withLock { [term = store.term] in $0.term = term } }
             do {
-                if let fault = state.fault, fault.lasts { throw fault }
-                let database = try state.database ?? open()
-                state.database = database
-                return try database.transaction(writes: writes) { try work(Records(database: database)) }
+                if let fault = status.withLock({ $0.fault }), fault.lasts { throw fault }
+                return try work(store)
             } catch let fault as JournalFault {
                 let error = refusal(for: fault)
-                if state.fault != fault {
+                if status.withLock({ exchange(&$0.fault, with: fault) }) != fault {
                     logger.error("the journal is unusable", metadata: ["error": "\(error.sentence)"])
                 }
-                state.fault = fault
                 throw error
             }
         }
     }
 
-    private func open() throws(JournalFault) -> Database {
-        try folder?.createFileIfMissing()
-        let database = try Database(folder?.file)
-        try folder == nil ? JournalSchema.create(in: database) : JournalSchema.prepareToSend(database)
-        return database
-    }
+    private var refusalToSend: SignerError { status.withLock { $0.fault }.map(refusal(for:)) ?? Self.standby }
 
     private func refusal(for fault: JournalFault) -> SignerError {
         SignerError(
-            .journalUnavailable, "The journal \(folder?.file ?? "in memory") \(fault.words), so sending has stopped.",
-            hint: fault.hint)
+            .journalUnavailable, "The journal \(name) \(fault.words), so sending has stopped.", hint: fault.hint)
     }
 }

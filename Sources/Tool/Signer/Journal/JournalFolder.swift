@@ -4,51 +4,6 @@
 import Glibc
 import Session
 
-/// Why the journal cannot be used.
-enum JournalFault: Error, Equatable {
-    case damaged(String)
-    case newer(version: Int64)
-    case full
-    /// A write would have given two rows one key.
-    case constraint
-    /// It cannot be read or written at the moment.
-    case unreachable(String)
-
-    /// Whether only an operator can end it.
-    var lasts: Bool {
-        switch self {
-        case .damaged, .newer: true
-        case .full, .constraint, .unreachable: false
-        }
-    }
-
-    /// Follows the journal's name.
-    var words: String {
-        switch self {
-        case .damaged(let how): "is damaged (\(how))"
-        case .newer(let version): "has version \(version), which only a newer release of renclave reads"
-        case .full: "cannot grow, because its disk is full"
-        case .constraint: "has refused a row that it already has"
-        case .unreachable(let why): "cannot be read or written (\(why))"
-        }
-    }
-
-    var hint: String {
-        switch self {
-        case .damaged:
-            "stop the signer, and see \"Recover the journal\" in docs/guides/payment-problems.md"
-        case .newer: "run the release that wrote it"
-        case .full: "make room on that disk, and ask again"
-        case .constraint, .unreachable: "check its disk and its permissions, and ask again"
-        }
-    }
-
-    init(errno code: CInt) {
-        // The text is copied at once.
-        self = code == ENOSPC || code == EDQUOT ? .full : .unreachable(unsafe String(cString: strerror(code)))
-    }
-}
-
 /// The journal's folder. `docs/operating/signer.md` describes it.
 struct JournalFolder: Sendable {
     let path: String
@@ -76,13 +31,13 @@ struct JournalFolder: Sendable {
     func createFileIfMissing() throws(JournalFault) {
         guard !mayHaveFile else { return }
         guard (try? Directory.make(path)) != nil else { throw JournalFault(errno: errno) }
-        let folder = try descriptor(of: path, O_RDONLY | O_DIRECTORY)
+        let folder = try Self.descriptor(of: path, O_RDONLY | O_DIRECTORY)
         defer { close(folder) }
         guard flock(folder, LOCK_EX) == 0 else { throw JournalFault(errno: errno) }
         guard !mayHaveFile else { return }
         let draft = "\(file).new"
-        close(try descriptor(of: draft, O_CREAT | O_TRUNC | O_WRONLY | O_NOFOLLOW))
-        try JournalSchema.create(in: Database(draft))
+        close(try Self.descriptor(of: draft, O_CREAT | O_TRUNC | O_WRONLY | O_NOFOLLOW))
+        try JournalSchema.create(in: SQLiteDatabase(draft))
         // The paths are copied for the calls. What a lost journal has left to roll back must not touch the new one.
         unsafe unlink("\(file)-journal")
         guard unsafe rename(draft, file) == 0, fsync(folder) == 0 else { throw JournalFault(errno: errno) }
@@ -92,7 +47,8 @@ struct JournalFolder: Sendable {
     ///
     /// - Returns: false if another process has it.
     func lock(_ name: String) throws(JournalFault) -> Bool {
-        let lock = try descriptor(of: Directory.path(of: "\(name).lock", in: path), O_CREAT | O_RDWR | O_NOFOLLOW)
+        let file = Directory.path(of: "\(name).lock", in: path)
+        let lock = try Self.descriptor(of: file, O_CREAT | O_RDWR | O_NOFOLLOW)
         if flock(lock, LOCK_EX | LOCK_NB) == 0 { return true }
         let code = errno
         close(lock)
@@ -100,7 +56,15 @@ struct JournalFolder: Sendable {
         return false
     }
 
-    func descriptor(of path: String, _ flags: CInt) throws(JournalFault) -> CInt {
+    /// - Returns: false if a signer sends from here.
+    func takeAllLocks() throws(JournalFault) -> Bool {
+        for file in Directory.files(in: path) where file.hasSuffix(".lock") {
+            guard try lock(String(file.dropLast(".lock".count))) else { return false }
+        }
+        return true
+    }
+
+    static func descriptor(of path: String, _ flags: CInt) throws(JournalFault) -> CInt {
         // The path is copied for the call.
         let number = unsafe open(path, flags | O_CLOEXEC, 0o600)
         guard number >= 0 else { throw JournalFault(errno: errno) }

@@ -76,7 +76,7 @@ enum JournalMigration {
         DROP VIEW old_senders; DROP TABLE old_payments; DROP TABLE transactions; DROP TABLE nonces; DROP TABLE senders;
         """
 
-    static func run(on database: Database) throws(JournalFault) {
+    static func run(on database: SQLiteDatabase) throws(JournalFault) {
         guard try JournalSchema.requireOwn(database) < JournalSchema.version else { return }
         do {
             try database.transaction(writes: true) {
@@ -92,7 +92,7 @@ enum JournalMigration {
     }
 
     /// Version 2 dropped a payment's fields once it was signed, but noted whether its client had named the nonce.
-    private static func restoreNamedNonces(in database: Database) throws {
+    private static func restoreNamedNonces(in database: SQLiteDatabase) throws {
         let sql = """
             SELECT p.number, unsigned FROM old_payments p JOIN transactions ON payment = p.number AND hash = first_hash
             WHERE names_nonce
@@ -105,7 +105,7 @@ enum JournalMigration {
         }
     }
 
-    private static func migrateVersion2(_ database: Database) throws {
+    private static func migrateVersion2(_ database: SQLiteDatabase) throws {
         try database.execute(script: [renaming, JournalSchema.tables, accounts, payments, attempts].joined())
         let lost = "SELECT (SELECT count(*) FROM old_payments) - (SELECT count(*) FROM payments) AS lost"
         guard try database.run(lost).first?.column("lost") == .integer(0) else {

@@ -2,19 +2,25 @@
 // Copyright (c) the renclave authors
 
 import Glibc
+import Logging
 package import Session
 
-/// Reads a journal without a signer and without a node, also while a signer uses it.
+/// Reads or copies a journal without a signer and without a node.
 package struct JournalReader: Sendable {
-    private let folder: JournalFolder
+    private let location: JournalLocation
 
-    /// - Parameter directory: as in `--state`.
-    package init(directory: String) throws(CommandFailure) {
-        folder = JournalFolder(path: directory)
-        guard folder.mayHaveFile else {
-            throw .failed(
-                "There is no journal in \(directory.quoted).",
-                hint: "Name the signer's folder with --state, or the running signer with --signer.")
+    package init(at location: JournalLocation) throws(CommandFailure) {
+        self.location = location
+        guard case .folder(let path) = location, !JournalFolder(path: path).mayHaveFile else { return }
+        throw .failed(
+            "There is no journal in \(path.quoted).",
+            hint: "Name the signer's folder with --state, or the running signer with --signer.")
+    }
+
+    private var name: String {
+        switch location {
+        case .folder(let path): JournalFolder(path: path).file
+        case .postgres(let url): "\(url)"
         }
     }
 
@@ -28,14 +34,42 @@ package struct JournalReader: Sendable {
         try read { try $0.report(on: identifier, caller: nil).json }
     }
 
-    /// Writes a checked copy, which makes a signer wait for a recovery before it signs. A signer's writes wait while
-    /// the journal is copied.
+    private func read(_ work: (Records) throws -> WrittenJSON) throws(CommandFailure) -> [UInt8] {
+        try explainingFaults {
+            var database = try open()
+            // A signer of an earlier release may still use the file, so only a copy is migrated.
+            if let file = database as? SQLiteDatabase, try JournalSchema.requireOwn(file) < JournalSchema.version {
+                let copy = try file.copied()
+                try JournalMigration.run(on: copy)
+                database = copy
+            }
+            return try database.transaction(writes: false) { try work(Records(database: database)).bytes }
+        }
+    }
+
+    private func open() throws(JournalFault) -> any Database {
+        switch location {
+        case .folder(let path):
+            let database = try SQLiteDatabase(JournalFolder(path: path).file)
+            try JournalSchema.requireOwn(database)
+            return database
+        case .postgres(let url):
+            let database = try PostgresDatabase(url, writes: false)
+            try PostgresSchema.requireOwn(database)
+            return database
+        }
+    }
+
+    // MARK: A backup
+
+    /// Writes a checked copy as a SQLite file, which makes a signer wait for a recovery before it signs. A signer's
+    /// writes to a file wait while that is copied.
     ///
     /// - Returns: how many payments it has.
     package func backUp(to path: String) throws(CommandFailure) -> Int64 {
         var (own, other) = (stat(), stat())
         // The paths are copied for the calls.
-        if unsafe stat(folder.file, &own) == 0, unsafe stat(path, &other) == 0,
+        if case .folder = location, unsafe stat(name, &own) == 0, unsafe stat(path, &other) == 0,
             (own.st_dev, own.st_ino) == (other.st_dev, other.st_ino)
         {
             throw .failed("\(path.quoted) is the journal itself.", hint: "Name a file in another folder.")
@@ -43,51 +77,86 @@ package struct JournalReader: Sendable {
         let draft = "\(path).\(getpid()).partial"
         // The path is copied for the call.
         defer { unsafe unlink(draft) }
-        let source = try explainingFaults {
-            let database = try Database(folder.file)
-            try JournalSchema.requireOwn(database)
-            return database
-        }
+        let source = try explainingFaults(open)
         do {
-            close(try folder.descriptor(of: draft, O_CREAT | O_EXCL | O_WRONLY))
-            // SQLite reads a name that begins with "file:" as a URL.
-            try source.run("VACUUM INTO ?", [draft.hasPrefix("/") ? draft : "./\(draft)"])
-            let copy = try Database(draft)
+            close(try JournalFolder.descriptor(of: draft, O_CREAT | O_EXCL | O_WRONLY))
+            try Self.copy(source, to: draft)
+            let copy = try SQLiteDatabase(draft)
             try JournalSchema.prepareToSend(copy)
             try copy.execute(script: "PRAGMA journal_mode = DELETE")
             try copy.transaction(writes: true) { try Records(database: copy).markAsRestored() }
-            let count: Int64 = try copy.run("SELECT count(*) AS count FROM payments").first?["count"] ?? 0
-            let file = try folder.descriptor(of: draft, O_RDONLY)
+            let count = try Records(database: copy).countOfPayments()
+            let file = try JournalFolder.descriptor(of: draft, O_RDONLY)
             defer { close(file) }
             // The paths are copied for the call.
             guard fsync(file) == 0, unsafe rename(draft, path) == 0 else { throw JournalFault(errno: errno) }
             return count
         } catch {
             let words = (error as? JournalFault)?.words ?? "cannot be written"
-            throw .failed(
-                "The backup \(path.quoted) \(words).", hint: "Check its folder, and the journal \(folder.file).")
+            throw .failed("The backup \(path.quoted) \(words).", hint: "Check its folder, and the journal \(name).")
         }
     }
 
-    private func read(_ work: (Records) throws -> WrittenJSON) throws(CommandFailure) -> [UInt8] {
-        try explainingFaults {
-            var database = try Database(folder.file)
-            // A signer of an earlier release may still use the file, so only a copy is migrated.
-            if try JournalSchema.requireOwn(database) < JournalSchema.version {
-                database = try database.copied()
-                try JournalMigration.run(on: database)
+    private static func copy(_ source: any Database, to emptyFile: String) throws {
+        guard source is PostgresDatabase else {
+            // SQLite reads a name that begins with "file:" as a URL.
+            try source.run("VACUUM INTO ?", [emptyFile.hasPrefix("/") ? emptyFile : "./\(emptyFile)"])
+            return
+        }
+        let target = try SQLiteDatabase(emptyFile)
+        try JournalSchema.create(in: target)
+        let copy = JournalCopy(source: Records(database: source), target: Records(database: target))
+        _ = try target.transaction(writes: true) { try source.transaction(writes: false, copy.run) }
+    }
+
+    // MARK: A move
+
+    /// Copies a folder's journal into an empty database, and leaves the file as a backup that signs nothing. The file
+    /// is marked first, so a crash never leaves two journals that both send.
+    ///
+    /// - Returns: how many payments it has.
+    package func move(to url: PostgresURL) throws(CommandFailure) -> Int64 {
+        guard case .folder(let path) = location else {
+            throw .misuse("--state must name the folder of a journal, and --to the database.")
+        }
+        let folder = JournalFolder(path: path)
+        let file = try explainingFaults {
+            let file = try SQLiteDatabase(folder.file)
+            try JournalSchema.prepareToSend(file)
+            return file
+        }
+        let store = PostgresStore(url, logger: Logger(label: "move") { _ in SwiftLogNoOpLogHandler() })
+        return try explainingFaults(of: "\(url)") {
+            try store.check(afterFault: false)
+            guard store.term != nil else { throw Self.inUse("the database") }
+            return try store.transaction(writes: true) { target in
+                guard try target.isEmpty() else {
+                    throw CommandFailure.failed("The database already has a journal.", hint: "Use an empty database.")
+                }
+                return try file.transaction(writes: true) {
+                    guard try folder.takeAllLocks() else { throw Self.inUse(path.quoted) }
+                    let source = Records(database: file)
+                    let count = try JournalCopy(source: source, target: target).run()
+                    try source.markAsRestored()
+                    return count
+                }
             }
-            return try database.transaction(writes: false) { try work(Records(database: database)).bytes }
         }
     }
 
-    private func explainingFaults<Value>(_ work: () throws -> Value) throws(CommandFailure) -> Value {
+    private static func inUse(_ place: String) -> CommandFailure {
+        .failed("A signer is using the journal in \(place), so nothing was moved.", hint: "Stop it, and try again.")
+    }
+
+    private func explainingFaults<Value>(
+        of journal: String? = nil, _ work: () throws -> Value
+    ) throws(CommandFailure) -> Value {
         do {
             return try work()
         } catch let fault as JournalFault {
-            throw .failed("The journal \(folder.file) \(fault.words).", hint: fault.hint)
+            throw .failed("The journal \(journal ?? name) \(fault.words).", hint: fault.hint)
         } catch {
-            throw .failed(SignerError(error).sentence)
+            throw error as? CommandFailure ?? .failed(SignerError(error).sentence)
         }
     }
 }

@@ -46,7 +46,7 @@ enum JournalSchema {
     /// Each is a transaction of its own, so that the pages reach the disk.
     static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
 
-    static func create(in database: Database) throws(JournalFault) {
+    static func create(in database: SQLiteDatabase) throws(JournalFault) {
         try database.execute(script: "BEGIN; \(tables) \(additions) PRAGMA application_id = \(application); COMMIT;")
     }
 
@@ -54,7 +54,7 @@ enum JournalSchema {
     ///
     /// - Returns: the file's version.
     @discardableResult
-    static func requireOwn(_ database: Database) throws(JournalFault) -> Int64 {
+    static func requireOwn(_ database: SQLiteDatabase) throws(JournalFault) -> Int64 {
         guard try database.run("PRAGMA application_id").first?.column("application_id") == .integer(application)
         else { throw .damaged("it is empty, or not a journal of renclave") }
         let found: Int64? = try database.run("PRAGMA user_version").first?["user_version"]
@@ -64,7 +64,7 @@ enum JournalSchema {
     }
 
     /// Reads the whole file. An index that lacks an id would let that id be paid again.
-    static func prepareToSend(_ database: Database) throws(JournalFault) {
+    static func prepareToSend(_ database: SQLiteDatabase) throws(JournalFault) {
         try requireOwn(database)
         guard try database.run("PRAGMA integrity_check(1)").first?.column("integrity_check") == .text("ok") else {
             throw .damaged("SQLite's integrity check fails")

@@ -23,9 +23,7 @@ protocol JSONColumn: ColumnValue {
 
 extension JSONColumn {
     init?(column: Column) {
-        guard let bytes = [UInt8](column: column) ?? String(column: column).map({ Array($0.utf8) }),
-            let read = try? Self(JSONNode(parsing: bytes).object())
-        else { return nil }
+        guard let bytes = column.bytes, let read = try? Self(JSONNode(parsing: bytes).object()) else { return nil }
         self = read
     }
 

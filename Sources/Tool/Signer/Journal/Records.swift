@@ -5,7 +5,7 @@ import Intent
 
 /// The tables of the journal, within one of its transactions.
 struct Records {
-    let database: Database
+    let database: any Database
 }
 
 /// A family whose payments and accounts the journal can store.
@@ -85,7 +85,7 @@ extension Records {
 
     /// Makes every signer that opens this journal wait for a recovery or a confirmation.
     func markAsRestored() throws {
-        try database.run("UPDATE accounts SET is_restored = 1")
+        try database.run("UPDATE accounts SET is_restored = true")
         try stopNewAccounts()
     }
 
@@ -94,17 +94,15 @@ extension Records {
     func markAsRecovered() throws {
         guard try !stopsNewAccounts() else { return }
         for account in try accounts() where account.chain.evmID == nil {
-            try database.run("UPDATE accounts SET is_restored = 1 WHERE number = ?", [account.number])
+            try database.run("UPDATE accounts SET is_restored = true WHERE number = ?", [account.number])
         }
         try stopNewAccounts()
     }
 
     /// They can have made payments that the journal doesn't have. An empty table is the mark.
-    private func stopNewAccounts() throws {
-        try database.execute(script: "CREATE TABLE IF NOT EXISTS is_backup (none)")
+    func stopNewAccounts() throws {
+        try database.execute(script: "CREATE TABLE IF NOT EXISTS is_backup (unused INTEGER)")
     }
 
-    private func stopsNewAccounts() throws -> Bool {
-        try !database.run("SELECT 1 FROM sqlite_schema WHERE name = 'is_backup'").isEmpty
-    }
+    func stopsNewAccounts() throws -> Bool { try database.hasTable("is_backup") }
 }

@@ -3,12 +3,21 @@
 
 import TextFormats
 
-/// A value as SQLite stores it.
+/// A value as a database stores it.
 enum Column: Equatable, Sendable {
     case null
     case integer(Int64)
     case text(String)
     case blob([UInt8])
+
+    /// Of a text or a blob. SQLite has JSON in both forms, and PostgreSQL only as bytes.
+    var bytes: [UInt8]? {
+        switch self {
+        case .null, .integer: nil
+        case .text(let text): Array(text.utf8)
+        case .blob(let bytes): bytes
+        }
+    }
 }
 
 /// One result of a statement.

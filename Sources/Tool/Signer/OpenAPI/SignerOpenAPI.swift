@@ -97,6 +97,7 @@ enum SignerOpenAPI {
             ("/api/v1/eth1/sign/{key}", ["post": operation("sign_bytes", "Sign, as Web3Signer.", data, nil, [key])]),
             ("/upcheck", ["get": operation("upcheck", "Succeed while the signer runs.", nil, nil)]),
             ("/healthcheck", ["get": operation("healthcheck", "Check the enclave and the rules.", nil, object)]),
+            ("/ready", ["get": operation("ready", "Succeed unless it is a standby or has no journal.", nil, nil)]),
             ("/metrics", ["get": operation("metrics", "Show the metrics, for Prometheus.", nil, nil)]),
             ("/openapi.json", ["get": operation("openapi", "Show this document.", nil, object)]),
         ]

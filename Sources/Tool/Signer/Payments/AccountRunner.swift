@@ -32,6 +32,8 @@ final class AccountRunner<Service: ChainService>: Sendable {
     private struct State {
         var engine: Engine<Family>?
         var row: AccountRow?
+        /// In which the engine was loaded.
+        var term: Term?
         /// Set while an engine should run, also if the journal has failed.
         var chain: ChainName?
         var generation = 0
@@ -102,6 +104,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
     private func handle(_ input: Input, _ state: inout State) async -> [EngineAction<Family>] {
         defer { if case .event(_, _, let done) = input { done?.resume() } }
         var events: [Event<Family>] = []
+        if state.engine != nil, state.term != context.journal.term { discardEngine(&state, after: .interrupted) }
         do {
             switch input {
             case .request(let chain, let make, let call):
@@ -152,12 +155,14 @@ final class AccountRunner<Service: ChainService>: Sendable {
         state.chain = chain
         guard state.engine == nil else { return }
         let (address, ledger) = (payer.address.bytes, service.newLedger)
-        let (row, book) = try await context.journal.write { records in
+        let term = try context.journal.claim(payer.address, on: chain)
+        let (row, book) = try await context.journal.write(in: term) { records in
             let row = try records.account(address, on: chain.id, startingWith: ledger)
             return (row, try records.book(of: row.number) as Book<Family>)
         }
         let (stored, now): (AccountState<Family.Stored>, Moment) = (try row.state(), state.clock.now())
         state.row = row
+        state.term = term
         state.engine = Engine(
             context.options.engineSettings(caller: context.caller, transactionsExpire: Family.transactionsExpire),
             family: try service.family(of: payer, on: chain, stored: stored.family, at: now), account: stored,
@@ -168,7 +173,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
         let (now, before, wasRestored) = (state.clock.now(), state.engine?.family.stored, state.engine?.isRestored)
         guard let step = state.engine?.step(event, at: now), let row = state.row else { return [] }
         if step.hasChanges, let head = state.engine?.head, let isRestored = state.engine?.isRestored {
-            try await context.journal.write { records in
+            try await context.journal.write(in: state.term) { records in
                 try records.commit(step, of: row.number)
                 try records.addEvents(for: step.payments, of: row, head: head, isRestored: isRestored, at: now)
                 if wasRestored == true, !isRestored { try records.addEventsAfterRecovery(of: row.number, at: now) }
@@ -220,6 +225,12 @@ final class AccountRunner<Service: ChainService>: Sendable {
         state.engine = nil
         state.generation += 1
     }
+}
+
+extension SignerError {
+    fileprivate static let interrupted = SignerError(
+        .journalUnavailable, "The signer has lost its connection to the journal during this call.",
+        hint: "try again with the same id")
 }
 
 /// The wall clock, except that it keeps running if that is set back.

@@ -95,7 +95,10 @@ final class PaymentMonitor: Sendable {
         }
         monitor.set(
             "renclave_signer_journal_usable", to: payments.journal.isUsable ? 1 : 0,
-            help: "0 while sending has stopped, because the journal is damaged, newer or full.")
+            help: "0 while sending has stopped, because the journal is damaged, newer, full or unreachable.")
+        monitor.set(
+            "renclave_signer_standby", to: payments.journal.isUsable && payments.journal.term == nil ? 1 : 0,
+            help: "1 while another signer sends from the journal in PostgreSQL.")
         for (state, count) in zip(Self.countedStates, found?.counts ?? []) {
             monitor.set(
                 "renclave_signer_payments", ("state", state.rawValue), to: count,

@@ -97,8 +97,10 @@ struct Payments: Sendable {
     /// Each chain has its own loop, so a node that hangs holds up no other chain.
     private func maintain(_ chain: any PayingChain) async {
         var takeOverEnd: ContinuousClock.Instant?
+        var term: Term?
         for round in 0... {
-            if takeOverEnd.map({ .now < $0 }) ?? true, await takeOver(chain), takeOverEnd == nil {
+            if exchange(&term, with: journal.term) != term { takeOverEnd = nil }
+            if term != nil, takeOverEnd.map({ .now < $0 }) ?? true, await takeOver(chain), takeOverEnd == nil {
                 takeOverEnd = .now + Self.timeToTakeOver
             }
             if round % 4 == 0 { await chain.recheckShortPayers() }

@@ -5,8 +5,10 @@ import Synchronization
 
 /// How the signer sends transactions, and looks after them.
 package struct SendingOptions: Sendable {
-    /// The folder of the journal; nil keeps it in memory.
-    package var state: String?
+    /// nil keeps the journal in memory.
+    package var state: JournalLocation?
+    /// Where the signer remembers the newest version of the rules, if the journal has no folder.
+    package var rulesDirectory: String?
     /// Whether a new payment without an id is refused.
     package var requiresID = false
     /// Whether the prices of a transaction that is not mined are raised.

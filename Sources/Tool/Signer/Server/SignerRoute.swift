@@ -19,6 +19,7 @@ enum SignerRoute: Route {
     case signBytes(key: String)
     case upcheck
     case healthcheck
+    case ready
     case metrics
     case budgets
     case events(EventSelection)
@@ -34,7 +35,7 @@ enum SignerRoute: Route {
             throw RequestError(.badOrigin, message: "Web pages may not call the signer.")
         }
         var path = head.uri.prefix { $0 != "?" }
-        // Probes know no token, and these two answers tell nothing about wallets.
+        // Probes know no token, and these responses tell nothing about wallets.
         if Self.named(path)?.isOpen != true {
             if let token { path = try Self.path(path, below: token) } else { try Self.requireLoopback(head) }
         }
@@ -55,14 +56,14 @@ enum SignerRoute: Route {
         switch self {
         case .payments(let route): route.method
         case .rpc, .wallet, .signBatch, .signBytes: .POST
-        case .publicKeys, .upcheck, .healthcheck, .metrics, .budgets, .events, .openAPI: .GET
+        case .publicKeys, .upcheck, .healthcheck, .ready, .metrics, .budgets, .events, .openAPI: .GET
         }
     }
 
     /// Whether strangers can ask for it.
     var isOpen: Bool {
         switch self {
-        case .upcheck, .healthcheck: true
+        case .upcheck, .healthcheck, .ready: true
         case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics, .budgets, .events, .openAPI: false
         }
     }
@@ -72,6 +73,7 @@ enum SignerRoute: Route {
         case "", "/": .rpc(key: nil)
         case "/upcheck": .upcheck
         case "/healthcheck": .healthcheck
+        case "/ready": .ready
         case "/metrics": .metrics
         case "/budgets": .budgets
         case "/openapi.json": .openAPI

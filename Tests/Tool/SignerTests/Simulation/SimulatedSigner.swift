@@ -15,8 +15,8 @@ final class SimulatedSigner<World: SimulatedWorld> {
     var settings = EngineSettings(
         caller: "payouts", bumps: !Family.transactionsExpire, resendAfter: .seconds(Family.transactionsExpire ? 2 : 6),
         bumpAfter: .seconds(15), stuckAfter: .seconds(40), mostUnmined: 16)
-    private var database: Database
-    private var backup: Database?
+    private var database: SQLiteDatabase
+    private var backup: SQLiteDatabase?
     private var account: Int64 = 0
 
     var records: Records { Records(database: database) }
@@ -25,8 +25,8 @@ final class SimulatedSigner<World: SimulatedWorld> {
         database = try Self.emptyJournal()
     }
 
-    private static func emptyJournal() throws -> Database {
-        let database = try Database(nil)
+    private static func emptyJournal() throws -> SQLiteDatabase {
+        let database = try SQLiteDatabase(nil)
         try JournalSchema.create(in: database)
         return database
     }

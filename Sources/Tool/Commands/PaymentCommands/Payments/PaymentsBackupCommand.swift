@@ -21,7 +21,7 @@ struct PaymentsBackupCommand: ToolCommand {
     var file: String
 
     @Option(
-        help: ArgumentHelp("The folder of the journal. (default: a signer's)", valueName: "directory"),
+        help: ArgumentHelp("The folder or URL of the journal. (default: a signer's)", valueName: "place"),
         completion: .directory)
     var state: String?
 
@@ -29,10 +29,10 @@ struct PaymentsBackupCommand: ToolCommand {
     var force = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        guard let directory = JournalOptions.directory(named: state, in: session) else {
+        guard let location = try JournalOptions.location(named: state, in: session) else {
             throw CommandFailure.misuse("Name the journal's folder with --state.")
         }
-        let journal = try JournalReader(directory: directory)
+        let journal = try JournalReader(at: location)
         guard force || !MemberFiles.exists(file) else {
             throw CommandFailure.failed("The file \(file.quoted) exists.", hint: "Add --force to replace it.")
         }

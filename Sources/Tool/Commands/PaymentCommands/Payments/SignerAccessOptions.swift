@@ -86,8 +86,8 @@ struct SignerAccessOptions: ParsableArguments {
             ("signer", running.signer.map { _ in "URL" }),
             ("wallet", wallet), ("type", derived.seedTypes.first), ("data", derived.seedData.first),
             ("strength", derived.strength.map { "\($0.rawValue)" }), ("passphrase-file", derived.passphraseFile),
-            ("node-header-file", node.nodeHeaderFile.first), ("path", path), ("state", journal.state),
-            ("max-fee", journal.maxFee),
+            ("node-header-file", node.nodeHeaderFile.first), ("path", path),
+            ("state", journal.state.map { $0.contains("://") ? "URL" : $0 }), ("max-fee", journal.maxFee),
             ("caller", access.caller.caller), ("quorum", access.own.quorum), ("url", access.gateway.url),
         ]
         return node.repeated + given.compactMap { name, value in value.map { " --\(name) \($0.shellWord)" } }.joined()
@@ -135,8 +135,8 @@ struct JournalSourceOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Read the journal in this folder. (default: a signer's, unless \(SignerURLOptions.variable) is set)",
-            valueName: "directory"),
+            "Read the journal in this folder or database. (default: a signer's, unless "
+                + "\(SignerURLOptions.variable) is set)", valueName: "place"),
         completion: .directory)
     var state: String?
 
@@ -155,9 +155,9 @@ struct JournalSourceOptions: ParsableArguments {
                 throw refusal.failure
             }
         }
-        guard let directory = JournalOptions.directory(named: state, in: session) else {
+        guard let location = try JournalOptions.location(named: state, in: session) else {
             throw CommandFailure.misuse("Name a signer with --signer, or its journal with --state.")
         }
-        return try await orJournal(JournalReader(directory: directory))
+        return try await orJournal(JournalReader(at: location))
     }
 }

@@ -13,8 +13,8 @@ struct JournalOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The folder of the journal of payments, or none. (default: \(stateVariable), or "
-                + "~/.local/state/renclave/signer)", valueName: "folder"),
+            "Keep the journal of payments in this folder, at this postgresql:// URL, or none. (default: "
+                + "\(stateVariable), or ~/.local/state/renclave/signer)", valueName: "place"),
         completion: .directory)
     var state: String?
 
@@ -38,7 +38,7 @@ struct JournalOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Treat a transaction as final at this depth. (default: when the node calls its block finalized)",
+            "Treat an EVM transaction as final at this depth. (default: when the node calls its block finalized)",
             valueName: "number"))
     var confirmations: UInt32?
 
@@ -50,19 +50,29 @@ struct JournalOptions: ParsableArguments {
     }
 
     /// nil if there is no place for a journal.
-    static func directory(named state: String?, in session: CommandSession) -> String? {
+    static func location(named state: String?, in session: CommandSession) throws(CommandFailure) -> JournalLocation? {
         let variable = session.environment(Self.stateVariable).flatMap { $0.isEmpty ? nil : $0 }
-        guard let named = state ?? variable else {
-            return session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
+        guard let named = state ?? variable else { return usualFolder(in: session).map(JournalLocation.folder) }
+        guard named != "none" else { return nil }
+        guard let location = JournalLocation(named) else {
+            throw .misuse("\(state == nil ? stateVariable : "--state") \(JournalLocation.rule).")
         }
-        return named == "none" ? nil : named
+        return location
+    }
+
+    private static func usualFolder(in session: CommandSession) -> String? {
+        session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
     }
 
     /// Call it after ``NodeOptions/apply(to:in:)``.
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
         guard maxFee == nil || !options.chains.isEmpty else { throw .misuse("--max-fee needs --node.") }
         options.maxFee = maxFee.flatMap(FeeCap.init)
-        options.sending.state = Self.directory(named: state, in: session)
+        options.sending.state = try Self.location(named: state, in: session)
+        options.sending.rulesDirectory = Self.usualFolder(in: session)
+        if case .postgres = options.sending.state, options.chains.isEmpty {
+            throw .misuse("A journal in PostgreSQL needs --node.")
+        }
         options.sending.bumps = bump
         options.sending.resendAfter = .seconds(resendAfter)
         options.sending.bumpAfter = .seconds(bumpAfter)

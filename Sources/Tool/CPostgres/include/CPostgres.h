@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// The calls of libpq that the signer's journal needs. The library brings about twenty others with it, so it is loaded
+// only when a connection is opened. A connection is for one thread at a time.
+
+#ifndef RENCLAVE_POSTGRES_H
+#define RENCLAVE_POSTGRES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+typedef struct renclave_postgres renclave_postgres;
+
+typedef enum {
+    RENCLAVE_POSTGRES_OK,
+    RENCLAVE_POSTGRES_NO_LIBRARY,
+    // It has no message, because libpq's would quote the URL with its password.
+    RENCLAVE_POSTGRES_BAD_URL,
+    // The server has refused a statement.
+    RENCLAVE_POSTGRES_REFUSED,
+    // After these two, the connection must be closed.
+    RENCLAVE_POSTGRES_LOST,
+    RENCLAVE_POSTGRES_TIMED_OUT,
+} renclave_postgres_status;
+
+// NULL without memory. Each statement may take the given time.
+renclave_postgres *renclave_postgres_new(int milliseconds);
+void renclave_postgres_free(renclave_postgres *connection);
+
+// With `writes`, it takes the first of the URL's hosts that accepts writes.
+renclave_postgres_status renclave_postgres_connect(renclave_postgres *connection, const char *url, bool writes);
+
+// Runs several statements that have no parameters.
+renclave_postgres_status renclave_postgres_script(renclave_postgres *connection, const char *sql);
+renclave_postgres_status renclave_postgres_prepare(renclave_postgres *connection, const char *name, const char *sql);
+
+// The parameters follow each other in `bytes`. A length of -1 is NULL. The format 1 is binary, and the format 0 is text
+// whose length includes a null byte at its end. Results are binary.
+renclave_postgres_status renclave_postgres_execute(
+    renclave_postgres *connection, const char *name, int count, const uint8_t *bytes, const int *lengths,
+    const int *formats);
+
+// These describe the last call, and their pointers are valid until the next one. Only a value can be NULL.
+const char *renclave_postgres_message(const renclave_postgres *connection);
+const char *renclave_postgres_sqlstate(const renclave_postgres *connection);
+int renclave_postgres_rows(const renclave_postgres *connection);
+int renclave_postgres_columns(const renclave_postgres *connection);
+const char *renclave_postgres_name(const renclave_postgres *connection, int column);
+unsigned renclave_postgres_type(const renclave_postgres *connection, int column);
+const void *renclave_postgres_value(const renclave_postgres *connection, int row, int column, int *length);
+
+#endif

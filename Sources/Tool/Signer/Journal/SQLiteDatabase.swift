@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CSQLite
+
+/// One connection to SQLite, for one thread at a time. All pointers belong to it, and end with it.
+@safe final class SQLiteDatabase: Database {
+    private static let busyMilliseconds: CInt = 30_000
+
+    private let handle: OpaquePointer
+    private var statements: [String: OpaquePointer] = unsafe [:]
+    /// The places of the columns that each statement returns.
+    private var layouts: [String: [String: Int]] = [:]
+
+    /// Never creates a file.
+    ///
+    /// - Parameter path: nil for a database in memory.
+    init(_ path: String?) throws(JournalFault) {
+        var opened: OpaquePointer?
+        // SQLite reads a name that begins with "file:" as a URL.
+        let name = path.map { $0.hasPrefix("/") ? $0 : "./\($0)" } ?? ":memory:"
+        let code = unsafe sqlite3_open_v2(name, &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nil)
+        guard code == SQLITE_OK, let opened = unsafe opened else {
+            unsafe sqlite3_close(opened)
+            throw JournalFault(code: code)
+        }
+        unsafe handle = opened
+        unsafe sqlite3_busy_timeout(handle, Self.busyMilliseconds)
+        // In a container, only the journal's own folder can be written.
+        try execute(script: "PRAGMA temp_store = MEMORY")
+    }
+
+    deinit {
+        while let statement = unsafe statements.popFirst()?.value { unsafe sqlite3_finalize(statement) }
+        unsafe sqlite3_close(handle)
+    }
+
+    /// A copy in memory.
+    func copied() throws(JournalFault) -> SQLiteDatabase {
+        let copy = try SQLiteDatabase(nil)
+        guard let backup = unsafe sqlite3_backup_init(copy.handle, "main", handle, "main") else {
+            throw JournalFault(code: unsafe sqlite3_errcode(copy.handle))
+        }
+        let code = unsafe sqlite3_backup_step(backup, -1)
+        unsafe sqlite3_backup_finish(backup)
+        guard code == SQLITE_DONE else { throw JournalFault(code: code) }
+        return copy
+    }
+
+    func execute(script: String) throws(JournalFault) {
+        try check(unsafe sqlite3_exec(handle, script, nil, nil, nil))
+    }
+
+    @discardableResult
+    func run(_ sql: String, _ values: [any ColumnValue]) throws(JournalFault) -> [Row] {
+        let statement = unsafe try prepared(sql)
+        defer {
+            unsafe sqlite3_reset(statement)
+            unsafe sqlite3_clear_bindings(statement)
+        }
+        for (place, value) in zip(CInt(1)..., values) { try check(unsafe bind(value.column, at: place, of: statement)) }
+        var rows: [Row] = []
+        var places: [String: Int]?
+        while true {
+            switch unsafe sqlite3_step(statement) {
+            case SQLITE_ROW:
+                let layout = unsafe places ?? layout(of: statement, sql)
+                places = layout
+                let count = unsafe sqlite3_column_count(statement)
+                rows.append(Row(places: layout, columns: (0..<count).map { unsafe column(at: $0, of: statement) }))
+            case SQLITE_DONE: return rows
+            case let code: throw JournalFault(code: code)
+            }
+        }
+    }
+
+    func begin(writes: Bool) throws(JournalFault) { try run(writes ? "BEGIN IMMEDIATE" : "BEGIN") }
+
+    func hasTable(_ name: String) throws(JournalFault) -> Bool {
+        try !run("SELECT 1 FROM sqlite_schema WHERE name = ?", [name]).isEmpty
+    }
+
+    private func check(_ code: CInt) throws(JournalFault) {
+        guard code == SQLITE_OK else { throw JournalFault(code: code) }
+    }
+
+    private func prepared(_ sql: String) throws(JournalFault) -> OpaquePointer {
+        if let known = unsafe statements[sql] { return unsafe known }
+        var made: OpaquePointer?
+        try check(unsafe sqlite3_prepare_v2(handle, sql, -1, &made, nil))
+        guard let made = unsafe made else { throw JournalFault(code: SQLITE_MISUSE) }
+        unsafe statements[sql] = made
+        return unsafe made
+    }
+
+    private func bind(_ column: Column, at place: CInt, of statement: OpaquePointer) -> CInt {
+        switch column {
+        case .null: unsafe sqlite3_bind_null(statement, place)
+        case .integer(let number): unsafe sqlite3_bind_int64(statement, place, number)
+        case .text(let text): unsafe renclave_bind_text(statement, place, Array(text.utf8), CInt(text.utf8.count))
+        case .blob(let bytes): unsafe renclave_bind_blob(statement, place, bytes, CInt(bytes.count))
+        }
+    }
+
+    private func layout(of statement: OpaquePointer, _ sql: String) -> [String: Int] {
+        if let known = layouts[sql] { return known }
+        var places: [String: Int] = [:]
+        for place in 0..<(unsafe sqlite3_column_count(statement)) {
+            guard let name = unsafe sqlite3_column_name(statement, place) else { continue }
+            unsafe places[String(cString: name)] = Int(place)
+        }
+        layouts[sql] = places
+        return places
+    }
+
+    private func column(at place: CInt, of statement: OpaquePointer) -> Column {
+        let type = unsafe sqlite3_column_type(statement, place)
+        if type == SQLITE_NULL { return .null }
+        if type == SQLITE_INTEGER { return .integer(unsafe sqlite3_column_int64(statement, place)) }
+        let start = unsafe sqlite3_column_blob(statement, place)
+        let count = Int(unsafe sqlite3_column_bytes(statement, place))
+        let bytes = unsafe [UInt8](UnsafeRawBufferPointer(start: start, count: count))
+        return type == SQLITE_TEXT ? .text(String(decoding: bytes, as: UTF8.self)) : .blob(bytes)
+    }
+}
+
+extension JournalFault {
+    fileprivate init(code: CInt) {
+        // The text is a constant of the library.
+        let words = unsafe String(cString: sqlite3_errstr(code))
+        switch code {
+        // Our statements are right for our tables, so a plain error means that a table has changed.
+        case SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_ERROR: self = .damaged(words)
+        case SQLITE_FULL: self = .full
+        case SQLITE_CONSTRAINT: self = .constraint
+        default: self = .unreachable(words)
+        }
+    }
+}

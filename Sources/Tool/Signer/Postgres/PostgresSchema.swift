@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// The tables of ``JournalSchema`` in PostgreSQL, with the same version, and those of ``JournalHistory``.
+enum PostgresSchema {
+    /// The database can also have the tables of other programs.
+    static let name = "renclave"
+
+    /// The first key of both advisory locks: "rncl".
+    static let lockSpace = 0x726E_636C
+
+    /// Keys are compared by their bytes. Under another collation, an upgrade of the server's C library can make an
+    /// index miss an id. Rows are numbered without a sequence, which would skip a number for each update of a payment.
+    private static let tables = """
+        CREATE TABLE accounts (
+            number bigint PRIMARY KEY, chain_id text COLLATE "C" NOT NULL, address bytea NOT NULL,
+            head bigint NOT NULL, is_restored boolean NOT NULL, family bytea NOT NULL, UNIQUE (chain_id, address));
+        CREATE TABLE payments (
+            number bigint PRIMARY KEY, id text COLLATE "C" UNIQUE, account bigint NOT NULL, key bigint NOT NULL,
+            effect bytea NOT NULL, created_ms bigint NOT NULL, note text, recipient text, name text, amount text,
+            caller text, transfer bytea, max_fee text, phase text NOT NULL, continues boolean NOT NULL,
+            is_stuck boolean NOT NULL, problem text, reason text, explanation text, request text,
+            since_ms bigint NOT NULL, repeat_mark text, was_dropped boolean NOT NULL, state text COLLATE "C" NOT NULL,
+            is_open boolean NOT NULL, UNIQUE (account, key));
+        CREATE INDEX payments_in_state ON payments (state, number);
+        CREATE INDEX open_payments ON payments (account) WHERE is_open;
+        CREATE INDEX payments_by_effect ON payments USING hash (effect) WHERE id IS NOT NULL;
+        CREATE TABLE attempts (
+            payment bigint NOT NULL, position bigint NOT NULL, account bigint NOT NULL, slot bigint NOT NULL,
+            unsigned bytea, is_cancellation boolean NOT NULL, hash bytea, is_sent boolean NOT NULL, raw bytea,
+            rank bigint NOT NULL, status text NOT NULL, mined_hash bytea, block bigint, block_hash bytea, result text,
+            requested_ms bigint, PRIMARY KEY (payment, position));
+        CREATE INDEX attempts_by_hash ON attempts (hash, payment) WHERE hash IS NOT NULL;
+        CREATE INDEX final_attempts ON attempts (account, slot, payment) WHERE status = 'final';
+        CREATE TABLE events (
+            number bigint PRIMARY KEY, tag bytea NOT NULL, payment bigint NOT NULL, time_ms bigint NOT NULL,
+            state text NOT NULL, body bytea NOT NULL);
+        CREATE TABLE webhooks (url bytea PRIMARY KEY, delivered bigint NOT NULL);
+        CREATE TABLE signed_ids (id text COLLATE "C" NOT NULL, claim bytea NOT NULL, PRIMARY KEY (id, claim));
+        """
+
+    private static let numbering = ["accounts", "payments", "events"].map { table in
+        """
+        CREATE FUNCTION next_of_\(table)() RETURNS bigint LANGUAGE plpgsql
+            AS 'BEGIN RETURN (SELECT coalesce(max(number), 0) + 1 FROM \(name).\(table)); END';
+        ALTER TABLE \(table) ALTER number SET DEFAULT next_of_\(table)();
+        """
+    }
+
+    /// Signers that start together take turns.
+    static func createIfMissing(in database: PostgresDatabase) throws {
+        try database.transaction(writes: true) {
+            try database.run("SELECT pg_advisory_xact_lock(\(lockSpace), 1)")
+            guard try !database.hasTable("journal") else { return }
+            guard try !database.run("SELECT 1 WHERE getdatabaseencoding() IN ('UTF8', 'SQL_ASCII')").isEmpty else {
+                throw JournalFault.disconnected("the database's encoding is not UTF8")
+            }
+            // An administrator can create the schema for a user who may not.
+            if try database.run("SELECT 1 FROM pg_namespace WHERE nspname = '\(name)'").isEmpty {
+                try database.execute(script: "CREATE SCHEMA \(name)")
+            }
+            try database.execute(script: tables + numbering.joined() + JournalHistory.tables)
+        }
+        try requireOwn(database)
+    }
+
+    static func requireOwn(_ database: PostgresDatabase) throws(JournalFault) {
+        guard try database.hasTable("journal"), let row = try database.run("SELECT version FROM journal").first else {
+            throw .disconnected("the database has no journal of renclave")
+        }
+        let version: Int64 = try row["version"]
+        guard version <= JournalSchema.version else { throw .newer(version: version) }
+    }
+}

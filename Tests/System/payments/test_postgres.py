@@ -1,0 +1,197 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A journal in PostgreSQL: the standby, a database that fails or goes back in time, and `payments move`."""
+
+import json
+import shutil
+import signal
+
+import pytest
+from instances import free_port
+from payer import Payer
+from postgres import PASSWORD, running_postgres
+
+
+@pytest.fixture
+def server(stack):
+    return stack.enter_context(running_postgres())
+
+
+@pytest.fixture
+def payer(office, folder, stack, server):
+    return Payer(office, folder, stack, server.new_database())
+
+
+def is_ready(signer):
+    return signer.ask("ready")[0] == 200
+
+
+def switch(payer, signer):
+    """Wait until this signer sends, and let the payer's calls go to it. Return the one before."""
+    payer.until("it sends", lambda: is_ready(signer))
+    before, payer.signer = payer.signer, signer
+    return before
+
+
+def renclave(payer, arguments, code=0):
+    return payer.office.trial.run("", f"renclave payments {arguments}", code)
+
+
+def recovers(payer, paid):
+    """The journal lacks the payment "lost", with the value 2 and this hash."""
+    payer.until("it is back", lambda: payer.metric("needs_confirmation") == 1 and is_ready(payer.signer))
+    assert payer.refusal("lost", 2)["reason"] == "needs_confirmation"
+    assert "the database was restored or has failed over" in payer.log()
+    payer.node.hides_pool = False
+    payer.settle()
+    payer.tool("recover")
+    assert payer.pay("lost", 2) == paid
+    payer.pay("new", 3)
+    assert payer.paid() == [1, 2, 3]
+
+
+def test_a_standby_answers_repeats_and_continues_open_payments_when_the_sender_dies(office, payer):
+    first = payer.start().pay("first", 1)
+    request = payer.order("large", "2 ETH")["request"]
+    standby = payer.another_signer()
+    sender, payer.signer = payer.signer, standby
+    assert standby.ask("ready") == (503, {"status": "standby"}) and payer.metric("standby") == 1
+    assert payer.pay("first", 1) == first and payer.refusal("second", 2)["reason"] == "address_in_use"
+    sender.process.kill()
+    office.approve(request)
+    payer.reaches("large", "sent")
+    payer.pay("second", 2)
+    assert sorted(payer.paid()) == [1, 2, 2 * 10**18] and payer.metric("standby") == 0
+
+
+def test_a_paused_signer_that_wakes_up_with_a_signature_sends_nothing(payer):
+    payer.start().pay("first", 1)
+    sleeper, standby = payer.signer, payer.another_signer()
+    payer.gateway.on_signature = lambda _: sleeper.process.send_signal(signal.SIGSTOP)
+    connection = payer.begin(payer.call("second", 2))
+    switch(payer, standby)
+    payer.gateway.on_signature = None
+    assert payer.cancel("second")["state"] == "cancelled"
+    payer.pay("third", 3)
+    sleeper.process.send_signal(signal.SIGCONT)
+    assert json.load(connection.getresponse())["error"]["data"]["reason"] in ("journal_unavailable", "address_in_use")
+    connection.close()
+    payer.until("it is a standby", lambda: sleeper.ask("ready")[1] == {"status": "standby"})
+    assert {each.value for each in payer.node.offered} == {1, 3}
+    payer.kill()
+    switch(payer, sleeper).process.wait()
+    payer.pay("fourth", 4)
+    assert payer.paid() == [1, 3, 4] and payer.payment("second")["state"] == "cancelled"
+
+
+def test_a_database_that_is_down_read_only_or_hanging_stops_sending_until_it_is_back(payer, server):
+    def is_refused(name, words):
+        payer.until("it has noticed", lambda: not is_ready(payer.signer))
+        refusal = payer.ask(name, 9)["error"]
+        assert refusal["data"]["reason"] == "journal_unavailable" and payer.metric("journal_usable") == 0
+        payer.until("the log has the cause", lambda: words in payer.log())
+
+    def continues(name, value):
+        switch(payer, payer.signer)
+        payer.pay(name, value)
+
+    payer.start().pay("first", 1)
+    server.crash()
+    is_refused("down", "Connection refused")
+    server.start()
+    continues("down", 2)
+    server.sql("ALTER SYSTEM SET default_transaction_read_only = on; SELECT pg_reload_conf()")
+    is_refused("read-only", "read-only")
+    server.sql("ALTER SYSTEM RESET default_transaction_read_only; SELECT pg_reload_conf()")
+    continues("read-only", 3)
+    with server.paused():
+        is_refused("hanging", "has not responded")
+    continues("hanging", 4)
+    assert payer.paid() == [1, 2, 3, 4] and PASSWORD not in payer.log()
+
+
+def test_a_promoted_replica_counts_as_a_restored_backup(payer, server):
+    """The node hides its pool and the signer restarts, so only the timeline shows the loss."""
+    payer.node.hides_pool = True
+    payer.start().pay("first", 1)
+    server.copy_disk("-R")
+    paid = payer.pay("lost", 2)
+    payer.kill()
+    server.start_from_copy()
+    assert payer.start().refusal("lost", 2)["reason"] == "journal_unavailable"
+    server.sql("SELECT pg_promote()")
+    recovers(payer, paid)
+
+
+def test_a_restored_dump_counts_as_a_restored_backup(payer, server):
+    payer.node.hides_pool = True
+    payer.start().pay("first", 1)
+    dump = server.dump(payer.database)
+    paid = payer.pay("lost", 2)
+    payer.kill()
+    server.sql(dump, payer.database)
+    recovers(payer.start(), paid)
+
+
+def test_a_restored_disk_is_noticed_by_a_signer_that_has_outlived_it(payer, server):
+    payer.node.hides_pool = True
+    payer.start().pay("first", 1)
+    server.copy_disk()
+    paid = payer.pay("lost", 2)
+    server.start_from_copy()
+    recovers(payer, paid)
+
+
+def test_a_moved_journal_keeps_its_payments_and_cursors_and_the_file_signs_nothing(office, payer):
+    url, payer.database = payer.database, None
+    first = payer.start().pay("first", 1)
+    request = payer.order("large", "2 ETH", note="rent")["request"]
+    move = f"move --state {payer.state} --to {url}"
+    assert "A signer is using the journal" in renclave(payer, move, 1).stderr
+    payer.stop()
+    listed = renclave(payer, f"list --json --state {payer.state}").stdout
+    assert renclave(payer, move).stdout == "Moved and checked 2 payments.\n"
+    assert renclave(payer, f"list --json --state {url}").stdout == listed
+    assert "already has a journal" in renclave(payer, move, 1).stderr
+    assert payer.start().refusal("second", 2)["reason"] == "needs_confirmation"
+    cursor = payer.signer.ask("events?limit=1")[1]["cursor"]
+    payer.stop()
+    payer.database = url
+    assert payer.start().pay("first", 1) == first
+    assert payer.signer.ask(f"events?after={cursor}")[1]["events"][0]["data"]["id"] == "large"
+    office.approve(request)
+    payer.reaches("large", "sent")
+    assert payer.order("second", "0.1 ETH")["number"] == 3 and len(payer.paid()) == 3
+
+
+def test_a_backup_of_the_database_is_a_file_from_which_a_signer_recovers(payer, folder):
+    first = payer.start().pay("first", 1)
+    assert "Copied 1 payment " in renclave(payer, f"backup {folder}/backup --state {payer.database}").stdout
+    payer.settle()
+    payer.kill()
+    payer.state.mkdir()
+    shutil.copy(folder / "backup", payer.journal)
+    payer.database = None
+    assert payer.start().refusal("second", 2)["reason"] == "needs_confirmation"
+    payer.tool("recover")
+    assert payer.pay("first", 1) == first
+
+
+def test_a_null_byte_in_a_request_or_from_a_node_stops_nothing(payer):
+    payer.start().pay("first", 1)
+    assert payer.payment("first\0")["reason"] == "unknown_payment" and is_ready(payer.signer)
+
+
+@pytest.mark.parametrize(("url", "words"), [
+    ("postgresql://signer:hunter2@127.0.0.1:{port}/postgres", "password authentication failed"),
+    ("postgresql://signer:hunter2@127.0.0.1:{closed}/postgres", "Connection refused"),
+    ("postgresql://signer:hunter2%zz@127.0.0.1:{port}/postgres", "its URL is not valid"),
+    ("postgresql://127.0.0.1:{port}/postgres?password=a&hunter2", "its URL is not valid"),
+    ("postgresql://signer:a@hunter2@127.0.0.1:{port}/postgres", "write @ as %40"),
+    ("postgresql://signer:hunter2/a@127.0.0.1:{port}/postgres", "write @ as %40"),
+    ("postgress://signer:hunter2@127.0.0.1:{port}/postgres", "must be a folder, or"),
+])
+def test_no_error_shows_a_password(office, postgres, url, words):
+    result = office.trial.run("", f"renclave payments --state '{url.format(port=postgres.port, closed=free_port())}'"
+                              " || true")
+    assert words in " ".join(result.stderr.split()) and "hunter2" not in result.stderr + result.stdout
