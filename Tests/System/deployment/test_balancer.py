@@ -145,7 +145,7 @@ def test_a_token_without_an_accepted_sign_in_is_balanced(fleet):
 def test_a_client_reads_audit_files_through_the_gateway_that_listed_them(fleet):
     listing, = instances_for(fleet, "GET", "/audit/files?since_ms=0")
     assert instances_for(fleet, "POST", "/audit/lines") == {listing}
-    assert instances_for(fleet, "GET", "/audit/files/content") == {listing}
+    assert instances_for(fleet, "GET", "/audit/copies") == {listing}
 
 
 def test_it_uses_the_addresses_in_its_file_and_new_ones_after_a_reload(folder, stack):
