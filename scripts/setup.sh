@@ -74,6 +74,8 @@ dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
 softhsm2|softhsm2-util|is the hardware token of a member in the tests
 opensc|pkcs11-tool|creates and lists keys on that token
+postgresql|-|keeps the journal of the signer in its tests
+libpq5|-|connects the signer to that database
 litecoind|litecoind|accepts the spends of Litecoin in a test
 chromium|chromium|shows the console in its tests
 chromium-driver|chromedriver|controls that browser
