@@ -21,7 +21,7 @@ FROM ${RUNTIME_IMAGE} AS balancer
 RUN apt-get update && apt-get install -y --no-install-recommends haproxy \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 COPY docker/scripts/ask.sh /app/scripts/
-COPY packaging/haproxy/haproxy.cfg /etc/haproxy/haproxy.cfg
+COPY packaging/haproxy/haproxy.cfg packaging/haproxy/signers.cfg /etc/haproxy/
 ENV FLEET_UNPRIVILEGED=1 \
     FLEET_NAMES=1 \
     FLEET_BIND=:3080 \
@@ -49,9 +49,9 @@ CMD ["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file", "
 
 FROM ${RUNTIME_IMAGE} AS system
 
-# The renclave tool needs the libraries; nodes and webhooks behind https need the certificate authorities. If the base
-# image has them all, this step needs no network.
-RUN needed='ca-certificates libsodium23 libsqlite3-0 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
+# The renclave tool needs the libraries, libpq only for a journal in PostgreSQL; nodes and webhooks behind https need
+# the certificate authorities. If the base image has them all, this step needs no network.
+RUN needed='ca-certificates libpq5 libsodium23 libsqlite3-0 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
     || { apt-get update && apt-get install -y --no-install-recommends $needed; }
 
 # Fixed user ids, so that compose files, charts and volumes can use them.
@@ -62,11 +62,12 @@ RUN groupadd --gid 10000 renclave \
         --shell /usr/sbin/nologin renclave-host
 
 # Removes the package manager, Perl, the openssl command, time zones and character sets. Nothing needs them from here
-# on; they are a third of the base image, and an attacker could use some of them.
+# on; they are a third of the base image, and an attacker could use some of them. GnuTLS stays, because libpq
+# needs it. No executable links libpq, so the last line loads it as the tool does, with all of its symbols.
 RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^installed //p'; } \
     && for packages in 'tzdata adduser openssl' \
-        'apt libapt-pkg6.0 gpgv debian-archive-keyring libgnutls30 libp11-kit0 libtasn1-6 libidn2-0 libunistring2' \
-        'libhogweed6 libnettle8 libffi8 libseccomp2 e2fsprogs libext2fs2 libss2 logsave' perl-base; do \
+        'apt libapt-pkg6.0 gpgv debian-archive-keyring' \
+        'libseccomp2 e2fsprogs libext2fs2 libss2 logsave' perl-base; do \
         found=$(installed $packages); \
         [ -z "$found" ] || dpkg --purge --force-depends --force-remove-essential --force-remove-protected $found \
             || exit 1; \
@@ -74,7 +75,8 @@ RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/de
     && rm -rf /usr/lib/*/gconv /var/lib/apt /var/cache/apt /var/cache/debconf /var/log/* /etc/apt /usr/share/zoneinfo \
         /etc/group- /etc/gshadow- /etc/passwd- /etc/shadow- /var/lib/dpkg/*-old \
     && find / -xdev -perm /6000 -type f -exec chmod a-s {} + \
-    && test -s /etc/ssl/certs/ca-certificates.crt
+    && test -s /etc/ssl/certs/ca-certificates.crt \
+    && ! LD_BIND_NOW=1 LD_PRELOAD=libpq.so.5 /bin/true 2>&1 | grep .
 
 # A single layer, so that removed files take no space.
 FROM scratch AS image

@@ -7,6 +7,7 @@
 #   docker-compose up                           gateway and enclave, on port 3000
 #   docker-compose --profile host-only up       … and a gateway without an enclave, on 3001
 #   docker-compose --profile signer up          … and a signer on 8550; see docs/operating/signer.md
+#   docker-compose --profile standby up         … and in its place two signers with PostgreSQL, behind a load balancer
 #   docker-compose --profile network-test up    … and a network test with its own targets
 #   docker-compose --profile fleet up           … and three instances on 9000 to 9002 that share a key, behind a load
 #                                               balancer
@@ -78,6 +79,39 @@ x-tee-environment: &tee-environment
   READY_STATE: ApplicationReady
   PEERS: http://renclave-v2-tee1:3000,http://renclave-v2-tee2:3000,http://renclave-v2-tee3:3000
   EXPECTED_QUORUM_KEY:
+
+# The signers read one token from docker/signer, and write nothing there.
+x-standby-signer: &standby-signer
+  profiles:
+    - standby
+  command: /app/bin/renclave signer --listen 0.0.0.0:8550 --token-file token ${SIGNER_ARGUMENTS:-hot.wallet}
+  user: ${SIGNER_USER:-1000:1000}
+  working_dir: /signer
+  environment:
+    RENCLAVE_URL: http://renclave-v2:3000
+    RENCLAVE_TOKEN_FILE: gateway-token
+    RENCLAVE_QUORUM: quorum
+    RENCLAVE_CALLER: ${SIGNER_CALLER:-payouts}.pem
+    RENCLAVE_NODE:
+    RENCLAVE_NODE_HEADER:
+    RENCLAVE_SIGNER_STATE: postgresql://signer@renclave-v2-database:5432/journal
+    PGPASSWORD: ${DATABASE_PASSWORD:-}
+  # Never /ready: a standby is healthy too.
+  healthcheck:
+    test: ["CMD", "/app/scripts/ask.sh", "GET", "http://127.0.0.1:8550/upcheck"]
+    interval: 10s
+    timeout: 3s
+    retries: 3
+  volumes:
+    - ./signer:/signer:ro
+  networks:
+    renclave-net:
+      aliases:
+        - renclave-v2-signers
+    database: {}
+  depends_on:
+    - renclave-v2
+    - renclave-v2-database
 
 services:
   renclave-v2:
@@ -181,6 +215,77 @@ services:
       - renclave-net
     depends_on:
       - renclave-v2
+
+  # --- standby: two signers with one journal, of which one sends; see docs/operating/containers.md --------------------
+
+  renclave-v2-signer1:
+    <<: [*standby-signer, *image, *confined, *gateway]
+
+  renclave-v2-signer2:
+    <<: [*standby-signer, *image, *confined, *gateway]
+
+  renclave-v2-signer-balancer:
+    <<: *confined
+    profiles:
+      - standby
+    image: renclave-v2-signer-balancer
+    pull_policy: never
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
+      target: balancer
+      args:
+        RUNTIME_IMAGE: ${RUNTIME_IMAGE:-debian:bookworm-slim}
+    command: ["haproxy", "-db", "-f", "/etc/haproxy/signers.cfg"]
+    environment:
+      SIGNERS: renclave-v2-signers:8550
+    healthcheck:
+      test: ["CMD", "/app/scripts/ask.sh", "GET", "http://127.0.0.1:8550/upcheck"]
+      interval: 10s
+      timeout: 3s
+      retries: 3
+    cpus: 1.0
+    mem_limit: 128m
+    memswap_limit: 128m
+    pids_limit: 64
+    ulimits:
+      core: 0
+      nofile: 16384
+    ports:
+      - "${PUBLISH_ADDRESS:-127.0.0.1}:8550:8550"
+    networks:
+      - renclave-net
+    depends_on:
+      - renclave-v2-signer1
+      - renclave-v2-signer2
+
+  renclave-v2-database:
+    <<: *confined
+    profiles:
+      - standby
+    image: renclave-v2-database
+    pull_policy: never
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile.database
+      args:
+        RUNTIME_IMAGE: ${RUNTIME_IMAGE:-debian:bookworm-slim}
+    environment:
+      DATABASE_PASSWORD: ${DATABASE_PASSWORD:-}
+    stop_grace_period: 60s
+    tmpfs:
+      - /tmp
+    volumes:
+      - database-files:/var/lib/postgresql
+    cpus: 1.0
+    mem_limit: 512m
+    memswap_limit: 512m
+    pids_limit: 128
+    ulimits:
+      core: 0
+      nofile: 16384
+    networks:
+      - database
 
   # --- network-test: an isolated network, without published ports -----------------------------------------------------
   #
@@ -327,6 +432,8 @@ services:
 networks:
   renclave-net:
     name: docker_renclave-net
+  database:
+    internal: true
   network-test:
     internal: true
     ipam:
@@ -339,3 +446,5 @@ volumes:
   enclave-socket:
   # Tokens and the audit log.
   gateway-files:
+  # The journal of the profile standby.
+  database-files:

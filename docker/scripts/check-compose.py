@@ -21,7 +21,7 @@ INSTANCE = ["/app/scripts/start-services.sh"]
 
 def main():
     path = sys.argv[1] if len(sys.argv) > 1 else "docker/docker-compose.yml"
-    profiles = ["--profile", "host-only", "--profile", "network-test", "--profile", "fleet", "--profile", "signer"]
+    profiles = [f"--profile={name}" for name in ("host-only", "network-test", "fleet", "signer", "standby")]
     command = ["docker-compose", "-f", path, *profiles, "config", "-q"]
     # Otherwise docker-compose reports each use to Docker Desktop.
     silent = {**os.environ, "METRICS_SOCKET_FILE": "/dev/null", "MACHINE_NAME": "vault1"}
@@ -29,7 +29,8 @@ def main():
         sys.exit(f"FAIL docker-compose refuses {path}")
     with open(path, encoding="utf-8") as file:
         made = yaml.safe_load(file)
-    promises = promises_of_server(made) if "enclave" in made["services"] else promises_of_names(made)
+    promises = promises_of_server(made) if "enclave" in made["services"] else (
+        promises_of_names(made) | promises_of_standby(made))
     promises |= promises_of_images(made["services"].values())
     for name, service in made["services"].items():
         promises |= {f"{name} {promise}": kept for promise, kept in promises_of_service(service, made).items()}
@@ -57,6 +58,22 @@ def promises_of_names(made):
         and signer["environment"].get("RENCLAVE_SIGNER_STATE") == "/signer/journal",
         "the network is docker_renclave-net": made["networks"]["renclave-net"]["name"] == "docker_renclave-net",
         "the network of the network test is isolated": made["networks"]["network-test"]["internal"] is True,
+    }
+
+
+def promises_of_standby(made: dict) -> dict[str, bool]:
+    first, second, balancer, database = (
+        made["services"][f"renclave-v2-{name}"] for name in ("signer1", "signer2", "signer-balancer", "database"))
+    name = balancer["environment"]["SIGNERS"].partition(":")[0]
+    return {
+        "both signers are the same, and share a journal in the database": first == second
+        and first["environment"].get("RENCLAVE_SIGNER_STATE", "").startswith(
+            "postgresql://signer@renclave-v2-database:"),
+        "the signers' balancer finds both under one name": name in first["networks"]["renclave-net"]["aliases"],
+        "only the signers reach the database": "ports" not in database and database["networks"] == ["database"]
+        and made["networks"]["database"]["internal"] is True
+        and sum("database" in service.get("networks", []) for service in made["services"].values()) == 3,
+        "the database's files are on a volume": database.get("volumes") == ["database-files:/var/lib/postgresql"],
     }
 
 

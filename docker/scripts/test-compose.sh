@@ -20,16 +20,16 @@ unset PUBLISH_ADDRESS EXPECTED_QUORUM_KEY FLEET_PORT RUST_LOG SIGNER_ARGUMENTS S
 
 project=$folder/source/docker
 mkdir -p "$project"/signer "$folder/source/packaging"
-cp -r docker/{Dockerfile,scripts} "$project"
+cp -r docker/{Dockerfile,Dockerfile.database,scripts} "$project"
 cp -r packaging/haproxy "$folder/source/packaging"
 cp -r LICENSE THIRD-PARTY-NOTICES.md docs "$folder/source"
-export SIGNER_USER=$EUID:$EUID
+export SIGNER_USER=$EUID:$EUID DATABASE_PASSWORD=password-$RANDOM
 
 compose() { compose_with docker/docker-compose.yml "$@"; }
 
 leave() {
-    compose --profile host-only --profile network-test --profile fleet --profile signer down --volumes \
-        --timeout 20 >/dev/null 2>&1
+    compose --profile host-only --profile network-test --profile fleet --profile signer --profile standby \
+        down --volumes --timeout 20 >/dev/null 2>&1
     clean_up
 }
 
@@ -49,6 +49,7 @@ test_instance() {
     equal "the enclave has no network except loopback" lo "$(inside ls /sys/class/net)"
     test_restart
     test_signer
+    test_standby
 }
 
 test_restart() {
@@ -83,6 +84,37 @@ test_signer() {
         '.from = $accounts.result[0]')" >"$folder/body"
     equal "… which signs" 0x "$(jq -r '.result // .error.message' "$folder/body" | sed 's/^0x.*/0x/')"
     compose --profile signer stop renclave-v2-signer >/dev/null 2>&1
+}
+
+# is_sending <service>
+is_sending() { compose exec -T "$1" /app/scripts/ask.sh GET http://127.0.0.1:8550/ready >/dev/null 2>&1 </dev/null; }
+
+test_standby() {
+    local sender=renclave-v2-signer1 standby=renclave-v2-signer2
+    local -x COMPOSE_PROFILES=standby RENCLAVE_NODE
+    start_node
+    run "--profile standby up" compose up -d
+    run "… starts a signer that reaches the database, behind the balancer" \
+        docker/scripts/ask.sh --wait "$((2 * ready_seconds))" GET http://localhost:8550/ready
+    is_sending "$sender" || sender=renclave-v2-signer2 standby=renclave-v2-signer1
+    run "… and a second one" compose exec -T "$standby" /app/scripts/ask.sh --wait "$ready_seconds" \
+        GET http://127.0.0.1:8550/upcheck </dev/null
+    equal "… which stands by" no "$(is_sending "$standby" && echo yes || echo no)"
+    run "the sender is killed" compose kill "$sender"
+    run "… and the standby takes over" docker/scripts/ask.sh --wait "$ready_seconds" GET http://localhost:8550/ready
+    run "the database restarts" compose restart renclave-v2-database
+    run "… and the signer recovers" docker/scripts/ask.sh --wait "$ready_seconds" GET http://localhost:8550/ready
+    compose stop renclave-v2-signer{1,2,-balancer} renclave-v2-database >/dev/null 2>&1
+}
+
+# A signer opens its journal only if it has a node. This one listens on the containers' bridge.
+start_node() {
+    local address port
+    address=$("$engine" inspect --format '{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}' renclave-v2-testing)
+    port=$(free_port)
+    docker/scripts/idle-node.py "$address" "$port" &
+    running[node]=$!
+    RENCLAVE_NODE=http://$address:$port
 }
 
 test_gateway_alone() {

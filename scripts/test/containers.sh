@@ -187,6 +187,8 @@ an enclave's setting from the environment|s/^  EXPECTED_QUORUM_KEY:/&\n  RUST_LO
 memory that can be swapped|/^    memswap_limit: 64m$/d
 a signer without a journal|/RENCLAVE_SIGNER_STATE/d
 a journal that cannot be written|s,./signer:/signer,&:ro,
+a balancer that finds no signer|s/- renclave-v2-signers/- other/
+a database that all containers reach|s/^      - database$/      - renclave-net/
 another name of the network|s/docker_renclave-net/renclave-net/
 two builds of one image|s/^  image: docker-renclave-v2/&\n  build: ../
 CHANGES
@@ -205,8 +207,21 @@ test_dockerfile() {
     equal "all builds name one exact version of Swift" "$(sed -n 's/^ARG SWIFT_IMAGE=//p' docker/Dockerfile)" \
         "$(grep -rhoE 'swift:[0-9.]+-[a-z]+' docker .github | sort -u)"
     run "… with its patch number" grep -qE '^ARG SWIFT_IMAGE=swift:[0-9]+\.[0-9]+\.[0-9]+-' docker/Dockerfile
-    grep -oE ' (docker|packaging|scripts)/[^ ]+' docker/Dockerfile >"$folder/names"
+    grep -oE ' (docker|packaging|scripts)/[^ ]+' docker/Dockerfile* --no-filename >"$folder/names"
     ends "the Dockerfile names existing files" 0 docker/scripts/start-services.sh xargs -a "$folder/names" ls -d
+}
+
+# The tool loads libpq with dlopen, so ldd on the executables can't show what it needs.
+test_purged_packages() {
+    local libpq library
+    libpq=$(dpkg-query --listfiles libpq5 | grep '/libpq.so.5$')
+    for library in "$libpq" $(ldd "$libpq" | grep -o '=> /[^ ]*' | cut -c 4-); do
+        dpkg-query --search "*/${library##*/}" | cut -d : -f 1
+    done | sort -u >"$folder/needed"
+    run "libpq's libraries are found" grep -q '^libssl' "$folder/needed"
+    equal "the image purges none of their packages" '' \
+        "$(sed -n '/for packages in/,/; do/p' docker/Dockerfile | tr -s " ';" '\n' | grep -Fxf "$folder/needed")"
+    run "… and installs libpq" grep -q "needed='.* libpq5 " docker/Dockerfile
 }
 
 test_bill_of_materials() {
@@ -235,5 +250,6 @@ else
 fi
 test_compose_files
 test_dockerfile
+test_purged_packages
 test_bill_of_materials
 finish
