@@ -2,7 +2,8 @@
 # Copyright (c) the renclave authors
 """Render the Helm chart with helm, and check the objects of a release.
 
-Each object must match packaging/helm/kinds.schema.json, and they must fit together.
+Each object of the instances must match packaging/helm/kinds.schema.json, and they must fit together. The signers'
+objects have tests of their own.
 """
 
 import json
@@ -76,7 +77,7 @@ def render(values: dict, name: str = "tee", namespace: str = "vault", chart: pat
 def problems(objects, namespace, egress=()):
     """A message for each problem of the objects. `egress` has the rules that their values ask for."""
     found = []
-    for one in objects:
+    for one in Release.without_signers(objects):
         schema = jsonschema.Draft7Validator(KINDS | {"$ref": f"#/definitions/{one['kind']}"})
         found += [f"{one['kind']}, {error.json_path}: {error.message}" for error in schema.iter_errors(one)]
     try:
@@ -89,12 +90,18 @@ class Release:
     """The objects of one release, and the parts of its pods."""
 
     def __init__(self, objects):
-        self.objects = objects
+        self.objects = self.without_signers(objects)
+        self.of_signers = [one for one in objects if one not in self.objects]
         self.set, = self.of("StatefulSet")
         self.pod = self.set["spec"]["template"]["spec"]
         self.enclave, self.gateway = self.pod["containers"]
         self.settings = self.of("ConfigMap")[0]["data"]
         self.claims = [one["metadata"]["name"] for one in self.set["spec"].get("volumeClaimTemplates", [])]
+
+    @staticmethod
+    def without_signers(objects):
+        return [one for one in objects
+                if one["metadata"].get("labels", {}).get("app.kubernetes.io/component") != "signer"]
 
     def of(self, kind):
         return [one for one in self.objects if one["kind"] == kind]

@@ -5,6 +5,8 @@
 FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
 EGRESS = [{"to": [{"ipBlock": {"cidr": "192.0.2.7/32"}}], "ports": [{"protocol": "TCP", "port": 443}]}]
 SERVER = {"mode": "server", "audit": {"enabled": True}}
+SIGNER = {"enabled": True, "existingSecret": "payouts", "egress": EGRESS,
+          "database": {"url": "postgresql://signer@db.example:5432/journal", "existingSecret": "database"}}
 
 SETS = {
     "default": {},
@@ -32,7 +34,12 @@ SETS = {
         "networkPolicy": {"egress": EGRESS},
     },
     "a webhook without tokens": {"tokens": "none", "webhook": {"existingSecret": "chat"}},
-    "reused values, which lack these": {"audit": None, "webhook": None, "server": None},
+    "reused values, which lack these": {"audit": None, "webhook": None, "server": None, "signer": None},
+    "signers": {"signer": SIGNER | {"clients": [{"podSelector": {"matchLabels": {"app": "shop"}}}]}},
+    "signers on chosen nodes": {
+        "signer": SIGNER, "gateway": {"address": "::"}, "tokens": "none", "nodeSelector": {"disk": "no"},
+        "fullnameOverride": 43 * "r", "imagePullSecrets": [{"name": "registry"}], "podLabels": {"tier": "1"},
+    },
     "monitored": {"podMonitor": {"enabled": True}},
     "monitored under another name": {"podMonitor": {"enabled": True}, "nameOverride": "signer"},
     "private root": {"developmentRoot": {"existingSecret": "trial-root"}, "settings": {"MAX_IN_FLIGHT": "256"}},

@@ -15,7 +15,7 @@ import subprocess
 import pytest
 import yaml
 from chart_objects import render
-from chart_values import FINGERPRINT, SETS
+from chart_values import FINGERPRINT, SETS, SIGNER
 from control_plane import ControlPlane, Kubelet
 from instances import ROOT, wait_until
 
@@ -223,6 +223,23 @@ def test_a_set_that_is_recreated_keeps_its_volumes(fleet):
     fleet.plane.run(f"kubectl --namespace {fleet.namespace} delete statefulset renclave --cascade=orphan")
     fleet.upgrade()
     assert fleet.pods_with_audit_volume() == PODS and not fleet.replaced()
+
+
+def test_signers_roll_out_beside_the_instances_and_their_secrets_survive_a_rollback(fleet):
+    (fleet.plane.folder / "signers.json").write_text(json.dumps({"signer": SIGNER}))
+    kubectl = f"kubectl --namespace {fleet.namespace}"
+    fleet.install()
+    fleet.plane.run(f"{kubectl} create secret generic payouts --from-literal token=mine")
+    generations = []
+    for caller in "payouts", "refunds":
+        fleet.upgrade(f"--values signers.json --set signer.caller={caller}")
+        fleet.plane.run(f"{kubectl} rollout status deployment/renclave-signer")
+        wait_until("the old signers are gone", lambda: len(fleet.pods("renclave-signer")) == 2)
+        generations.append(fleet.pods("renclave-signer").keys())
+    assert generations[0].isdisjoint(generations[1])
+    assert all(len(ready - set(PODS)) >= 2 and name not in PODS for name, ready in fleet.kubelet.deletions)
+    fleet.roll_back(1)
+    assert fleet.get("secrets/payouts") and not fleet.get("deployments/renclave-signer", "apis/apps/v1")
 
 
 def shipped_objects():

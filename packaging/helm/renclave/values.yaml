@@ -76,7 +76,7 @@ settings: {}
 audit:
   # true, false or auto: "helm install" adds the volumes, and an upgrade keeps what the release has.
   enabled: auto
-  # Copies of the peers' logs take up to 1,024 MB each, and together at most half of this.
+  # Copies of the peers' logs take up to 1,024 MiB each, and together about half of this at most.
   size: 10Gi
   # When a new file begins: monthly or never. No file is deleted.
   rotate: monthly
@@ -93,6 +93,45 @@ webhook:
   format: ""
   # Where people open the console. It can then set up a first passkey, and a chat's notice links to its request.
   consoleUrl: ""
+
+# Signers that share a journal in your PostgreSQL: one sends, and the others stand by. You create both secrets. See
+# "Signers with a standby" in docs/operating/kubernetes.md.
+signer:
+  enabled: false
+  replicas: 2
+  # A secret with the keys CALLER.pem, quorum, gateway-token, token and node, and the files that the arguments name.
+  existingSecret: ""
+  caller: payouts
+  # Wallets and options of "renclave signer".
+  arguments: [hot.wallet]
+  database:
+    # Without the password: postgresql://signer@db.example:5432/journal
+    url: ""
+    # The secret with the password, and its key.
+    existingSecret: ""
+    key: password
+  # Who may call the signers: a list of network policy peers.
+  clients: []
+  # The database, the nodes and a webhook's receiver: egress rules, each with "to" and "ports".
+  egress: []
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+    limits:
+      memory: 512Mi
+  # The HAProxy in each pod, which passes calls on to the signer that sends.
+  balancer:
+    # The target "balancer" of docker/Dockerfile, with its tag or digest.
+    image: renclave-v2-balancer:0.2.0
+    # HAProxy resolves only full names.
+    clusterDomain: cluster.local
+    resources:
+      requests:
+        cpu: 10m
+        memory: 32Mi
+      limits:
+        memory: 128Mi
 
 # A private root for development attestation (docs/operating/kubernetes.md): the name of a secret, and the key in it
 # that holds the file.

@@ -67,7 +67,7 @@ yes
 {{- end -}}
 {{- end -}}
 
-{{- /* Copies of the peers' logs get at most half of a volume. Empty if the gateway's default of 1024 MB fits. */ -}}
+{{- /* Copies of the peers' logs get at most half of a volume. Empty if the gateway's default of 1024 MiB fits. */ -}}
 {{- define "renclave.copyQuota" -}}
 {{- $peers := sub (int .Values.replicas) 1 -}}
 {{- if and $peers (include "renclave.audited" .) (not (.Values.settings).AUDIT_COPY_QUOTA_MB) -}}

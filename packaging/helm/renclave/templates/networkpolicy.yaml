@@ -22,6 +22,11 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "renclave.selector" . | nindent 14 }}
+        {{- if (.Values.signer).enabled }}
+        - podSelector:
+            matchLabels:
+              {{- include "renclave.signerSelector" . | nindent 14 }}
+        {{- end }}
         {{- with .Values.networkPolicy.clients }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The chart's signers fit beside its instances. signer/test_standby_deployment.py runs their commands."""
+
+import pytest
+from chart_objects import ChartError, Release, render, selectors
+from chart_values import EGRESS, SETS, SIGNER
+
+
+@pytest.fixture(scope="module")
+def release():
+    return Release(render(SETS["signers"]))
+
+
+def of(release, kind):
+    return [one["spec"] for one in release.of_signers if one["kind"] == kind]
+
+
+def test_there_are_no_signers_by_default():
+    assert not Release(render({})).of_signers
+
+
+def test_a_standby_is_ready_so_that_it_stalls_no_rollout_or_drain(release):
+    deployment, = of(release, "Deployment")
+    probes = [container[name] for container in deployment["template"]["spec"]["containers"]
+              for name in ("readinessProbe", "livenessProbe") if name in container]
+    assert deployment["replicas"] == 2 and [probe["httpGet"]["path"] for probe in probes] == ["/upcheck"] * 2
+
+
+def test_the_release_has_none_of_the_signers_secrets_and_adds_no_pod_to_the_instances_services(release):
+    assert not of(release, "Secret") and len(release.of("Secret")) == 1
+    own = of(release, "Deployment")[0]["template"]["metadata"]["labels"]
+    assert not release.set["spec"]["selector"]["matchLabels"].items() <= own.items()
+    assert all(service["selector"] == own for service in of(release, "Service"))
+    assert all(labels == own for labels in selectors(of(release, "Deployment") + of(release, "PodDisruptionBudget")))
+
+
+def test_the_balancer_finds_signers_whose_pods_are_not_ready_yet(release):
+    signer, balancer = of(release, "Deployment")[0]["template"]["spec"]["containers"]
+    headless, = [one for one in release.of_signers if one["spec"].get("publishNotReadyAddresses")]
+    port, = [one["containerPort"] for one in signer["ports"]]
+    assert f"0.0.0.0:{port}" in signer["command"]
+    assert balancer["env"][0]["value"] == f"{headless['metadata']['name']}.vault.svc.cluster.local:{port}"
+
+
+def test_signers_reach_the_gateways_and_only_their_clients_reach_them(release):
+    policy, = of(release, "NetworkPolicy")
+    own, instances = {"podSelector": policy["podSelector"]}, {"podSelector": release.set["spec"]["selector"]}
+    assert own in release.of("NetworkPolicy")[0]["spec"]["ingress"][0]["from"]
+    assert [rule["from"] for rule in policy["ingress"]] == [[own], SETS["signers"]["signer"]["clients"]]
+    to_signers, to_gateways, to_names, *named = policy["egress"]
+    assert (to_signers["to"], to_gateways["to"], to_names["ports"][0]["port"], named) == (
+        [own], [instances], 53, EGRESS)
+
+
+@pytest.mark.parametrize(("change", "message"), [
+    ({"existingSecret": ""}, "existingSecret"), ({"egress": []}, "add them to signer.egress"),
+    ({"arguments": ["hot.wallet", "--state=none"]}, "arguments"),
+    *(({"database": SIGNER["database"] | {"url": url}}, "url") for url in (
+        "", "/var/lib/journal", "postgresql://signer:secret@db/journal", "postgresql://db/journal?password=secret"))])
+def test_values_that_would_lose_the_journal_or_store_a_password_are_refused(change, message):
+    with pytest.raises(ChartError, match=message):
+        render({"signer": SIGNER | change})

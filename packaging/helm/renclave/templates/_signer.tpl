@@ -1,0 +1,26 @@
+{{- /*
+SPDX-License-Identifier: MIT
+Copyright (c) the renclave authors
+*/ -}}
+
+{{- define "renclave.signer" -}}
+{{- include "renclave.fullname" . -}}-signer
+{{- end -}}
+
+{{- /* Another name, so that no selector of the instances matches a signer. */ -}}
+{{- define "renclave.signerSelector" -}}
+app.kubernetes.io/name: {{ printf "%s-signer" (include "renclave.name" .) | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "renclave.signerMetadata" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "renclave.labels" . | nindent 2 }}
+  app.kubernetes.io/component: signer
+{{- end -}}
+
+{{- /* Every address of the pod, as the gateways listen, for a text with a port. */ -}}
+{{- define "renclave.anyAddress" -}}
+{{- ternary "[::]" "0.0.0.0" (eq .Values.gateway.address "::") -}}
+{{- end -}}

@@ -1,0 +1,186 @@
+{{- /*
+SPDX-License-Identifier: MIT
+Copyright (c) the renclave authors
+
+Signers that share a journal in PostgreSQL. Only one of them sends, and only that one answers GET /ready with 200. As a
+readiness probe, that call would keep each standby from being ready, which stalls rollouts and drains. So every running
+pod is ready, and the HAProxy in each pod passes calls on to the signer that sends.
+*/ -}}
+{{- if (.Values.signer).enabled }}
+{{- $signer := .Values.signer }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ include "renclave.signer" . | quote }}
+  {{- include "renclave.signerMetadata" . | nindent 2 }}
+spec:
+  replicas: {{ $signer.replicas }}
+  minReadySeconds: {{ .Values.minReadySeconds }}
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+  selector:
+    matchLabels:
+      {{- include "renclave.signerSelector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "renclave.signerSelector" . | nindent 8 }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      annotations:
+        kubectl.kubernetes.io/default-container: signer
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ include "renclave.serviceAccount" . | quote }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
+      {{- with pick .Values "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
+      securityContext:
+        fsGroup: 10000
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
+      {{- if ne .Values.antiAffinity "none" }}
+      # Never required, because an update needs room for one more pod.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    {{- include "renclave.signerSelector" . | nindent 20 }}
+      {{- end }}
+      containers:
+        - name: signer
+          image: {{ include "renclave.image" . | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          workingDir: /signer
+          command:
+            - /app/bin/renclave
+            - signer
+            - --listen
+            - "{{ include "renclave.anyAddress" . }}:8551"
+            - --token-file
+            - token
+            {{- range $signer.arguments }}
+            - {{ . | quote }}
+            {{- end }}
+          env:
+            - name: RENCLAVE_URL
+              value: "http://{{ include "renclave.fullname" . }}.{{ .Release.Namespace }}.svc:{{ .Values.service.port }}"
+            {{- if include "renclave.locked" . }}
+            - name: RENCLAVE_TOKEN_FILE
+              value: gateway-token
+            {{- end }}
+            - name: RENCLAVE_QUORUM
+              value: quorum
+            - name: RENCLAVE_CALLER
+              value: {{ printf "%s.pem" $signer.caller | quote }}
+            - name: RENCLAVE_NODE
+              valueFrom:
+                secretKeyRef:
+                  name: {{ $signer.existingSecret | quote }}
+                  key: node
+            - name: RENCLAVE_SIGNER_STATE
+              value: {{ $signer.database.url | quote }}
+            - name: PGPASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: {{ $signer.database.existingSecret | quote }}
+                  key: {{ $signer.database.key | quote }}
+            - name: LOG_LEVEL
+              value: {{ .Values.logLevel | quote }}
+            - name: LOG_FORMAT
+              value: {{ .Values.logFormat | quote }}
+          ports:
+            - name: signer
+              containerPort: 8551
+              protocol: TCP
+          # A new signer must send or stand by. One that can't reach the database must not replace one that can.
+          startupProbe:
+            exec:
+              command:
+                - /bin/sh
+                - -c
+                - "/app/scripts/ask.sh GET http://localhost:8551/ready | grep -qE '^OK|standby'"
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 150
+          livenessProbe:
+            httpGet:
+              path: /upcheck
+              port: signer
+            periodSeconds: 10
+            timeoutSeconds: 3
+            failureThreshold: 3
+          securityContext:
+            runAsUser: 10002
+            {{- include "renclave.confined" . | nindent 12 }}
+          resources:
+            {{- toYaml $signer.resources | nindent 12 }}
+          volumeMounts:
+            - name: signer
+              mountPath: /signer
+              readOnly: true
+        - name: balancer
+          image: {{ $signer.balancer.image | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: ["/usr/sbin/haproxy", "-db", "-f", "/etc/haproxy/signers.cfg"]
+          env:
+            - name: SIGNERS
+              value: "{{ include "renclave.signer" . }}-headless.{{ .Release.Namespace }}.svc.{{ $signer.balancer.clusterDomain }}:8551"
+            - name: SIGNERS_BIND
+              value: "{{ include "renclave.anyAddress" . }}:8550"
+          ports:
+            - name: http
+              containerPort: 8550
+              protocol: TCP
+          # It passes while this HAProxy reaches any signer.
+          readinessProbe:
+            httpGet:
+              path: /upcheck
+              port: http
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          lifecycle:
+            preStop:
+              exec:
+                # Until the service has stopped sending calls here.
+                command: ["/bin/sleep", {{ .Values.drainSeconds | quote }}]
+          securityContext:
+            runAsUser: 10003
+            {{- include "renclave.confined" . | nindent 12 }}
+          resources:
+            {{- toYaml $signer.balancer.resources | nindent 12 }}
+      volumes:
+        - name: signer
+          secret:
+            secretName: {{ $signer.existingSecret | quote }}
+            # 0440
+            defaultMode: 288
+{{- if .Values.podDisruptionBudget.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "renclave.signer" . | quote }}
+  {{- include "renclave.signerMetadata" . | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      {{- include "renclave.signerSelector" . | nindent 6 }}
+{{- end }}
+{{- end }}
