@@ -40,8 +40,8 @@ package enum Gateway {
         // The ports.
         services += parts.listeners()
 
-        // Getting the key, the rules, the members and freezes from peers.
-        services += [parts.freezeFollower.map { parts.watch($0) }]
+        // Getting the key, the rules, the members, freezes and audit logs from peers.
+        services += [parts.freezeFollower.map { parts.watch($0) }, parts.copier]
         services += [parts.joiningService, parts.follower.map { parts.watch($0, after: FleetFollower.interval) }]
 
         // At the signal to stop, the grant is handed over first. Then the gateway reports that it is not ready, and

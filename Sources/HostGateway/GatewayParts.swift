@@ -13,6 +13,8 @@ struct GatewayParts {
     let file: AuditFile?
     let eventLoopGroup: MultiThreadedEventLoopGroup
     let logger: Logger
+    /// Tells this process from its peers.
+    let identifier = "\(UInt64.random(in: 0...UInt64.max))"
     let registry = PrometheusRegistry()
     let networkThreads = NetworkThreads()
     let drain: Drain
@@ -30,6 +32,7 @@ struct GatewayParts {
     let joinStatus: JoinStatus?
     let holder: GrantHolder?
     let handover: GrantHandover?
+    let copier: AuditCopier?
 
     let freeze: FreezeKeeper
     let restartGate: RestartGate
@@ -67,6 +70,10 @@ struct GatewayParts {
         joinStatus = peers == nil ? nil : JoinStatus()
         holder = peers.map { GrantHolder(peers: $0, enclave: enclave, timeout: .milliseconds(settings.enclaveTimeout)) }
         handover = peers.map { GrantHandover(peers: $0, enclave: enclave, audit: audit) }
+        copier = peers.flatMap { [identifier] peers in
+            guard let folders = file?.copies, !folders.isEmpty else { return nil }
+            return AuditCopier(folders, peers: peers, ownGateway: identifier, registry: registry, logger: logger)
+        }
 
         let freeze = FreezeKeeper(enclave: enclave, file: file?.freeze, logger: logger)
         self.freeze = freeze
@@ -80,7 +87,8 @@ struct GatewayParts {
         webhook = try settings.webhook.map { settings throws(FileProblem) in
             try Webhook(settings, on: eventLoopGroup, registry: registry, logger: logger)
         }
-        inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: peers, webhook: webhook, logger: logger)
+        let inboxes = peers.map { [identifier] in InboxPeers($0, ownGateway: identifier) }
+        inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: inboxes, webhook: webhook, logger: logger)
         proposals = SharedProposals(
             file: file?.proposals, enclave: enclave, freeze: freeze, peers: peers, webhook: webhook, logger: logger)
         watcher = EnclaveWatcher(

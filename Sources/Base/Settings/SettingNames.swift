@@ -7,6 +7,7 @@ package enum SettingNames {
     /// A test of each process compares its settings with these.
     package static let all: Set<String> = [
         "API_TOKENS_FILE",
+        "AUDIT_COPY_QUOTA_MB",
         "AUDIT_FILE",
         "AUTO_UNLOCK",
         "CONSOLE_URL",

@@ -29,6 +29,8 @@ package final class AuditFile: Sendable {
     let freeze: FreezeFile
     let inbox: InboxFile?
     let proposals: MirroredFile<ProposalList>?
+    /// One for each entry of `PEERS`, unless no copies are kept.
+    let copies: [CopyFolder]
 
     /// nil if the gateway keeps no audit log.
     package init?(_ settings: GatewaySettings) throws(FileProblem) {
@@ -58,6 +60,8 @@ package final class AuditFile: Sendable {
         freeze = try FreezeFile(beside: path)
         inbox = InboxFile(beside: path)
         proposals = MirroredFile(beside: path)
+        let quota = settings.lock.copyQuotaBytes
+        copies = quota == 0 ? [] : settings.peers.map { CopyFolder(of: $0, beside: path, quota: quota) }
         // The name of a new file must reach the disk too.
         let directory = unsafe open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_CLOEXEC)
         if directory >= 0 { _ = (fsync(directory), close(directory)) }

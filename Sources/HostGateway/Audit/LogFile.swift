@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 import Glibc
+import TextFormats
 
 /// A file of the audit log, open for reading; all of it blocks. Nothing is verified here: a member's tool does that.
 /// All pointers are valid during the calls.
@@ -15,11 +16,16 @@ final class LogFile {
         let start: String?
         let from: Int
         let to: Int
+        /// nil from a peer of an earlier release.
+        let head: String?
+        let copyOf: String?
     }
 
+    /// The run, the number and the time of an entry. They tell a file from all others.
+    static let headBytes = 80
     private static let pageBytes = 256 << 10
     /// Longer than any entry.
-    private static let lineBytes = 65_536
+    static let lineBytes = 65_536
     /// In a new file, the entries that the enclave still had come before the start that it repeats.
     private static let bytesBeforeStart = 20 << 20
     /// An entry gets its time before its place, so the times in a file are only nearly in order.
@@ -27,6 +33,8 @@ final class LogFile {
     private static let lineFeed = UInt8(ascii: "\n")
 
     let name: String
+    /// The peer whose log it copies; nil for this gateway's own.
+    let copyOf: String?
     let identifier: String
     /// Milliseconds since 1970.
     let changedAt: Int64
@@ -34,7 +42,7 @@ final class LogFile {
     private let size: Int
 
     /// Takes the descriptor over; nil unless it is that of a regular file.
-    private init?(_ descriptor: Int32, name: String) {
+    private init?(_ descriptor: Int32, name: String, copyOf: String? = nil) {
         guard descriptor >= 0 else { return nil }
         var status = stat()
         guard unsafe fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
@@ -42,6 +50,7 @@ final class LogFile {
             return nil
         }
         self.name = name
+        self.copyOf = copyOf
         self.descriptor = descriptor
         identifier = "\(status.st_dev)-\(status.st_ino)"
         changedAt = Int64(status.st_mtim.tv_sec) &* 1000
@@ -65,7 +74,26 @@ final class LogFile {
         return earlier + [visit(current, true)].compactMap(\.self)
     }
 
-    private static func names(in folder: String) -> [String] {
+    /// The copies of each peer's log, the oldest first. They include those of peers that have left `PEERS`.
+    static func copies(beside audit: AuditFile) -> some Sequence<[LogFile]> {
+        let root = audit.path + CopyFolder.suffix
+        return names(in: root).filter { !$0.hasPrefix(".") }.lazy.map { peer in
+            let files = names(in: "\(root)/\(peer)").compactMap { name in
+                let descriptor = unsafe open("\(root)/\(peer)/\(name)", O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+                return LogFile(descriptor, name: name, copyOf: peer)
+            }
+            let timed = files.filter { $0.size > 0 }.map { (file: $0, time: $0.beginsAt ?? 0) }
+            return timed.sorted { ($0.time, $0.file.name) < ($1.time, $1.file.name) }.map(\.file)
+        }
+    }
+
+    /// Reads one of the gateway's own files, or a copy.
+    static func reading<Value>(_ identifier: String, of audit: AuditFile, _ read: (LogFile) -> Value?) -> Value? {
+        let own = each(of: audit) { file, _ in file.identifier == identifier ? read(file) : nil }
+        return own.first ?? copies(beside: audit).joined().first { $0.identifier == identifier }.flatMap(read)
+    }
+
+    static func names(in folder: String) -> [String] {
         guard let directory = unsafe opendir(folder) else { return [] }
         defer { unsafe closedir(directory) }
         var names: [String] = []
@@ -86,8 +114,14 @@ final class LogFile {
         let end = signedEnd
         let from = lastLine(before: end) { $0.time < time }
         let start = head(at: from).flatMap { startLine(of: $0.run, before: from) }
-        return Part(name: name, file: identifier, start: start, from: from, to: end)
+        return Part(name: name, file: identifier, start: start, from: from, to: end, head: head, copyOf: copyOf)
     }
+
+    /// Equal for a file and its copies.
+    var head: String { Hex.encode(read(from: 0, count: Self.headBytes).sha256.prefix(16).map(\.self)) }
+
+    /// The time of its last entry.
+    var endsAt: Int64? { head(at: lastLine(before: signedEnd) { _ in true })?.time }
 
     /// The time of its first entry.
     var beginsAt: Int64? { head(at: 0)?.time }

@@ -13,6 +13,8 @@ package struct LockSettings: Sendable {
     let peerIdentity: (certificate: String, key: String)?
     let callsPerMinute: Int?
     let auditFile: String?
+    /// For each peer; 0 if no copies are kept.
+    let copyQuotaBytes: Int
 
     init(from reader: SettingsReader) throws(SettingsError) {
         tokensFile = try reader.optionalValue(Self.tokens)
@@ -27,6 +29,7 @@ package struct LockSettings: Sendable {
         peerIdentity = peerCertificate == nil && peerKey == nil ? nil : (peerCertificate ?? "", peerKey ?? "")
         callsPerMinute = try reader.optionalValue(Self.rateLimit)
         auditFile = try reader.optionalValue(Self.audit)
+        copyQuotaBytes = try reader.value(Self.copyQuota, default: 1024) << 20
     }
 
     private static func file(_ name: String, _ summary: String) -> Setting<String> {
@@ -58,6 +61,11 @@ package struct LockSettings: Sendable {
     /// `AUDIT_FILE`.
     package static let audit = file(
         "AUDIT_FILE", "Where to append the enclave's audit log; production signs only with it")
+    /// `AUDIT_COPY_QUOTA_MB`.
+    package static let copyQuota = Setting<Int>(
+        name: "AUDIT_COPY_QUOTA_MB", summary: "How many MiB the copies of each peer's audit log may take; 0 keeps none",
+        allowed: "a number from 0 to 10000000", defaultText: "1024",
+        parse: { SettingText.unsigned($0, in: 0...10_000_000) })
     /// `RATE_LIMIT_PER_MINUTE`.
     package static let rateLimit = Setting<Int>(
         name: "RATE_LIMIT_PER_MINUTE",

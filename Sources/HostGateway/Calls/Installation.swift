@@ -10,6 +10,7 @@ struct Installation: Sendable {
     let settings: GatewaySettings
     let lock: GatewayLock
     let audit: AuditWriter?
+    let copier: AuditCopier?
     let webhook: Webhook?
 
     func write(to object: inout JSONObject) {
@@ -21,6 +22,7 @@ struct Installation: Sendable {
         object.write(keys.tokens, lock.tokenCount.map { Int64($0) })
         object.write(keys.isAuditWritable, audit?.isWritable)
         object.write(keys.auditFreeBytes, audit?.freeBytes.map { Int64(clamping: $0) })
+        object.write(keys.copiedPeers, Int64(copier?.currentCount ?? 0))
         object.write(keys.webhook, webhook?.lastDelivery.rawValue)
         object.write(keys.isWebhookSigned, settings.webhook?.isSigned)
         object.write(keys.webhookFormat, settings.webhook?.format.rawValue)

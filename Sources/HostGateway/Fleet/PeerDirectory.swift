@@ -46,6 +46,11 @@ struct PeerDirectory: Sendable {
         return (numbered + found.joined()).filter { urls.insert($0.url).inserted }
     }
 
+    /// The instances behind one entry of `PEERS`.
+    func endpoints(behind peer: PeerAddress) async -> [PeerEndpoint] {
+        peer.isNumeric ? [PeerEndpoint(peer: peer, address: peer.host)] : await endpoints(of: [peer])
+    }
+
     private static func unresolved(_ peers: [PeerAddress]) -> [PeerEndpoint] {
         peers.map { PeerEndpoint(peer: $0, address: nil) }
     }

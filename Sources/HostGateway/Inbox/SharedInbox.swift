@@ -11,7 +11,7 @@ import Synchronization
 import TextFormats
 
 /// The fleet's one inbox: this gateway's copy, its file, and the copies of its peers. Each change goes to all peers,
-/// and each look asks them, so a peer that was down catches up.
+/// and each look asks them. A peer that has missed a change gets it in the background.
 final class SharedInbox: ServiceLifecycle.Service {
     /// What the fleet knows now.
     struct View: Sendable {
@@ -42,23 +42,25 @@ final class SharedInbox: ServiceLifecycle.Service {
     }
 
     private static let identifier = "inbox"
+    private static let repairInterval = Duration.seconds(1)
 
     let own: Inbox
     /// They are in the file too, so that a hosted console can learn that the enclave is locked.
     let pages = PinnedOrigins()
     let webhook: Webhook?
     let recent = Mutex(RecentSignatures())
-    private let peers: Peers?
+    private let peers: InboxPeers?
     private let enclave: any EnclaveAccess
     private let file: InboxFile?
     private let logger: Logger
     /// Ends when the enclave is first seen with rules.
     private let firstRules = AsyncStream.makeStream(of: Void.self)
     private let disk = NIOThreadPool(numberOfThreads: 1)
-    private let later = AsyncStream.makeStream(
-        of: InboxEntry.self, bufferingPolicy: .bufferingNewest(Inbox.mostEntries))
+    /// By their identifiers. Those that change together share one write, and one call to each peer.
+    private let unpublished = Mutex<[[UInt8]: InboxEntry]>([:])
+    private let later = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    init(file: InboxFile?, enclave: any EnclaveAccess, peers: Peers?, webhook: Webhook?, logger: Logger) {
+    init(file: InboxFile?, enclave: any EnclaveAccess, peers: InboxPeers?, webhook: Webhook?, logger: Logger) {
         own = Inbox(file?.content.entries ?? [])
         pages.replace(with: file?.content.origins ?? [])
         self.webhook = webhook
@@ -90,15 +92,13 @@ final class SharedInbox: ServiceLifecycle.Service {
         var view = View(entries: [], ownRun: info?.rules?.approving?.run)
         await note(info?.rules)
         let open = own.entries { (key == nil || $0.key == key) && $0.isOpen }
-        let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
-            try? await PeerCopy(from: peer, key: key).completed(with: open, at: peer, key: key)
-        }
+        let copies = await (asksPeers ? peers : nil)?.copies(
+            key: key, offering: open, requestIdentifier: requestIdentifier)
         for copy in copies ?? [] {
             if let run = copy.run { view.peerRuns[run] = copy.peer }
         }
         if asksPeers { own.note(runs: view.runs) }
-        let news = (copies ?? []).flatMap(\.entries).count { merge($0) }
-        if news > 0 { await save() }
+        await take((copies ?? []).flatMap(\.entries))
         view.entries = own.entries { key == nil || $0.key == key }.markingStale(runs: view.runs, rules: own.rules)
         // A peer would store them, and finds them out itself.
         if asksPeers { view.entries = own.addingWarnings(to: view.entries, runs: view.runs) }
@@ -156,27 +156,23 @@ final class SharedInbox: ServiceLifecycle.Service {
         return Dictionary(grouping: current, by: \.key).values.count { $0.last?.state == .waiting }
     }
 
-    /// Returns when a changed entry is on the disk, and with all peers that answer.
-    func publish(_ entry: InboxEntry) async { await publish([entry]) }
-
-    /// The same for several. A peer that fails to take one is not asked for the rest, and catches up later.
-    func publish(_ entries: [InboxEntry]) async {
-        guard !entries.isEmpty else { return }
+    /// Returns when changed entries are on the disk, and with all peers that respond.
+    @discardableResult
+    func publish(_ entries: [InboxEntry]) async -> InboxPeers.Reach {
+        guard !entries.isEmpty else { return InboxPeers.Reach() }
         await save()
-        let bodies = entries.map(\.json)
-        await peers?.withEach(requestIdentifier: Self.identifier) { peer in
-            for body in bodies {
-                guard (try? await peer.ask(InboxCalls.copy, body: body)) != nil else { return }
-            }
-        }
+        return await peers?.publish(entries) ?? InboxPeers.Reach()
     }
 
     /// The same without waiting, because nothing may delay a signature.
-    func publishLater(_ entry: InboxEntry) { later.continuation.yield(entry) }
+    func publishLater(_ entry: InboxEntry) {
+        unpublished.withLock { $0[entry.identifier] = entry }
+        later.continuation.yield()
+    }
 
-    /// Takes a peer's copy.
-    func take(_ entry: InboxEntry) async {
-        if merge(entry) { await save() }
+    /// Takes a peer's copies.
+    func take(_ entries: [InboxEntry]) async {
+        if entries.count(where: merge) > 0 { await save() }
     }
 
     private func save() async {
@@ -197,13 +193,25 @@ final class SharedInbox: ServiceLifecycle.Service {
             await save()
         }
         async let resumed: Void = cancelWhenGracefulShutdown { await self.resume() }
+        async let repaired: Void = cancelWhenGracefulShutdown { await self.repairPeers() }
         await withGracefulShutdownHandler {
-            for await entry in later.stream { await publish(entry) }
+            for await _ in later.stream {
+                await publish(Array(unpublished.withLock { exchange(&$0, with: [:]) }.values))
+            }
         } onGracefulShutdown: {
             self.later.continuation.finish()
         }
         await resumed
+        await repaired
         try? await disk.shutdownGracefully()
+    }
+
+    private func repairPeers() async {
+        guard let peers else { return }
+        if !own.entries.isEmpty { await peers.assumeAllAreBehind() }
+        while (try? await Task.sleep(for: Self.repairInterval)) != nil {
+            await take(peers.repair(from: own).flatMap(\.entries))
+        }
     }
 
     /// Catches up with the peers, and tells again of the requests that waited before the start: a stop drops the events
@@ -214,35 +222,6 @@ final class SharedInbox: ServiceLifecycle.Service {
         let earlier = Set(file?.content.entries.map(\.identifier) ?? [])
         for entry in await view(requestIdentifier: Self.identifier).entries {
             if entry.state == .waiting, earlier.contains(entry.identifier) { webhook?.send(.waiting(entry)) }
-        }
-    }
-}
-
-/// A peer's answer to `GET /inbox`.
-private struct PeerCopy: Sendable {
-    let peer: PeerEndpoint
-    let run: [UInt8]?
-    let entries: [InboxEntry]
-
-    /// - Parameter key: of the entries that matter; nil for all.
-    init(from client: PeerClient, key: [UInt8]?) async throws {
-        let query = key.map { "key=\(Hex.encode($0))" } ?? ""
-        let body = try JSONBody(answer: await client.ask(InboxCalls.list, query: query[...]), InboxCalls.list)
-        peer = client.endpoint
-        run = try body[InboxCalls.run]
-        entries = try body[InboxCalls.entries].prefix(Inbox.mostEntries).compactMap { try? InboxEntry($0) }
-    }
-
-    /// The peer's answer after it has got the open entries that it lacks. Only it knows whether it has signed them.
-    func completed(with open: [InboxEntry], at client: PeerClient, key: [UInt8]?) async -> PeerCopy {
-        let known = Set(entries.map(\.identifier))
-        let missing = open.filter { !known.contains($0.identifier) }
-        guard !missing.isEmpty else { return self }
-        do {
-            for entry in missing { _ = try await client.ask(InboxCalls.copy, body: entry.json) }
-            return try await PeerCopy(from: client, key: key)
-        } catch {
-            return self
         }
     }
 }

@@ -21,13 +21,15 @@ extension GatewayParts {
             freezeRoutes,
             GrantOfferRoutes(peers: peers, freeze: freeze),
             MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, restartGate: restartGate),
-            InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: eventLoopGroup),
+            InboxRoutes(
+                inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: eventLoopGroup,
+                gateway: identifier),
             ProposalRoutes(proposals: proposals, webhook: webhook),
             ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)),
             PasskeyOfferRoutes(peers: peers),
             SignInRoutes(fleet: fleet, sessions: lock.sessions),
-            AuditRoutes(file: file, peers: peers),
-            PeriodRoutes(file: file, peers: peers),
+            AuditRoutes(file: file, peers: peers, gateway: identifier),
+            PeriodRoutes(file: file, peers: peers, gateway: identifier),
             GenesisRoutes(timeout: timeout),
             memberRoutes,
             ShareRoutes(timeout: timeout),
@@ -40,7 +42,7 @@ extension GatewayParts {
         ServiceRoutes(
             timeout: enclave.timeout, readiness: readiness, registry: registry, enclaveMetrics: enclaveMetrics,
             startedAt: .now, isUnprotected: settings.isUnprotected,
-            installation: Installation(settings: settings, lock: lock, audit: audit, webhook: webhook),
+            installation: Installation(settings: settings, lock: lock, audit: audit, copier: copier, webhook: webhook),
             budgets: BudgetMetrics(registry: registry), machine: MachineMetrics(registry: registry),
             joining: joinStatus, drain: drain, lastNetworkTest: { network.test.last })
     }

@@ -7,30 +7,28 @@ import GatewayAPI
 /// Serves the recent part of the fleet's audit logs, so that members need no copy after a crash. As an actor, it blocks
 /// at most one thread on the disk.
 actor AuditRoutes: RouteGroup {
-    private struct Log: Sendable {
-        var peer: String?
-        /// nil for a peer that did not answer.
-        var gateway: String?
-        var files: [LogFile.Part] = []
-    }
-
     private let file: AuditFile?
     private let peers: Peers?
-    private let gateway = "\(UInt64.random(in: 0...UInt64.max))"
+    private let gateway: String
 
-    init(file: AuditFile?, peers: Peers?) {
+    init(file: AuditFile?, peers: Peers?, gateway: String) {
         self.file = file
         self.peers = peers
+        self.gateway = gateway
     }
 
     nonisolated var routes: [Route] {
-        [
-            Route(AuditCalls.files) { [self] received in
+        func listing(_ call: Call, _ parts: @escaping @Sendable (Int64) async -> [LogFile.Part]) -> Route {
+            Route(call) { [self] received in
                 guard let since = Int64(received.option("since_ms") ?? "0"), since >= 0 else {
                     throw RequestError.outOfRange("since_ms", expected: "milliseconds since 1970, in the query")
                 }
-                return .task { await self.files(since: since, received) }
-            },
+                return .task { await self.list(call, since: since, own: parts(since), received) }
+            }
+        }
+        return [
+            listing(AuditCalls.files) { await self.parts(since: $0) },
+            listing(AuditCalls.copies) { await self.copies(since: $0) },
             Route(AuditCalls.lines) { [self] received in
                 try AuditCalls.lines.check(received.body)
                 return .task { try await self.lines(received) }
@@ -38,17 +36,17 @@ actor AuditRoutes: RouteGroup {
         ]
     }
 
-    private func files(since time: Int64, _ received: Received) async -> Answer {
-        let own = Log(gateway: gateway, files: parts(since: time))
+    private func list(_ call: Call, since time: Int64, own parts: [LogFile.Part], _ received: Received) async -> Answer {
+        let own = ListedLog(gateway: gateway, files: parts)
         let others = await (received.isPassed ? nil : peers)?.collect(requestIdentifier: received.requestIdentifier) {
-            var log = (try? Self.log(in: await $0.ask(AuditCalls.files, query: "since_ms=\(time)"))) ?? Log()
+            var log = (try? await ListedLog(asking: $0, call, since: time)) ?? ListedLog()
             log.peer = "\($0.endpoint)"
             return log
         }
         let logs = oneForEachInstance(own: own, others: others ?? [], address: \.peer, instance: \.gateway)
         let hasNamedPeers = peers?.directory.named.isEmpty == false
         return .json { object in
-            object.write(AuditCalls.logs, logs, Self.write)
+            object.write(AuditCalls.logs, logs) { $1.write(to: &$0) }
             if hasNamedPeers { object.write(AuditCalls.namedPeers, true) }
         }
     }
@@ -63,16 +61,21 @@ actor AuditRoutes: RouteGroup {
         }
     }
 
+    private func copies(since time: Int64) -> [LogFile.Part] {
+        guard let file else { return [] }
+        return LogFile.copies(beside: file).flatMap { copies in
+            let oldest = copies.map(\.changedAt).filter { $0 < time }.max() ?? time
+            return copies.filter { $0.changedAt >= oldest }.map { $0.part(since: time) }
+        }
+    }
+
     private func lines(_ received: Received) async throws -> Answer {
         let (body, keys) = (try JSONBody(received.body, AuditCalls.lines.request), AuditCalls.Part.keys)
         if let peer = try body[AuditCalls.Log.keys.peer], !received.isPassed {
             return try await lines(of: peer, received)
         }
         let (identifier, from, to) = try (body[keys.file], body[keys.from], body[keys.to])
-        let pages = file.map { file in
-            LogFile.each(of: file) { log, _ in log.identifier == identifier ? log.page(from: from, to: to) : nil }
-        }
-        guard let page = pages?.first else {
+        guard let file, let page = LogFile.reading(identifier, of: file, { $0.page(from: from, to: to) }) else {
             throw RequestError.outOfRange("file", expected: "a file that GET /audit/files lists")
         }
         return .json { object in
@@ -93,32 +96,5 @@ actor AuditRoutes: RouteGroup {
             throw RequestError(.auditUnavailable, message: "The peer did not send these lines.", hint: "try again")
         }
         return Answer(body: body)
-    }
-
-    // MARK: As JSON
-
-    private static func log(in answer: [UInt8]) throws -> Log? {
-        try JSONBody(answer: answer, AuditCalls.files)[AuditCalls.logs].first.map { log in
-            let keys = AuditCalls.Part.keys
-            let files = try log[AuditCalls.Log.keys.files].map {
-                try LogFile.Part(
-                    name: $0[keys.name], file: $0[keys.file], start: $0[keys.start], from: $0[keys.from],
-                    to: $0[keys.to])
-            }
-            return Log(gateway: try log[AuditCalls.Log.keys.gateway], files: files)
-        }
-    }
-
-    private static func write(_ object: inout JSONObject, _ log: Log) {
-        object.write(AuditCalls.Log.keys.peer, log.peer)
-        object.write(AuditCalls.Log.keys.gateway, log.gateway)
-        object.write(AuditCalls.Log.keys.files, log.files) { object, part in
-            let keys = AuditCalls.Part.keys
-            object.write(keys.name, part.name)
-            object.write(keys.file, part.file)
-            object.write(keys.start, part.start)
-            object.write(keys.from, part.from)
-            object.write(keys.to, part.to)
-        }
     }
 }

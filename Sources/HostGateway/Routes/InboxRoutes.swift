@@ -14,6 +14,7 @@ struct InboxRoutes: RouteGroup {
     let webhook: Webhook?
     let audit: AuditWriter?
     let loops: any EventLoopGroup
+    let gateway: String
 
     var routes: [Route] {
         func route(_ call: Call, _ work: @escaping @Sendable (Received, JSONBody) async throws -> Answer) -> Route {
@@ -26,8 +27,12 @@ struct InboxRoutes: RouteGroup {
             route(InboxCalls.list) { received, _ in try await list(received) },
             route(InboxCalls.approve, approve), route(InboxCalls.reject, reject),
             route(InboxCalls.copy) { _, body in
-                await inbox.take(try InboxEntry(body))
+                await inbox.take([try InboxEntry(body)])
                 return .json { _ in }
+            },
+            route(InboxCalls.copies) { _, body in
+                await inbox.take(try body[InboxCalls.entries].prefix(Inbox.mostEntries).map(InboxEntry.init))
+                return .json { $0.write(InboxCalls.gateway, gateway) }
             },
         ]
     }
@@ -49,7 +54,7 @@ struct InboxRoutes: RouteGroup {
 
     private func approve(_ received: Received, _ body: JSONBody) async throws -> Answer {
         let signature = try ApproverSignature(body)
-        let (before, after) = try await decide(received, body, by: signature, reason: nil) { entry, now in
+        let (before, after, _) = try await decide(received, body, by: signature, reason: nil) { entry, now in
             let earlier = entry.approvals.first { $0.signature.name == signature.name }
             // An approval by a key always counts, so one by a passkey must not replace it.
             if let earlier, !earlier.isVoid, earlier.signature.assertion == nil { return }
@@ -61,13 +66,18 @@ struct InboxRoutes: RouteGroup {
 
     private func reject(_ received: Received, _ body: JSONBody) async throws -> Answer {
         let (signature, reason) = (try ApproverSignature(body), try body[InboxCalls.reason])
-        let (_, after) = try await decide(received, body, by: signature, reason: reason) { entry, now in
+        let (_, after, reach) = try await decide(received, body, by: signature, reason: reason) { entry, now in
             entry.rejection = InboxEntry.Rejection(name: signature.name, reason: reason, at: now)
         }
         webhook?.send(.rejected(after))
         // A rejection stands although the disk is full. The enclave then keeps its entry until there is room.
         try? await audit?.written(nil, on: loops.any()).get()
-        return Answer(body: after.json)
+        return .json { object in
+            after.write(to: &object)
+            guard reach.peers > 0 else { return }
+            object.write(InboxCalls.peers, reach.peers)
+            object.write(InboxCalls.storedByPeers, reach.stored)
+        }
     }
 
     /// Changes an open entry, if the enclave accepts the signature.
@@ -76,7 +86,7 @@ struct InboxRoutes: RouteGroup {
     private func decide(
         _ received: Received, _ body: JSONBody, by signature: ApproverSignature, reason: String?,
         _ change: (inout InboxEntry, Int64) -> Void
-    ) async throws -> (before: InboxEntry, after: InboxEntry) {
+    ) async throws -> (before: InboxEntry, after: InboxEntry, reach: InboxPeers.Reach) {
         let identifier = try body[InboxCalls.request]
         let view = await inbox.view(requestIdentifier: received.requestIdentifier)
         guard let entry = view.entries.first(where: { $0.identifier == identifier }) else {
@@ -100,8 +110,8 @@ struct InboxRoutes: RouteGroup {
             throw RequestError(
                 .busy, message: "The inbox is full.", hint: "approve with files: renclave approve-operation")
         }
-        await inbox.publish(changed.after)
-        return (changed.before, inbox.own.addingWarning(to: changed.after, runs: view.runs))
+        let reach = await inbox.publish([changed.after])
+        return (changed.before, inbox.own.addingWarning(to: changed.after, runs: view.runs), reach)
     }
 }
 

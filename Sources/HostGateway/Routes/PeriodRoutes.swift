@@ -13,15 +13,27 @@ actor PeriodRoutes: RouteGroup {
         var gateway: String?
         var begins: Int64?
         var cursors: [String] = []
+        /// Those of all its own files; nil from a peer of an earlier release.
+        var heads: [String]?
+        var copies: [Copy] = []
+    }
+
+    private struct Copy: Sendable {
+        let peer: String
+        /// nil if the peer's file was cut or changed, so that it no longer has all of this copy.
+        let head: String?
+        let ends: Int64?
+        let cursor: String
     }
 
     private let file: AuditFile?
     private let peers: Peers?
-    private let gateway = "\(UInt64.random(in: 0...UInt64.max))"
+    private let gateway: String
 
-    init(file: AuditFile?, peers: Peers?) {
+    init(file: AuditFile?, peers: Peers?, gateway: String) {
         self.file = file
         self.peers = peers
+        self.gateway = gateway
     }
 
     nonisolated var routes: [Route] {
@@ -52,32 +64,56 @@ actor PeriodRoutes: RouteGroup {
             return log
         }
         let logs = oneForEachInstance(own: own, others: others ?? [], address: \.peer, instance: \.gateway)
-        return .json { $0.write(PeriodCalls.logs, logs, Self.write) }
+        let shown = received.isPassed ? logs : Self.withCopiesOfLostFiles(logs)
+        return .json { $0.write(PeriodCalls.logs, shown, Self.write) }
+    }
+
+    /// Leaves out the copies whose originals are at hand.
+    private static func withCopiesOfLostFiles(_ logs: [Log]) -> [Log] {
+        let heads = Set(logs.flatMap { $0.heads ?? [] })
+        let earlierReleases = logs.filter { $0.gateway != nil && $0.heads == nil }.compactMap(\.peer)
+        return logs.map { log in
+            var log = log
+            log.heads = nil
+            log.copies.removeAll { copy in
+                copy.head.map(heads.contains) == true || earlierReleases.contains { AuditCalls.names($0, copy.peer) }
+            }
+            return log
+        }
     }
 
     private func ownLog(of period: Range<Int64>) -> Log {
-        guard let file else { return Log(gateway: gateway) }
-        let gateway = gateway
-        let files = LogFile.each(of: file) { log, _ -> (begins: Int64?, cursor: PeriodCursor?)? in
-            let cursor = log.bytes(of: period).map {
-                PeriodCursor(gateway: gateway, file: log.identifier, bytes: $0, period: period)
-            }
-            return (log.beginsAt, cursor)
+        guard let file else { return Log(gateway: gateway, heads: []) }
+        let files = LogFile.each(of: file) { log, _ in
+            (begins: log.beginsAt, head: log.head, cursor: cursor(of: period, in: log))
         }
         let newestFirst = files.sorted { ($0.begins ?? 0) > ($1.begins ?? 0) }
         return Log(
             gateway: gateway, begins: files.compactMap { $0.begins }.min(),
-            cursors: newestFirst.compactMap { $0.cursor?.text })
+            cursors: newestFirst.compactMap { $0.cursor }, heads: files.map { $0.head },
+            copies: LogFile.copies(beside: file).flatMap { copies(of: period, among: $0) })
+    }
+
+    private func copies(of period: Range<Int64>, among files: [LogFile]) -> [Copy] {
+        let heads = files.map(\.head)
+        return files.enumerated().compactMap { place, file in
+            guard let peer = file.copyOf, let cursor = cursor(of: period, in: file) else { return nil }
+            let isSuperseded = heads.lastIndex(of: heads[place]) != place
+            return Copy(peer: peer, head: isSuperseded ? nil : heads[place], ends: file.endsAt, cursor: cursor)
+        }
+    }
+
+    private func cursor(of period: Range<Int64>, in file: LogFile) -> String? {
+        file.bytes(of: period).map {
+            PeriodCursor(gateway: gateway, file: file.identifier, bytes: $0, period: period).text
+        }
     }
 
     private func page(at cursor: PeriodCursor, _ received: Received) async throws -> Answer {
         guard cursor.gateway == gateway else { return try await pageOfPeer(received) }
-        let pages = file.map { file in
-            LogFile.each(of: file) { log, _ in
-                log.identifier == cursor.file ? SignaturePage(at: cursor, in: log) : nil
-            }
+        guard let file, let page = LogFile.reading(cursor.file, of: file, { SignaturePage(at: cursor, in: $0) }) else {
+            throw Self.badCursor
         }
-        guard let page = pages?.first else { throw Self.badCursor }
         return Answer(body: page.json)
     }
 
@@ -102,7 +138,14 @@ actor PeriodRoutes: RouteGroup {
     private static func log(in answer: [UInt8]) throws -> Log? {
         let keys = PeriodCalls.Log.keys
         return try JSONBody(answer: answer, PeriodCalls.period)[PeriodCalls.logs].first.map { log in
-            try Log(gateway: log[keys.gateway], begins: log[keys.begins], cursors: log[keys.cursors])
+            let copies = try (log[keys.copies] ?? []).map { copy in
+                let keys = PeriodCalls.Copy.keys
+                return try Copy(
+                    peer: copy[keys.copyOf], head: copy[keys.head], ends: copy[keys.ends], cursor: copy[keys.cursor])
+            }
+            return try Log(
+                gateway: log[keys.gateway], begins: log[keys.begins], cursors: log[keys.cursors],
+                heads: log[keys.heads], copies: copies)
         }
     }
 
@@ -112,5 +155,14 @@ actor PeriodRoutes: RouteGroup {
         object.write(keys.gateway, log.gateway)
         object.write(keys.begins, log.begins)
         object.write(keys.cursors, log.cursors)
+        if let heads = log.heads { object.write(keys.heads.required(), heads) }
+        guard !log.copies.isEmpty else { return }
+        object.write(keys.copies.required(), log.copies) { object, copy in
+            let keys = PeriodCalls.Copy.keys
+            object.write(keys.copyOf, copy.peer)
+            object.write(keys.head, copy.head)
+            object.write(keys.ends, copy.ends)
+            object.write(keys.cursor, copy.cursor)
+        }
     }
 }

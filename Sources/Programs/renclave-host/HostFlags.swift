@@ -67,6 +67,9 @@ struct HostFlags: ParsableCommand {
     @Option(help: ArgumentHelp(LockSettings.tokens.help, valueName: "file"))
     var apiTokensFile: String?
 
+    @Option(help: ArgumentHelp(LockSettings.copyQuota.help, valueName: "number"))
+    var auditCopyQuotaMb: String?
+
     @Option(help: ArgumentHelp(LockSettings.audit.help, valueName: "file"))
     var auditFile: String?
 
@@ -163,6 +166,7 @@ struct HostFlags: ParsableCommand {
             LockSettings.peerCertificate.name: peerCertFile,
             LockSettings.peerKey.name: peerKeyFile,
             LockSettings.peerToken.name: peerTokenFile,
+            LockSettings.copyQuota.name: auditCopyQuotaMb,
             LockSettings.rateLimit.name: rateLimitPerMinute,
             LockSettings.certificate.name: tlsCertFile,
             LockSettings.clientAuthority.name: tlsClientCaFile,

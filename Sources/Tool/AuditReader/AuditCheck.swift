@@ -47,7 +47,7 @@ package struct AuditCheck {
     private var held: [(line: Int, entry: AuditEntry)] = []
     private var heldBytes = 0
     /// Receipts and heads whose entries have not come yet.
-    package private(set) var missing: [Receipt]
+    package var missing: [Receipt]
     package private(set) var count = 0
 
     package init(expecting receipts: [Receipt]) {

@@ -9,8 +9,8 @@ package struct LogLine: Sendable {
     package let bytes: [UInt8]
     /// False for a last line without a line feed.
     package let isWhole: Bool
-    /// Whether ``PeriodSelection`` has left out what comes before it, so that it need not follow the last entry.
-    package internal(set) var beginsStretch = false
+    /// Whether what comes before it is left out on purpose, so that it need not follow the last entry.
+    package var beginsStretch = false
 }
 
 /// Divides the pieces of a file into lines.

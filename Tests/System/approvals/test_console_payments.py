@@ -12,7 +12,9 @@ import named_wallets
 import pytest
 from approvers import Office
 from browser import running_console
+from budget_trial import ether
 from calls import payment
+from fleet_faults import BudgetFleet, custody, lose_disk, wait_for_copies
 from instances import ROOT, wait_until
 from json_servers import HostileGateway
 from selenium.webdriver import Keys
@@ -228,3 +230,23 @@ def test_the_page_names_each_evm_chain_as_the_tool_does():
     tool = re.findall(r'EVMChain\(([\d_]+), "(.+?)"', (ROOT / "Sources/Base/Networks/EVMChain.swift").read_text())
     page = re.findall(r'"ethereum (\d+)": \["(.+?)"', (ROOT / "Sources/Tool/CConsolePage/Page/chains.js").read_text())
     assert page == [(str(int(number)), name) for number, name in tool]
+
+
+def test_the_month_has_the_payments_of_a_lost_log_from_its_copy_and_names_the_gap(trial, stack, browser):
+    def month():
+        browser.open(console.url)
+        browser.view("payments")
+        return browser.text("main", "3 ETH")
+
+    fleet = BudgetFleet(trial, stack, 2)
+    holder, other = fleet.instances
+    for amount in 1, 2:
+        fleet.members.caller(holder).call("/sign", **ether(amount, amount))
+    wait_for_copies(holder, other)
+    other.wait(lambda: custody(other))
+    console = stack.enter_context(running_console(trial, other.url))
+    assert "may be missing" not in month()
+    lose_disk(holder)
+    holder.start()
+    holder.wait()
+    assert "exists only as a copy, which ends at" in month() and "Incomplete totals" in month()

@@ -6,7 +6,9 @@ import contextlib
 import datetime
 import json
 import os
+import pathlib
 import resource
+import shutil
 import signal
 from collections.abc import Iterator
 
@@ -73,6 +75,30 @@ def custody(instance: Instance) -> str | None:
 def fill_disk(instance: Instance) -> None:
     """Its gateway can write to no file, until it restarts. It notices that at its next entry."""
     resource.prlimit(instance.processes["gateway"].pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+
+
+def log_of(instance: Instance) -> pathlib.Path:
+    return pathlib.Path(instance.settings["AUDIT_FILE"])
+
+
+def copies_at(holder: Instance, peer: Instance) -> list[pathlib.Path]:
+    """Those that are not empty, the oldest first."""
+    folder = pathlib.Path(f"{log_of(holder)}.copies", peer.url.partition("//")[2])
+    return [file for file in sorted(folder.iterdir()) if file.stat().st_size]
+
+
+def wait_for_copies(peer: Instance, *holders: Instance) -> None:
+    def has_all(holder: Instance) -> bool:
+        return log_of(peer).read_bytes() in [file.read_bytes() for file in copies_at(holder, peer)]
+
+    wait_until(f"the log of {peer.name} is copied", lambda: all(map(has_all, holders)), 0.1)
+
+
+def lose_disk(instance: Instance) -> None:
+    """Its processes are dead afterwards."""
+    instance.kill(*instance.processes)
+    for file in [*log_of(instance).parent.glob(f"{log_of(instance).name}*")]:
+        shutil.rmtree(file) if file.is_dir() else file.unlink()
 
 
 @contextlib.contextmanager

@@ -57,6 +57,8 @@ class EthereumNode(JSONServer):
 class HostileGateway(JSONServer):
     """Passes calls on to an instance. changes[path](answer) replaces an answer, and refusals[path] the call."""
 
+    HEADERS = ("Authorization",)
+
     def __init__(self, instance):
         super().__init__()
         self.instance, self.changes, self.refusals, self.bodies = instance, {}, {}, []
@@ -66,6 +68,6 @@ class HostileGateway(JSONServer):
         if path in self.refusals:
             status, reason = self.refusals[path]
             return status, json.dumps({"error": "It is refused.", "code": status, "reason": reason}).encode()
-        passed = {name: headers[name] for name in ["Authorization"] if name in headers}
+        passed = {name: headers[name] for name in self.HEADERS if name in headers}
         status, _, answer = ask(self.instance.port, method, path, body or None, passed)
         return status, json.dumps(self.changes[path](json.loads(answer))).encode() if path in self.changes else answer

@@ -162,6 +162,8 @@ class World(CompanyWithHomes):
             return "yes"
         if "Name the audit logs" in text:
             return files
+        if "Type copy" in text.splitlines()[-1]:  # it could cost one more budget
+            return files if not has_named_files and self.has_copies() else ""
         if "further files" in text and (has_named_files or "MISSING" not in text):
             return "yes"
         if "further files" in text or "files that are missing" in text:

@@ -7,8 +7,10 @@ import shutil
 import signal
 
 import pytest
+from geth_node import SEND
+from geth_pool import Refusal
 from instances import free_port
-from payer import Payer
+from payer import Payer, raising
 from postgres import PASSWORD, running_postgres
 
 
@@ -177,9 +179,13 @@ def test_a_backup_of_the_database_is_a_file_from_which_a_signer_recovers(payer, 
     assert payer.pay("first", 1) == first
 
 
-def test_a_null_byte_in_a_request_or_from_a_node_stops_nothing(payer):
-    payer.start().pay("first", 1)
-    assert payer.payment("first\0")["reason"] == "unknown_payment" and is_ready(payer.signer)
+def test_a_null_byte_in_the_message_of_a_node_stops_nothing(payer):
+    payer.start().node.faults[SEND] = raising(Refusal("no\0way\1"))
+    payer.order("first")
+    payer.until("the journal has the message", lambda: "way" in payer.payment("first").get("explanation", ""))
+    payer.node.faults.clear()
+    payer.until("it is sent again", payer.node.pooled)
+    assert payer.payment("fi\0rst")["reason"] == "unknown_payment" and "unusable" not in payer.log()
 
 
 @pytest.mark.parametrize(("url", "words"), [

@@ -6,6 +6,8 @@
 const DAY_MS = 86_400_000;
 // A transaction that was first signed this shortly before a month belongs to the earlier one.
 const LOOK_BACK_MS = 3 * DAY_MS;
+// Instances that begin their logs within this time of the first one were set up with it.
+const NEW_FLEET_MS = 3_600_000;
 // Each page is 1 MiB of a log.
 const MOST_LOG_PAGES = 32;
 // The timer reads a month again only if that is cheap.
@@ -78,9 +80,28 @@ async function readLog(log, month) {
   return cursors.length && oldest >= month.since ? { ...found, reached: oldest } : found;
 }
 
+// The copies of files that no instance has any more, as logs of their own.
+const copiesIn = (logs) => logs.flatMap((log) => asObjects(log.copies, 256).map((copy) =>
+  ({ peer: copy.copy_of, gateway: log.gateway, cursors: [copy.cursor], ends: asNumber(copy.ends_ms) ?? 0 })));
+
+const nameOfLog = (log) => (asText(log.peer) ? `the instance ${shortened(asText(log.peer), 100)}` : "this instance");
+
+// A copy can lack the last seconds of its log. Without one, an instance with a new disk looks like a new instance.
+function gapsOfLostLogs(logs, copies, month) {
+  const ends = [...groupsBy(copies, nameOfLog)].map(([name, all]) => [name, Math.max(...all.map(({ ends }) => ends))]);
+  const first = Math.min(...logs.map((log) => asNumber(log.begins_ms) ?? Infinity));
+  const isLate = ({ begins_ms: time }) => time > Math.max(month.since, first + NEW_FLEET_MS) && time < month.until;
+  return [
+    ...ends.filter(([, end]) => end >= month.since && end < month.until).map(([name, end]) =>
+      `A log of ${name} exists only as a copy, which ends at ${moment(end)}.`),
+    ...(copies.length ? [] : logs.filter(isLate)).map((log) =>
+      `The log of ${nameOfLog(log)} begins at ${moment(log.begins_ms)}, and no copy of an earlier one exists.`),
+  ];
+}
+
 // Whatever may be missing, as sentences.
 function gapsOfLog(log, { hasFailed, hasGaps, reached }) {
-  const name = asText(log.peer) ? `the instance ${shortened(asText(log.peer), 100)}` : "this instance";
+  const name = nameOfLog(log);
   return [
     hasFailed && `The log of ${name} could not be read.`,
     hasGaps && `The log of ${name} has entries that could not be read.`,
@@ -147,14 +168,16 @@ async function loadMonth(name, isAsked) {
   const [logs, source] = [asObjects(period.logs, 256), JSON.stringify(period)];
   if (last?.source === source && !last.gaps.length) return last;
 
-  const read = await Promise.all(logs.map((log) => readLog(log, month)));
+  const copies = copiesIn(logs);
+  const read = await Promise.all([...logs, ...copies].map((log) => readLog(log, month)));
   const all = joinSignatures(read.flatMap((each) => each.signatures));
   markDoubts(all);
   lastMonth = {
     month, source, pages: Math.max(0, ...read.map((each) => each.pages)),
     payments: all.filter(({ time }) => time >= month.since && time < month.until).reverse(),
-    gaps: logs.flatMap((log, place) => gapsOfLog(log, read[place])),
-    begins: Math.min(...logs.map((log) => asNumber(log.begins_ms) ?? Infinity)),
+    gaps: [...new Set([...logs, ...copies].flatMap((log, place) => gapsOfLog(log, read[place]))),
+      ...gapsOfLostLogs(logs, copies, month)],
+    begins: copies.length ? Infinity : Math.min(...logs.map((log) => asNumber(log.begins_ms) ?? Infinity)),
   };
   return lastMonth;
 }

@@ -138,7 +138,10 @@ class Card {
       const answer = await call(path, { request: this.approval.id, ...fields, ...signed });
       remember(OWN_NAME, signed.name, true);
       this.show({ approval: this.approval, ...readProgress(answer) });
-      this.tell("good", done, foreign(signed.name), ".");
+      const [peers, stored] = [asNumber(answer.peers) ?? 0, asNumber(answer.stored_by_peers) ?? 0];
+      this.tell(stored < peers ? "bad" : "good", done, foreign(signed.name), stored < peers
+        ? `, but only ${stored} of ${peers} other gateways stored that. The rest can still sign until they catch up.`
+        : ".");
       this.element.dispatchEvent(new Event("decided", { bubbles: true }));
     } catch (error) {
       this.tell("bad", sentence(error));

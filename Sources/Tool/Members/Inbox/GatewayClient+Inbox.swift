@@ -10,6 +10,13 @@ package import Quorum
 package import Session
 package import TextFormats
 
+/// What a gateway says after an approval or a rejection.
+package struct InboxDecision: Sendable {
+    package let entry: InboxEntry
+    /// For a rejection in a fleet: how many peers the gateway has, and how many of them have stored it.
+    package let peers: (all: Int, stored: Int)?
+}
+
 extension GatewayClient {
     /// The entries of the inbox, unchecked.
     package func inbox() async throws(CommandFailure) -> [InboxEntry] {
@@ -21,10 +28,9 @@ extension GatewayClient {
     /// Signs a person's decision on an entry, and sends it.
     ///
     /// - Parameter reason: why they reject it; nil if they approve.
-    /// - Returns: the entry, as the gateway has it afterwards.
     package func decide(
         _ entry: InboxEntry, as person: OwnKey, rejectingFor reason: String?
-    ) async throws(CommandFailure) -> InboxEntry {
+    ) async throws(CommandFailure) -> InboxDecision {
         let text = entry.text.bytes
         let message = reason.map { ApprovalText.rejection(of: text, reason: $0) } ?? ApprovalText.approval(of: text)
         var object = JSONObject()
@@ -36,7 +42,10 @@ extension GatewayClient {
         if let refusal = GatewayRefusal(answer), let cause = Self.cause(of: refusal, for: person.alias) {
             throw .failed(cause, hint: refusal.hint ?? "Check --key and --as against renclave rules show.")
         }
-        return try answer.read(decision, from: address, InboxEntry.init)
+        return try answer.read(decision, from: address) { body throws(RequestError) in
+            let (all, stored) = reason == nil ? (nil, nil) : try (body[InboxCalls.peers], body[InboxCalls.storedByPeers])
+            return InboxDecision(entry: try InboxEntry(body), peers: all.map { ($0, stored ?? 0) })
+        }
     }
 
     /// The gateway speaks of fields, which this person has never seen.

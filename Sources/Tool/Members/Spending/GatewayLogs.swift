@@ -20,8 +20,30 @@ package struct GatewayLogs {
         fileprivate let file: String
         fileprivate let from: Int
         fileprivate let to: Int
+        /// nil from a gateway of an earlier release.
+        fileprivate let head: String?
+        fileprivate let copyOf: String?
     }
 
+    /// What one gateway has copied of one peer's log.
+    package struct Copy {
+        /// The peer's host and port.
+        let copyOf: String
+        /// The oldest first.
+        package fileprivate(set) var parts: [Part]
+
+        /// The peer, for messages.
+        package var peer: String { copyOf.cut(toScalars: 100).quoted }
+
+        /// Says how far a copy reaches.
+        package static func sentence(of peer: String, endingAt time: Int64) -> String {
+            "A log of \(peer) exists only as a copy, which ends at \(Moment(milliseconds: time).text). "
+                + "The last entries of that log may be missing."
+        }
+    }
+
+    /// The end of a line is a signature, which covers all lines before it.
+    private static let tailBytes = 128
     /// 16 GiB in pages of 256 KiB. It ends a gateway that never stops sending.
     private static let mostPages = 65_536
 
@@ -29,6 +51,10 @@ package struct GatewayLogs {
     package private(set) var parts: [Part] = []
     /// A sentence for each instance without a log.
     package private(set) var missing: [String] = []
+    /// The peers that did not respond, by their sentences in ``missing``.
+    private(set) var silentPeers: [String: String] = [:]
+    /// Also those whose originals are among ``parts``.
+    package private(set) var copies: [Copy] = []
     /// Whether the gateway finds peers by name, so that its list may lack an instance.
     let hasNamedPeers: Bool
     private let client: GatewayClient
@@ -37,6 +63,11 @@ package struct GatewayLogs {
     /// - Parameter since: in milliseconds since 1970.
     package init(since: Int64, at client: GatewayClient) async throws {
         self.client = client
+        // First, so that no copy is ahead of its original. An earlier release has no copies.
+        let listed = try await client.call(AuditCalls.copies, option: true, value: "\(since)")
+        let copied = listed.status != 200 ? [] : try listed.read(AuditCalls.copies, from: client.address) {
+            body throws(RequestError) in try body[AuditCalls.logs]
+        }
         let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
         guard answer.status != 404 else { throw CommandFailure.failed("The gateway is too old to serve them.") }
         let (logs, isByName) = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
@@ -44,44 +75,84 @@ package struct GatewayLogs {
         }
         hasNamedPeers = isByName == true
         for log in logs {
-            let (peer, files) = (try log[AuditCalls.Log.keys.peer], try log[AuditCalls.Log.keys.files])
-            let instance = peer?.cut(toScalars: 100).quoted ?? client.address.text
+            let (peer, files) = (try log[AuditCalls.Log.keys.peer], try parts(in: log))
             if try log[AuditCalls.Log.keys.gateway] == nil {
-                missing.append("The peer \(instance) did not send its log.")
+                let sentence = "The peer \(instance(peer)) did not send its log."
+                missing.append(sentence)
+                silentPeers[sentence] = peer
             } else if files.isEmpty {
-                missing.append("The instance \(instance) keeps no audit log.")
+                missing.append("The instance \(instance(peer)) keeps no audit log.")
             }
-            let keys = AuditCalls.Part.keys
-            parts += try files.map { part in
-                try Part(
-                    source: part[keys.name].cut(toScalars: 100).quoted + " at \(instance)", instance: instance,
-                    start: part[keys.start].map { Array($0.utf8) }, peer: peer, file: part[keys.file],
-                    from: part[keys.from],
-                    to: part[keys.to])
-            }
+            parts += files
         }
+        for log in copied {
+            let byPeer = Dictionary(grouping: try parts(in: log)) { $0.copyOf ?? "" }
+            copies += byPeer.sorted { $0.key < $1.key }.map(Copy.init)
+        }
+    }
+
+    private func instance(_ peer: String?) -> String { peer?.cut(toScalars: 100).quoted ?? client.address.text }
+
+    private func parts(in log: JSONBody) throws -> [Part] {
+        let (keys, peer) = (AuditCalls.Part.keys, try log[AuditCalls.Log.keys.peer])
+        return try log[AuditCalls.Log.keys.files].map { part in
+            let (name, copyOf) = try (part[keys.name].cut(toScalars: 100).quoted, part[keys.copyOf])
+            let file = copyOf.map { "the copy \(name) of \($0.cut(toScalars: 100).quoted)" } ?? name
+            return try Part(
+                source: "\(file) at \(instance(peer))", instance: instance(peer),
+                start: part[keys.start].map { Array($0.utf8) }, peer: peer, file: part[keys.file],
+                from: part[keys.from], to: part[keys.to], head: part[keys.head], copyOf: copyOf)
+        }
+    }
+
+    /// The copies that have lines which no instance's own log has.
+    package mutating func copiesOfLostLogs() async -> [Copy] {
+        var lost: [Copy] = []
+        for var copy in copies {
+            while let last = copy.parts.last, await hasOriginal(of: last) { copy.parts.removeLast() }
+            if !copy.parts.isEmpty { lost.append(copy) }
+        }
+        return lost
+    }
+
+    private mutating func hasOriginal(of copy: Part) async -> Bool {
+        let end = max(0, copy.to - Self.tailBytes)..<max(0, copy.to)
+        for file in parts where file.to >= copy.to && (file.head == nil || file.head == copy.head) {
+            guard let tail = try? await bytes(end, of: copy) else { return false }
+            if (try? await bytes(end, of: file)) == tail { return true }
+        }
+        return false
+    }
+
+    private mutating func bytes(_ range: Range<Int>, of part: Part) async throws -> [UInt8] {
+        range.isEmpty ? [] : try await page(of: part, from: range.lowerBound, to: range.upperBound).bytes
     }
 
     /// Passes on the part in pages of whole lines.
     package mutating func fetch(_ part: Part, _ take: ([UInt8]) async throws -> Void) async throws {
-        let keys = AuditCalls.Part.keys
         var offset = part.from
         while offset < part.to {
-            var request = JSONObject()
-            request.write(AuditCalls.Log.keys.peer, part.peer)
-            request.write(keys.file, part.file)
-            request.write(keys.from, offset)
-            request.write(keys.to, part.to)
-            let answer = try await client.call(AuditCalls.lines, request.finished())
-            let (page, next) = try answer.read(AuditCalls.lines, from: client.address) { body throws(RequestError) in
-                (Array(try body[AuditCalls.page].utf8), try body[AuditCalls.next])
-            }
-            pageCount += 1
-            guard next > offset, !page.isEmpty, pageCount <= Self.mostPages else {
-                throw answer.notUnderstood(from: client.address)
-            }
-            try await take(page)
+            let (bytes, next) = try await page(of: part, from: offset, to: part.to)
+            try await take(bytes)
             offset = next
         }
+    }
+
+    private mutating func page(of part: Part, from: Int, to: Int) async throws -> (bytes: [UInt8], next: Int) {
+        let keys = AuditCalls.Part.keys
+        var request = JSONObject()
+        request.write(AuditCalls.Log.keys.peer, part.peer)
+        request.write(keys.file, part.file)
+        request.write(keys.from, from)
+        request.write(keys.to, to)
+        let answer = try await client.call(AuditCalls.lines, request.finished())
+        let (page, next) = try answer.read(AuditCalls.lines, from: client.address) { body throws(RequestError) in
+            (Array(try body[AuditCalls.page].utf8), try body[AuditCalls.next])
+        }
+        pageCount += 1
+        guard next > from, !page.isEmpty, pageCount <= Self.mostPages else {
+            throw answer.notUnderstood(from: client.address)
+        }
+        return (page, next)
     }
 }

@@ -73,6 +73,12 @@ package struct LoggedFigures: Sendable {
     package var missing: [String] = []
     /// The signs that a log is lost. Each is a sentence.
     package internal(set) var doubts: [String] = []
+    /// The logs of which only a copy is left, which may lack their end. Each is a sentence.
+    package internal(set) var cutCopies: [String] = []
+    /// The copies that were not counted. Each is a sentence.
+    package internal(set) var unusableCopies: [String] = []
+    /// Those of ``missing`` and ``doubts`` for which no copy stands in.
+    package internal(set) var gapsBesideCopies: [String] = []
     /// The time of the earliest entry about a grant.
     var firstGrantAt: Int64?
     private var sources: [String: (first: Int64, last: Int64)] = [:]
@@ -89,15 +95,15 @@ package struct LoggedFigures: Sendable {
 
     /// An instance with a new disk looks like a new instance. So a log must begin before the window, or before any
     /// budget could be spent.
-    mutating func noteDoubt(about instance: String, withSources names: [String]) {
-        let advice = "If that instance had an earlier log, its payments are not counted."
+    func doubt(about instance: String, withSources names: [String]) -> String? {
+        let advice = "If that instance had an earlier log, its payments count only as far as a copy has them."
         guard let first = names.compactMap({ sources[$0]?.first }).min() else {
-            return doubts.append("The log at \(instance) has no verified entry. \(advice)")
+            return "The log at \(instance) has no verified entry. \(advice)"
         }
-        if first < since { return }
+        if first < since { return nil }
         let isFleetNew = sources.values.allSatisfy { $0.first >= since }
-        if isFleetNew, let firstGrantAt, first <= firstGrantAt { return }
-        doubts.append("The log at \(instance) begins only at \(Moment(milliseconds: first).text). \(advice)")
+        if isFleetNew, let firstGrantAt, first <= firstGrantAt { return nil }
+        return "The log at \(instance) begins only at \(Moment(milliseconds: first).text). \(advice)"
     }
 
     /// Why these figures cannot be used; nil if they can.

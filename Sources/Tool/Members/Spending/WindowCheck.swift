@@ -135,6 +135,18 @@ struct WindowCheck {
         return gaps + ["These logs lack payments that you counted when you last approved a grant."]
     }
 
+    /// The times of the last entries of these copies that no other entry follows, and that no log itself has.
+    func openEnds(of sources: Set<String>, amongCopies all: Set<String>) -> [Int64] {
+        stretches.filter { stretch in
+            let end = stretch.last.receipt
+            return sources.contains(stretch.source) && !stretches.contains { other in
+                let last = other.last.receipt
+                if last == end, !all.contains(other.source) { return true }
+                return other.first.previous == end.hash || last.run == end.run && last.number > end.number
+            }
+        }.map(\.last.event.time)
+    }
+
     private func flawOfSignature(_ stretch: Stretch) -> String? {
         let (receipt, place) = (stretch.last.receipt, "The entry \(stretch.last.receipt.name) of \(stretch.source)")
         guard stretch.last.hasSignature else { return "\(place) is covered by no signature: its batch is not whole." }

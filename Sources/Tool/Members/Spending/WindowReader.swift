@@ -3,6 +3,7 @@
 
 import AuditReader
 import Contract
+import GatewayAPI
 package import GatewayAccess
 import Protocol
 package import Session
@@ -14,6 +15,10 @@ package struct WindowReader {
     private var missing: [String] = []
     /// The names of the fetched files, by instance.
     private var sources: [String: [String]] = [:]
+    /// The names of the files of copies that were read, by the host and port of their peer.
+    private var copies: [String: Set<String>] = [:]
+    private var unusableCopies: [String] = []
+    private var silentPeers: [String: String] = [:]
     private let lastGrant: LastGrant
     /// Whether the gateway finds peers by name, so that its list may lack an instance.
     private var hasNamedPeers = false
@@ -29,11 +34,24 @@ package struct WindowReader {
     package var figures: LoggedFigures {
         var figures = check.figures
         figures.missing = missing
+        figures.unusableCopies = unusableCopies
         guard figures.flaws.isEmpty else { return figures }
-        if hasNamedPeers { figures.doubts += check.signsOfMissingLogs(after: lastGrant) }
-        for (instance, names) in sources.sorted(by: { $0.key < $1.key }) {
-            figures.noteDoubt(about: instance, withSources: names)
+        let signs = check.signsOfMissingLogs(after: lastGrant)
+        let late = sources.sorted { $0.key < $1.key }.compactMap { figures.doubt(about: $0.key, withSources: $0.value) }
+        figures.doubts = (hasNamedPeers ? signs : []) + late
+        var uncopied = missing
+        for (peer, files) in copies.sorted(by: { $0.key < $1.key }) {
+            let silent = missing.first { silentPeers[$0].map { AuditCalls.names($0, peer) } == true }
+            let open = check.openEnds(of: files, amongCopies: Set(copies.values.joined()))
+            // The end of a log that was lost before the window no longer matters.
+            let ends = Set(open).filter { $0 >= check.since || silent != nil }.sorted()
+            let name = peer.cut(toScalars: 100).quoted
+            figures.cutCopies += ends.map { GatewayLogs.Copy.sentence(of: name, endingAt: $0) }
+            if !ends.isEmpty { uncopied.removeAll { $0 == silent } }
         }
+        // A new disk makes a log begin late. Only holders spend, so the copies must then show each of them.
+        let doubts = figures.cutCopies.isEmpty || late.isEmpty ? figures.doubts : signs
+        figures.gapsBesideCopies = uncopied + doubts
         return figures
     }
 
@@ -63,13 +81,34 @@ package struct WindowReader {
         var logs = try await GatewayLogs(since: since, at: client)
         hasNamedPeers = logs.hasNamedPeers
         missing += logs.missing
+        silentPeers = logs.silentPeers
         for part in logs.parts {
             sources[part.instance, default: []].append(part.source)
-            check.begin(part.source, start: part.start)
-            try await logs.fetch(part) { page in
-                for line in page.split(separator: UInt8(ascii: "\n")) { try await check.take(Array(line)) }
-            }
-            try await check.end()
+            try await read(part, from: &logs)
         }
+        for copy in await logs.copiesOfLostLogs() { await read(copy, from: &logs) }
+    }
+
+    private mutating func read(_ part: GatewayLogs.Part, from logs: inout GatewayLogs) async throws {
+        check.begin(part.source, start: part.start)
+        try await logs.fetch(part) { page in
+            for line in page.split(separator: UInt8(ascii: "\n")) { try await check.take(Array(line)) }
+        }
+        try await check.end()
+    }
+
+    /// A copy with a flaw is left out, so that it can't spoil the figures of the others.
+    private mutating func read(_ copy: GatewayLogs.Copy, from logs: inout GatewayLogs) async {
+        let (before, known) = (check, check.figures.flaws)
+        var flaw: String?
+        do {
+            for part in copy.parts { try await read(part, from: &logs) }
+            flaw = check.figures.flaws.first { !known.contains($0) }
+        } catch {
+            flaw = (error as? CommandFailure)?.sentence ?? "Its response is invalid."
+        }
+        guard let flaw else { return copies[copy.copyOf, default: []].formUnion(copy.parts.map(\.source)) }
+        check = before
+        unusableCopies.append("A copy of the log of \(copy.peer) is left out. \(flaw)")
     }
 }

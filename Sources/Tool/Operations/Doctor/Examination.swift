@@ -48,6 +48,7 @@ package struct Examination {
         let tokens = responds ? await tokens(setup) : .noResponse
         let (rules, limits) = await rulesAndLimits()
         let grant = await grant()
+        let copies = if let setup { await copies(setup) } else { unknown }
         return [
             ("ready", readiness(server)), ("level", level),
             ("tpm", onServer(server?.tpm(unlocksItself: enclave?.machine?.autoUnlock == true))),
@@ -55,7 +56,7 @@ package struct Examination {
             ("tls", tls(setup) ?? unknown), ("tokens", tokens), ("audit", setup?.audit.reported() ?? unknown),
             ("disk", setup?.disk.reported() ?? unknown), ("state", onServer(state)),
             ("webhook", setup?.webhook.reported() ?? unknown), ("rules", rules), ("limits", limits), ("grant", grant),
-            ("drill", drill),
+            ("drill", drill), ("copies", copies),
         ]
     }
 

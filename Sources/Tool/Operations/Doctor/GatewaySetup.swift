@@ -20,6 +20,8 @@ struct GatewaySetup {
     let certificateEnd: Int64?
     let needsClientCertificate: Bool
     let tokens: Int64?
+    /// nil from a gateway of an earlier release.
+    let copiedPeers: Int64?
     private let isAuditWritable: Bool?
     private let freeBytes: Int64?
     private let delivery: String?
@@ -43,6 +45,7 @@ struct GatewaySetup {
         certificateEnd = try body[keys.certificateEnd]
         needsClientCertificate = try body[keys.needsClientCertificate]
         tokens = try body[keys.tokens]
+        copiedPeers = try body[keys.copiedPeers]
         isAuditWritable = try body[keys.isAuditWritable]
         freeBytes = try body[keys.auditFreeBytes]
         delivery = try body[keys.webhook]

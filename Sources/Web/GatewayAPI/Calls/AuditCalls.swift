@@ -17,6 +17,8 @@ package enum AuditCalls {
             "start", Text().optional, "An earlier line of the file, with the attestation of the run at `from`.")
         package let from = Field("from", Whole<Int>(), "The offset of the first line.")
         package let to = Field("to", Whole<Int>(), "The offset after the last line.")
+        package let head = Field("head", Text(1...64).optional, "Equal for a file and its copies.")
+        package let copyOf = Field("copy_of", Text(1...512).optional, "For a copy: the host and port of its peer.")
     }
 
     /// The files of one instance.
@@ -43,6 +45,18 @@ package enum AuditCalls {
         answer: .object(Fields([logs, namedPeers])), access: .gateway, reasons: [.outOfRange],
         roles: [.member, .peer], needsEntry: false)
 
+    /// `GET /audit/copies`.
+    package static let copies = Call(
+        .get, "/audit/copies", "Lists the copies that the gateways keep of each other's audit logs.",
+        option: ("since_ms", "Milliseconds since 1970. The default is 0."),
+        answer: .object(Fields([logs, namedPeers])), access: .gateway, reasons: [.outOfRange],
+        roles: [.member, .peer], needsEntry: false)
+
+    /// Whether a `peer` of a log is the `copy_of` of a copy.
+    package static func names(_ peer: String, _ copyOf: String) -> Bool {
+        peer.prefix { $0 != " " }.hasSuffix("//\(copyOf)")
+    }
+
     /// One page of a file.
     package static let page = Field("lines", Text(), "Whole lines, up to 256 KiB.")
     /// Where the next page begins.
@@ -50,7 +64,7 @@ package enum AuditCalls {
 
     /// `POST /audit/lines`.
     package static let lines = Call(
-        .post, "/audit/lines", "Gives lines of a file that `GET /audit/files` has listed.",
+        .post, "/audit/lines", "Gives lines of a file that `GET /audit/files` or `/audit/copies` has listed.",
         body: .required(Fields([Log.keys.peer, Part.keys.file, Part.keys.from, Part.keys.to])), sample: "@part.json",
         answer: .object(Fields([page, next])), access: .gateway, reasons: [.outOfRange, .auditUnavailable],
         roles: [.member, .peer], needsEntry: false)

@@ -18,6 +18,8 @@ package struct InstallationReport: FieldSet {
         "audit_writable", Truth().optional, "With `AUDIT_FILE`: whether the log can be written.")
     package let auditFreeBytes = Field(
         "audit_free_bytes", Whole<Int64>().optional, "The free space on the log's disk, if the system tells it.")
+    package let copiedPeers = Field(
+        "copied_peers", Whole<Int64>().optional, "How many peers' audit logs have a current copy here.")
     package let webhook = Field(
         "webhook", Word(of: Delivery.self).optional,
         "With `WEBHOOK_URL`: `untried` since the gateway started, or whether the last attempt `succeeded` or `failed`.")

@@ -24,6 +24,20 @@ package enum PeriodCalls {
             "begins_ms", Whole<Int64>().optional, "The time of its oldest entry. Absent if it has none.")
         package let cursors = Field(
             "cursors", List(Text(1...256)), "The first page of each file that the period is in, the newest first.")
+        package let heads = Field("heads", List(Text(1...64)).optional, "For a peer: the `head` of each of its files.")
+        package let copies = Field(
+            "copies", List(Object(Copy.keys)).optional, "Its copies of files that no listed instance has any more.")
+    }
+
+    /// A copy of a file of a peer's log.
+    package struct Copy: FieldSet {
+        /// The fields.
+        package static let keys = Copy()
+
+        package let copyOf = AuditCalls.Part.keys.copyOf.required()
+        package let head = AuditCalls.Part.keys.head
+        package let ends = Field("ends_ms", Whole<Int64>().optional, "The time of its last entry.")
+        package let cursor = Field("cursor", Text(1...256), "Its first page.")
     }
 
     /// The logs of a fleet.

@@ -7,6 +7,14 @@ extension InboxCalls {
     /// The entries.
     package static let entries = Field("requests", List(Object(InboxEntry.fields)), "The oldest first.")
 
+    /// How many other gateways the fleet has.
+    package static let peers = Field("peers", Whole<Int>().optional, "How many peers it was sent to, if there are any.")
+    /// How many of them have a rejection.
+    package static let storedByPeers = Field(
+        "stored_by_peers", Whole<Int>().optional, "How many of them have stored it. The others get it when they return.")
+    /// Tells a gateway that it has called itself.
+    package static let gateway = Field("gateway", Text(1...64), "Tells gateways apart.")
+
     private static let reasons: [Reason] = [
         .wrongState, .rulesRequired, .unknownRequest, .requestClosed, .unknownMember, .badApproval,
     ]
@@ -27,11 +35,18 @@ extension InboxCalls {
     package static let reject = Call(
         .post, "/inbox/reject", "Rejects an operation, so that its caller gets `rejected`.",
         body: .required(Fields([request, reason] + signature)), sample: "@rejection.json",
-        answer: .object(InboxEntry.fields), reasons: reasons, roles: [.approver, .member], needsEntry: false)
+        answer: .object(Fields(InboxEntry.fields.all + [peers, storedByPeers])), reasons: reasons,
+        roles: [.approver, .member], needsEntry: false)
 
     /// `POST /inbox/copy`.
     package static let copy = Call(
         .post, "/inbox/copy", "Takes a peer's copy of an entry, so that it outlives that peer.",
         body: .required(InboxEntry.fields), sample: "@entry.json", answer: .object(.none), access: .gateway,
         roles: [.peer], needsEntry: false)
+
+    /// `POST /inbox/copies`.
+    package static let copies = Call(
+        .post, "/inbox/copies", "Stores a peer's copies of several entries, with one write.",
+        body: .required(Fields([entries])), sample: "@entries.json", answer: .object(Fields([gateway])),
+        access: .gateway, roles: [.peer], needsEntry: false)
 }

@@ -96,7 +96,7 @@ struct InboxApproveCommand: ToolCommand {
             ? try decision.member.read(for: manifest.manifestSet, in: session)
             : try await decision.person(under: manifest, in: session)
         try Confirmation.ask(RecipientOptions.question(for: receiver), isGiven: decision.yes, in: session)
-        let after = try await decision.send(entry, as: person, rejectingFor: nil, in: session)
+        let after = try await decision.send(entry, as: person, rejectingFor: nil, in: session).entry
         let next = after.state == .approved ? " The caller gets its answer when it asks again." : ""
         try session.output.lines([
             "Approved as \(person.alias.quoted). It has \(after.count()) of \(entry.text.needed) approvals.\(next)"
@@ -157,9 +157,16 @@ struct InboxRejectCommand: ToolCommand {
         try decision.show(entry, under: manifest, in: session)
         let person = try await decision.person(under: manifest, in: session)
         try Confirmation.ask("Reject this?", isGiven: decision.yes, in: session)
-        _ = try await decision.send(entry, as: person, rejectingFor: reason, in: session)
+        let peers = try await decision.send(entry, as: person, rejectingFor: reason, in: session).peers
         try session.output.lines(["Rejected as \(person.alias.quoted). The caller gets your reason when it asks again."]
         )
+        guard let peers else { return }
+        let count = "\(peers.stored) of \(peers.all) \(peers.all == 1 ? "peer" : "peers") stored the rejection."
+        guard peers.stored < peers.all else { return session.output.remark(count) }
+        let risk = "The others get it when they return. If they can't reach a gateway that has it, they can still sign."
+        guard peers.stored == 0 else { return session.output.remark("Warning: \(count) \(risk)") }
+        throw CommandFailure.failed(
+            "\(count) \(risk)", hint: "Keep this gateway running until a peer is back. To be certain: renclave freeze")
     }
 }
 
@@ -218,7 +225,7 @@ struct InboxDecisionOptions: ParsableArguments {
 
     func send(
         _ entry: InboxEntry, as person: OwnKey, rejectingFor reason: String?, in session: CommandSession
-    ) async throws -> InboxEntry {
+    ) async throws -> InboxDecision {
         try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
             try await $0.decide(entry, as: person, rejectingFor: reason)
         }

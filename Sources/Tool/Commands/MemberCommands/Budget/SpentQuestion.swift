@@ -22,7 +22,13 @@ struct SpentOptions: ParsableArguments {
     @Flag(help: "Take what the budgets have spent from the audit logs of the gateway and its peers.")
     var spentFromGateway = false
 
-    var areGiven: Bool { spentFromGateway || !spent.isEmpty }
+    @Flag(
+        help: ArgumentHelp(
+            "Like --spent-from-gateway, but accept a peer's copy of a lost log. That can cost one more budget."))
+    var spentFromCopies = false
+
+    var usesGateway: Bool { spentFromGateway || spentFromCopies }
+    var areGiven: Bool { usesGateway || !spent.isEmpty }
 
     /// Says that figures come too late for a run that holds the grant.
     func remarkIfUnused(to output: CommandOutput) {
@@ -38,6 +44,8 @@ struct SpentQuestion {
         "To correct the counts of a grant, kill the enclave that holds it; a planned stop hands them over. "
         + "\(GrantOnServer.erasing). Then members run renclave unlock, and take the figures of the audit logs."
 
+    private static let priceOfCopy =
+        "Payments after the end of a copy are not counted, so this can cost one more budget."
     private static let tornEnd = "If a crash has torn the end of a file, cut a copy after its last signed line."
 
     let options: SpentOptions
@@ -81,10 +89,16 @@ struct SpentQuestion {
     private func named() async throws -> GrantTerms.Loss {
         var reader = try reader()
         for file in options.spent { try await reader.read(file: file) }
-        if options.spentFromGateway { await reader.fetch(from: exchange.address, in: session) }
+        if options.usesGateway { await reader.fetch(from: exchange.address, in: session) }
         let figures = reader.figures
         // A named file may stand for the log of a machine that is gone.
-        let gap = options.spent.isEmpty ? (figures.missing + figures.doubts).first : nil
+        let gaps = options.spentFromCopies ? figures.gapsBesideCopies : figures.missing + figures.doubts
+        let gap = options.spent.isEmpty ? gaps.first : nil
+        if let cut = figures.cutCopies.first, !options.spentFromCopies, options.spent.isEmpty {
+            throw CommandFailure.failed(
+                [gap, cut, Self.priceOfCopy].compactMap(\.self).joined(separator: " "),
+                hint: "To accept that, add --spent-from-copies. If the log itself is at hand, name it in --spent.")
+        }
         if let cause = gap ?? figures.obstacle {
             throw CommandFailure.failed(
                 cause,
@@ -105,7 +119,9 @@ struct SpentQuestion {
             show(figures)
             let words = answer(to: figures)
             let word = words.joined(separator: " ").lowercased()
-            if word == "yes", figures.obstacle == nil { return .logged(figures.charges) }
+            if word == Self.consent(to: figures), figures.obstacle == nil { return .logged(figures.charges) }
+            // The question is asked again, because a copy needs its own word.
+            if word == "yes", figures.obstacle == nil { continue }
             if ["", "no", "yes"].contains(word) { break }
             do {
                 var reader = fetched
@@ -122,8 +138,13 @@ struct SpentQuestion {
         return assumed
     }
 
+    private static func consent(to figures: LoggedFigures) -> String { figures.cutCopies.isEmpty ? "yes" : "copy" }
+
     private func answer(to figures: LoggedFigures) -> [String] {
-        if figures.obstacle == nil {
+        if figures.obstacle == nil, !figures.cutCopies.isEmpty {
+            output.remark("Do you accept the copy, although that can cost one more budget?")
+            output.prompt("Type copy, no, or the names of all further files: ")
+        } else if figures.obstacle == nil {
             let since = Moment(milliseconds: figures.since).text
             output.remark("Do these logs have all that any instance has signed since \(since)?")
             output.prompt("Type yes, no, or the names of all further files: ")
@@ -141,7 +162,8 @@ struct SpentQuestion {
     private func show(_ figures: LoggedFigures) {
         for line in figures.sourceLines { output.remark(line) }
         for sentence in figures.missing { output.remark("MISSING: \(sentence)") }
-        for sentence in figures.doubts { output.remark("Warning: \(sentence)") }
+        for sentence in figures.doubts + figures.unusableCopies { output.remark("Warning: \(sentence)") }
+        for sentence in figures.cutCopies { output.remark("CUT: \(sentence) \(Self.priceOfCopy)") }
         if let obstacle = figures.obstacle { return output.remark("These logs give no figures. \(obstacle)") }
         output.remark("Spent, \(GrantTerms.Loss.logged(figures.charges).words).")
         output.remark(

@@ -64,7 +64,7 @@ struct AuditShowCommand: ToolCommand {
             try json || csv ? session.output.remark(Self.periodNotice) : session.output.lines([Self.periodNotice])
         }
         let period = PeriodSelection(since: filter.since?.milliseconds, until: filter.until?.milliseconds)
-        _ = try await log.read(follows: follows, period: periodOnly ? period : nil, in: session) { line in
+        let (_, gaps) = try await log.read(follows: follows, period: periodOnly ? period : nil, in: session) { line in
             if let flaw = line.flaw {
                 first = first ?? flaw
                 let mark = "FLAW: \(flaw.sentence)"
@@ -91,7 +91,9 @@ struct AuditShowCommand: ToolCommand {
         }
         if payments { try book.show(filter, asCSV: csv, on: session.output) }
         if !json, !totals.rows.isEmpty { try session.output.lines(["", "Totals"] + LabelledLines(totals.rows).lines) }
+        for mark in gaps.marks { try json || csv ? session.output.remark(mark) : session.output.lines([mark]) }
         if let first { throw first }
+        try gaps.requireAllInstances()
         return .done
     }
 
@@ -129,6 +131,7 @@ struct AuditFollowCommand: ToolCommand {
 
     func validate() throws {
         guard !showing.payments else { throw ValidationError("--payments needs the end of the log. Use audit show.") }
+        guard !showing.log.files.isEmpty else { throw ValidationError("Name the file to follow.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {

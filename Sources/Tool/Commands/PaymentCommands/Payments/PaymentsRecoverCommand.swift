@@ -38,6 +38,8 @@ struct PaymentsRecoverCommand: ToolCommand {
 
     @OptionGroup var signer: SignerAccessOptions
 
+    private static let mostFlaws = 8
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         // The first call stops the signer, so mistakes in the command line must show before it.
         guard try !signer.access.own.manifests(in: session).isEmpty else { throw QuorumOptions.missing }
@@ -113,11 +115,16 @@ struct PaymentsRecoverCommand: ToolCommand {
             }
             var reader = AuditLogReader(attestation, expecting: heads)
             func take(_ line: AuditLine) throws {
-                if let flaw = line.flaw { throw flaw }
+                if let flaw = line.flaw {
+                    // Another copy may be whole.
+                    guard line.isOfCopy else { throw flaw }
+                    if gaps.count < Self.mostFlaws { gaps.append(flaw.sentence) }
+                }
                 if let entry = line.entry { log.add(entry) }
             }
             if files.isEmpty {
-                gaps += try await reader.read(from: gateway, take)
+                let found = try await reader.read(from: gateway, take)
+                gaps += found.all
             } else {
                 for path in files { try await reader.read(file: path, take) }
             }

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Glibc
+import ProcessStart
+
+/// The copies of one peer's audit log, in `AUDIT_FILE.copies/HOST:PORT`. Each file has the first bytes of one of the
+/// peer's files, unverified, and only ever grows. All of it blocks, and all pointers are valid during the calls.
+///
+/// The sandbox forbids creating and removing files. So old copies are removed when the gateway starts, and a few empty
+/// files are opened then for the peer's next ones.
+struct CopyFolder: Sendable {
+    /// A file that can still grow.
+    struct Copy: Sendable {
+        let name: String
+        fileprivate let descriptor: Int32
+        fileprivate(set) var size: Int
+
+        var head: [UInt8] { Array(0..<min(size, LogFile.headBytes), ofFile: descriptor) }
+        var tail: [UInt8] { Array(max(0, size - CopyFolder.tailBytes)..<size, ofFile: descriptor) }
+    }
+
+    /// Why no more is copied; each follows "because".
+    enum Obstacle: Error, Equatable {
+        case quota
+        case noEmptyFile
+        case disk(String)
+
+        var words: String {
+            switch self {
+            case .quota: "its copies have reached AUDIT_COPY_QUOTA_MB; raise that, or restart to remove old copies"
+            case .noEmptyFile: "it has begun too many files since this gateway started; restart this gateway"
+            case .disk(let cause): cause
+            }
+        }
+    }
+
+    private struct Found {
+        let name: String
+        let size: Int
+        let changedAt: Int64
+    }
+
+    static let suffix = ".copies"
+    /// The end of a line is a signature or a hash, which covers all lines before it.
+    static let tailBytes = 128
+    private static let emptyFiles = 8
+    private static let mostOpenCopies = 16
+    /// A peer always lists its present file and the one before, so these two would be copied again.
+    private static let keptCopies = 2
+
+    let peer: PeerAddress
+    private(set) var copies: [Copy] = []
+    /// The names of the files that were removed at the start.
+    private(set) var removed: [String] = []
+    /// When a copy last grew before the start, in milliseconds since 1970.
+    let changedAt: Int64?
+    /// What is left of the quota.
+    private var room: Int
+
+    /// Removes the oldest copies until they take half of the quota. If the folder can't be written, it has no files.
+    init(of peer: PeerAddress, beside auditFile: String, quota: Int) {
+        self.peer = peer
+        let folder = "\(auditFile)\(Self.suffix)/\(peer.authority)"
+        for path in [auditFile + Self.suffix, folder] { unsafe mkdir(path, 0o750) }
+        let all = LogFile.names(in: folder).compactMap { Self.found($0, in: folder) }
+        var used = all.filter { $0.size > 0 }.sorted { ($0.changedAt, $0.name) < ($1.changedAt, $1.name) }[...]
+        changedAt = used.last?.changedAt
+        while used.count > Self.keptCopies, used.map(\.size).reduce(0, +) > quota / 2, let oldest = used.first,
+            unsafe unlink("\(folder)/\(oldest.name)") == 0
+        {
+            removed.append(used.removeFirst().name)
+        }
+        room = quota - used.map(\.size).reduce(0, +)
+        let last = all.compactMap { Self.number(in: $0.name) }.max() ?? 0
+        let empty = all.filter { $0.size == 0 }.map(\.name) + (1...Self.emptyFiles).map { Self.name(last + $0) }
+        let names = used.suffix(Self.mostOpenCopies).map(\.name) + empty.prefix(Self.emptyFiles)
+        copies = names.compactMap { Self.opened($0, in: folder) }
+    }
+
+    private static func name(_ number: Int) -> String {
+        String(repeating: "0", count: max(0, 6 - "\(number)".count)) + "\(number).jsonl"
+    }
+
+    private static func number(in name: String) -> Int? {
+        name.hasSuffix(".jsonl") ? UInt32(name.dropLast(".jsonl".count)).map(Int.init) : nil
+    }
+
+    private static func found(_ name: String, in folder: String) -> Found? {
+        var status = stat()
+        guard number(in: name) != nil, unsafe lstat("\(folder)/\(name)", &status) == 0,
+            status.st_mode & S_IFMT == S_IFREG
+        else { return nil }
+        return Found(name: name, size: status.st_size, changedAt: Int64(status.st_mtim.tv_sec) &* 1000)
+    }
+
+    /// The next bytes overwrite half a line that a crash has left.
+    private static func opened(_ name: String, in folder: String) -> Copy? {
+        let descriptor = unsafe open("\(folder)/\(name)", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o640)
+        guard descriptor >= 0 else { return nil }
+        let size = max(0, lseek(descriptor, 0, SEEK_END))
+        let end = [UInt8](max(0, size - LogFile.lineBytes)..<size, ofFile: descriptor)
+        let torn = end.lastIndex(of: UInt8(ascii: "\n")).map { end.count - $0 - 1 } ?? 0
+        return Copy(name: name, descriptor: descriptor, size: size - torn)
+    }
+
+    /// The place of an empty file among ``copies``.
+    func emptyPlace() throws(Obstacle) -> Int {
+        guard !copies.isEmpty else { throw .disk("no file can be created beside AUDIT_FILE") }
+        guard let place = copies.firstIndex(where: { $0.size == 0 }) else { throw .noEmptyFile }
+        return place
+    }
+
+    /// Appends bytes, and flushes them.
+    mutating func append(_ bytes: [UInt8], at place: Int) throws(Obstacle) {
+        let copy = copies[place]
+        guard bytes.count <= room else { throw .quota }
+        guard Self.hasSpace(beside: copy.descriptor) else { throw .disk("this gateway's disk is nearly full") }
+        errno = ENOSPC
+        guard unsafe pwrite(copy.descriptor, bytes, bytes.count, copy.size) == bytes.count,
+            fdatasync(copy.descriptor) == 0
+        else { throw .disk("its copy cannot be written: \(SystemError(errno))") }
+        copies[place].size += bytes.count
+        room -= bytes.count
+    }
+
+    /// A full disk stops signing. So copies leave a tenth of it, up to 1 GiB, to this gateway's own log.
+    private static func hasSpace(beside descriptor: Int32) -> Bool {
+        var status = statvfs()
+        guard unsafe fstatvfs(descriptor, &status) == 0, status.f_blocks > 0 else { return true }
+        let reserve = min(max(status.f_blocks * status.f_frsize / 10, 16 << 20), 1 << 30)
+        return status.f_bavail * status.f_frsize > reserve
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import GatewayAccess
+import Members
+import Quorum
+import Session
+
+// The parts of an installation that one lost machine would take with it.
+
+extension Examination {
+    private static let journalsOfUnits = "/var/lib/renclave-signer"
+
+    func copies(_ setup: GatewaySetup) async -> Finding {
+        var singles: [String] = []
+        let runs = try? await client.runs(of: manifest?.quorumKey).count
+        if runs == 1 { singles.append("Only this enclave has the key, so payments stop with it.") }
+        if setup.copiedPeers == 0 {
+            singles.append("This gateway shares audit logs with no peer, so its log may be on this disk alone.")
+        }
+        singles += journalFiles.map { "The signer's journal \($0.quoted) is on this disk alone." }
+        guard singles.isEmpty else {
+            return .warning(singles.joined(separator: " "), cure: "See docs/operating/machine-loss.md.").reported()
+        }
+        guard let runs, let copied = setup.copiedPeers else {
+            return .unchecked("The gateway does not report its peers.", cure: "Update it, and use a member's token.")
+        }
+        return .ok("Enclaves with the key: \(runs). Peers whose audit log has a current copy here: \(copied).")
+            .reported()
+    }
+
+    /// Those of this user, and of the packages' units.
+    private var journalFiles: [String] {
+        let own = session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
+        let named = session.environment("RENCLAVE_SIGNER_STATE")
+        let units = Directory.files(in: Self.journalsOfUnits).map { Directory.path(of: $0, in: Self.journalsOfUnits) }
+        let folders = [named ?? own].compactMap(\.self) + units
+        return folders.map { Directory.path(of: "payments.sqlite", in: $0) }.filter(MemberFiles.exists)
+    }
+}
