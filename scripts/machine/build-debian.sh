@@ -81,7 +81,7 @@ END
 printf 'Building the disk of a Debian %s in %s.\n' "$suite" "$folder" >&2
 rm -rf --one-file-system "$folder"
 "$here/bootstrap.sh" "$suite" "$tree"
-[[ $* != *docker.io* ]] || offered+=(haproxy dnsmasq-base)
+[[ $* != *docker.io* ]] || offered+=(haproxy dnsmasq-base libpq5 postgresql)
 fill_mirror
 inside apt-get -qq install --no-install-recommends -o Dpkg::Options::=--force-unsafe-io "${installed[@]}" >/dev/null
 [[ $* != *docker.io* ]] || pack_base_image
