@@ -92,7 +92,7 @@ run-host: build-pair ## Run the gateway alone
 test: setup-debian ## Build everything, then run all tests and checks
 	@scripts/test.sh
 
-test-long: setup-debian ## Run the random tests with more cases, for about 20 minutes
+test-long: setup-debian ## Run the random tests with more cases, for well over an hour
 	@scripts/test.sh --long
 
 test-upgrade: setup-to-test dev-build ## Test a rolling upgrade from commit 21572bdb, whose executables it builds

@@ -131,7 +131,8 @@ def use_inbox(company: Watched, dora: KeyHolder) -> None:
     inbox.call = lambda target, body=None: (200, company.call(target, body))
     inbox.approve(request, dora)
     inbox.reject(request, dora, "Northwind has sent a corrected invoice")
-    wait_until("the peer has a copy", lambda: "POST /inbox/copy" in EXCHANGES)
+    wait_until("the peer has a copy", lambda: "POST /inbox/copies" in EXCHANGES)
+    company.call("/inbox/copy", EXCHANGES["POST /inbox/copies"]["request"]["requests"][0])
     company.call("/passkeys", PasskeyHolder("fay").entry)
     company.call("/passkeys")
 
@@ -145,6 +146,8 @@ def read_the_state(company: Watched) -> None:
     now = int(time.time() * 1000)
     logs = company.call("/audit/period", {"since_ms": now - 86_400_000, "until_ms": now})["logs"]
     company.call("/audit/signatures", {"cursor": logs[0]["cursors"][0]})
+    wait_until("both have copies", lambda: all(
+        each["files"] for each in company.call(f"/audit/copies?since_ms={now}")["logs"]), 0.2)
     part = company.call(f"/audit/files?since_ms={now}")["logs"][0]["files"][0]
     company.call("/audit/lines", {name: part[name] for name in ("file", "from", "to")})
 

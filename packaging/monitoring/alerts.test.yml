@@ -53,6 +53,18 @@ tests:
           - {labels: '{alertname="RenclaveAccountStuck", instance="a"}', value: 1}
           - {labels: '{alertname="RenclaveAccountStuck", instance="b"}', value: 1}
 
+  - name: a copy of a peer's log that stays behind, but not during a restart
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_audit_copy_lag_seconds{instance="a"}', values: 61+60x6}
+      - {series: 'renclave_audit_copy_lag_seconds{instance="b"}', values: 2 62 122 2x4}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="RenclaveAuditCopyBehind", instance="a"}', value: 1}]
+
   - name: a gateway without authentication
     interval: 1m
     input_series:

@@ -26,6 +26,13 @@ groups:
         annotations:
           summary: "The audit log is not written, so nothing is signed. Check the disk and the enclave."
           steps: docs/operating/alerts.md#renclaveaccountstuck
+      - alert: RenclaveAuditCopyBehind
+        expr: renclave_audit_copy_lag_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A peer's audit log is not being copied, so its new entries may be on one disk only."
+          steps: docs/operating/alerts.md#renclaveauditcopybehind
       - alert: RenclaveUnprotected
         expr: renclave_gateway_unprotected == 1
         for: 5m
@@ -159,7 +166,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The signer's journal is damaged, newer or full, so nothing is sent. Do not delete it. The log has the cause."
+          summary: "The signer's journal is damaged, newer, full or unreachable, so nothing is sent. Do not delete it."
           steps: docs/operating/alerts.md#renclavejournalunusable
       - alert: RenclaveJournalUnconfirmed
         expr: renclave_signer_needs_confirmation == 1

@@ -39,7 +39,7 @@ class Sender:
 
     signer: Signer
 
-    def __init__(self, payouts: Payouts, node: GethNode, state: pathlib.Path) -> None:
+    def __init__(self, payouts: Payouts, node: GethNode, state: pathlib.Path | str) -> None:
         self.payouts, self.node, self.state, self.hashes = payouts, node, state, []
         node.hides_pool, node.chain.finality = True, DEPTH
         # The signer then chooses the prices of TRANSACTION, so that the budget can be checked.
@@ -109,11 +109,11 @@ def copy_payments(journal: sqlite3.Connection, size: int) -> None:
 
 
 @contextlib.contextmanager
-def sender(folder: pathlib.Path, journal: int = 0) -> Iterator[Sender]:
-    """Its journal is on the disk, and begins with this many payments."""
+def sender(folder: pathlib.Path, journal: int = 0, database: str = "") -> Iterator[Sender]:
+    """Its journal is on the disk or in this database, and begins with this many payments."""
     with production(folder, chain=NodePayouts) as payouts, GethNode().running() as node, \
             tempfile.TemporaryDirectory(dir=ROOT / ".build", prefix="bench-") as disk:
-        own = Sender(payouts, node, pathlib.Path(disk))
+        own = Sender(payouts, node, database or pathlib.Path(disk))
         if journal:
             own.fill_journal(journal)
         with own.running():

@@ -142,13 +142,15 @@ class OnServer(Company):
 
 @contextlib.contextmanager
 def production(folder: pathlib.Path, addresses: int = ADDRESSES, level: type[Company] = Company,
-               chain: type[Payouts] = Payouts) -> Iterator[Payouts]:
+               chain: type[Payouts] = Payouts, has_rules: bool = True) -> Iterator[Payouts]:
     """Each has a quorum key of its own, because members grant a budget to only one enclave."""
     trial = level(folder, PRODUCTION | {"LOG_LEVEL": "info"})
     # The folder for temporary files may be in memory.
     with tempfile.TemporaryDirectory(dir=ROOT / ".build", prefix="bench-") as disk, \
             trial.unlocked(folder.name, AUDIT_FILE=f"{disk}/audit.jsonl") as instance:
         payouts = chain(trial, instance)
-        payouts.load_rules(payouts.rules(addresses=addresses))
+        if has_rules:
+            payouts.load_rules(payouts.rules(addresses=addresses))
         yield payouts
-        payouts.check()
+        if has_rules:
+            payouts.check()

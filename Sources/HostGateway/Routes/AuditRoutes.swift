@@ -36,7 +36,8 @@ actor AuditRoutes: RouteGroup {
         ]
     }
 
-    private func list(_ call: Call, since time: Int64, own parts: [LogFile.Part], _ received: Received) async -> Answer {
+    private func list(_ call: Call, since time: Int64, own parts: [LogFile.Part], _ received: Received) async -> Answer
+    {
         let own = ListedLog(gateway: gateway, files: parts)
         let others = await (received.isPassed ? nil : peers)?.collect(requestIdentifier: received.requestIdentifier) {
             var log = (try? await ListedLog(asking: $0, call, since: time)) ?? ListedLog()

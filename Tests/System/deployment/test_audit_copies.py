@@ -4,12 +4,13 @@
 
 import json
 import re
+import shutil
 
 import pytest
 from budget_trial import ether, left
 from calls import information
 from fleet_faults import BudgetFleet, copies_at, log_of, lose_disk, wait_for_copies
-from instances import Instance, ask, find_executables, free_port, wait_until
+from instances import ROOT, Instance, ask, find_executables, free_port, wait_until
 from json_servers import JSONServer
 
 GRANT = "renclave budget grant --yes --machines-gone"
@@ -124,6 +125,17 @@ def test_copies_follow_a_rotation_and_continue_after_a_crash_that_tore_a_line(tr
     replace_disk(fleet.first)
     found, said = report(trial, fleet.second)
     assert len(found) == 4 and said.count("INCOMPLETE") == 1
+
+
+def test_the_copies_of_version_20_open_whole_also_after_their_peer_has_left(trial, folder, stack):
+    old = ROOT / "Tests/Vectors/files/16/evm"
+    (place := folder / "own.jsonl.copies/192.0.2.11:3000").mkdir(parents=True)
+    shutil.copy(old / "audit.jsonl", place / "000001.jsonl")
+    instance = Instance("one", folder, find_executables(), {"AUDIT_FILE": str(folder / "own.jsonl")})
+    stack.enter_context(instance.running())
+    fetched, named = (trial.run(instance.url, f"renclave audit show {file} --json --quorum {old}/trial.quorum").stdout
+                      for file in ("", old / "audit.jsonl"))
+    assert fetched == named != ""
 
 
 class EndlessPeer(JSONServer):

@@ -104,8 +104,9 @@ class Postgres:
 
 
 @contextlib.contextmanager
-def running_postgres():
-    with tempfile.TemporaryDirectory(prefix="renclave-postgres-") as folder:
+def running_postgres(parent=None):
+    """Its user must be able to enter the parent of its folder."""
+    with tempfile.TemporaryDirectory(prefix="renclave-postgres-", dir=parent) as folder:
         server = Postgres(pathlib.Path(folder))
         try:
             yield server.create()

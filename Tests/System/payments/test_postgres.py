@@ -9,7 +9,7 @@ import signal
 import pytest
 from geth_node import SEND
 from geth_pool import Refusal
-from instances import free_port
+from instances import ROOT, free_port
 from payer import Payer, raising
 from postgres import PASSWORD, running_postgres
 
@@ -177,6 +177,18 @@ def test_a_backup_of_the_database_is_a_file_from_which_a_signer_recovers(payer, 
     assert payer.start().refusal("second", 2)["reason"] == "needs_confirmation"
     payer.tool("recover")
     assert payer.pay("first", 1) == first
+
+
+def test_a_dump_of_version_20_opens_whole(payer, server):
+    files = ROOT / "Tests/Vectors/files"
+    server.sql((files / "20/journal.sql").read_text(), payer.database)
+    found = json.loads(renclave(payer, f"list --json --state {payer.database}").stdout)["payments"]
+    for new, old in zip(found, json.loads((files / "19/signer/payments.json").read_text())["payments"], strict=True):
+        assert all(new[key] == old[key] for key in ("id", "state", "final", "chain_id", "from"))
+    events = json.loads((files / "19/signer/events.json").read_text())
+    assert payer.start().signer.ask("events")[1] == events
+    payer.tool("confirm --yes")
+    assert payer.order("new")["number"] == len(found) + 1
 
 
 def test_a_null_byte_in_the_message_of_a_node_stops_nothing(payer):

@@ -85,10 +85,11 @@ class Installation:
                 self.payer.tool("confirm --yes")
             return True
         if "no_grant" in hint and not any(custody(each) == "held" for each in self.instances):
-            said = self.trial.run(self.balancer.url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
+            said = self.trial.run(self.instances[0].url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
             assert "add --spent-from-copies" in said, said
             for name in "alice", "bob":
-                self.trial.run(self.balancer.url, f"{GRANT} --as {name} --spent-from-copies")
+                said = self.trial.run(self.instances[0].url, f"{GRANT} --as {name} --spent-from-copies")
+            assert "is held" in said.stdout, said
             self.chose_copy = True
             return True
         return False

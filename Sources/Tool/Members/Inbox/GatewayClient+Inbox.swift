@@ -43,7 +43,8 @@ extension GatewayClient {
             throw .failed(cause, hint: refusal.hint ?? "Check --key and --as against renclave rules show.")
         }
         return try answer.read(decision, from: address) { body throws(RequestError) in
-            let (all, stored) = reason == nil ? (nil, nil) : try (body[InboxCalls.peers], body[InboxCalls.storedByPeers])
+            let (all, stored) =
+                reason == nil ? (nil, nil) : try (body[InboxCalls.peers], body[InboxCalls.storedByPeers])
             return InboxDecision(entry: try InboxEntry(body), peers: all.map { ($0, stored ?? 0) })
         }
     }

@@ -65,9 +65,12 @@ package struct GatewayLogs {
         self.client = client
         // First, so that no copy is ahead of its original. An earlier release has no copies.
         let listed = try await client.call(AuditCalls.copies, option: true, value: "\(since)")
-        let copied = listed.status != 200 ? [] : try listed.read(AuditCalls.copies, from: client.address) {
-            body throws(RequestError) in try body[AuditCalls.logs]
-        }
+        let copied =
+            listed.status != 200
+            ? []
+            : try listed.read(AuditCalls.copies, from: client.address) {
+                body throws(RequestError) in try body[AuditCalls.logs]
+            }
         let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
         guard answer.status != 404 else { throw CommandFailure.failed("The gateway is too old to serve them.") }
         let (logs, isByName) = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in

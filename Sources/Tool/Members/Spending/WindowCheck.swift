@@ -139,11 +139,12 @@ struct WindowCheck {
     func openEnds(of sources: Set<String>, amongCopies all: Set<String>) -> [Int64] {
         stretches.filter { stretch in
             let end = stretch.last.receipt
-            return sources.contains(stretch.source) && !stretches.contains { other in
-                let last = other.last.receipt
-                if last == end, !all.contains(other.source) { return true }
-                return other.first.previous == end.hash || last.run == end.run && last.number > end.number
-            }
+            return sources.contains(stretch.source)
+                && !stretches.contains { other in
+                    let last = other.last.receipt
+                    if last == end, !all.contains(other.source) { return true }
+                    return other.first.previous == end.hash || last.run == end.run && last.number > end.number
+                }
         }.map(\.last.event.time)
     }
 

@@ -11,7 +11,8 @@ extension InboxCalls {
     package static let peers = Field("peers", Whole<Int>().optional, "How many peers it was sent to, if there are any.")
     /// How many of them have a rejection.
     package static let storedByPeers = Field(
-        "stored_by_peers", Whole<Int>().optional, "How many of them have stored it. The others get it when they return.")
+        "stored_by_peers", Whole<Int>().optional, "How many of them have stored it. The others get it when they return."
+    )
     /// Tells a gateway that it has called itself.
     package static let gateway = Field("gateway", Text(1...64), "Tells gateways apart.")
 
