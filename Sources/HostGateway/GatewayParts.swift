@@ -72,8 +72,9 @@ struct GatewayParts {
         handover = peers.map { GrantHandover(peers: $0, enclave: enclave, audit: audit) }
         copier = peers.flatMap { [identifier] peers in
             guard let folders = file?.copies, !folders.isEmpty else { return nil }
-            return AuditCopier(folders, peers: peers, ownGateway: identifier, registry: registry, logger: logger)
+            return AuditCopier(folders, peers: peers, ownGateway: identifier, logger: logger)
         }
+        if file != nil { Self.registerLag(of: copier, in: registry) }
 
         let freeze = FreezeKeeper(enclave: enclave, file: file?.freeze, logger: logger)
         self.freeze = freeze
@@ -94,6 +95,11 @@ struct GatewayParts {
         watcher = EnclaveWatcher(
             enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, sessions: lock.sessions,
             hadKey: file?.last != nil)
+    }
+
+    private static func registerLag(of copier: AuditCopier?, in registry: PrometheusRegistry) {
+        let help = "Time since the copies of all peers' audit logs were last complete; 0 if it keeps none."
+        registry.gauge("renclave_audit_copy_lag_seconds", help: help) { (copier?.lag ?? .zero) / .seconds(1) }
     }
 
     private static func registerMetrics(of settings: GatewaySettings, in registry: PrometheusRegistry) {

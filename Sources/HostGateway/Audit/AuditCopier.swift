@@ -6,7 +6,6 @@ import GatewayAPI
 import HTTPClient
 import Logging
 import NIOPosix
-import Prometheus
 import ServiceLifecycle
 import Synchronization
 import TextFormats
@@ -32,18 +31,16 @@ final class AuditCopier: ServiceLifecycle.Service {
     private let progress: Mutex<[PeerAddress: Progress]>
 
     /// - Parameter ownGateway: tells this gateway apart, which `PEERS` can name too.
-    init(_ folders: [CopyFolder], peers: Peers, ownGateway: String, registry: PrometheusRegistry, logger: Logger) {
+    init(_ folders: [CopyFolder], peers: Peers, ownGateway: String, logger: Logger) {
         self.folders = folders
         self.peers = peers
         self.ownGateway = ownGateway
         self.logger = logger
         progress = Mutex(Dictionary(folders.map { ($0.peer, Progress()) }) { first, _ in first })
-        registry.gauge(
-            "renclave_audit_copy_lag_seconds", help: "Time since the copies of all peers' logs were last complete."
-        ) { [self] in
-            progress.withLock { $0.values.map(\.completeAt).min() }.map { (.now - $0) / .seconds(1) }
-        }
     }
+
+    /// The time since the copies of all peers were last complete.
+    var lag: Duration { progress.withLock { $0.values.map(\.completeAt).min() }.map { .now - $0 } ?? .zero }
 
     /// How many other gateways' logs have a current copy here.
     var currentCount: Int {

@@ -53,9 +53,11 @@ final class InboxPeers: Sendable {
         }
     }
 
+    /// A rejection is worth the wait for a silent peer, which may be back.
     func publish(_ entries: [InboxEntry]) async -> Reach {
+        let hasRejection = entries.contains { $0.state == .rejected }
         let deliveries = await peers.collect(requestIdentifier: Self.identifier) { [self] peer in
-            isSilent(peer) ? miss(peer) : await send(entries, to: peer)
+            isSilent(peer) && !hasRejection ? miss(peer) : await send(entries, to: peer)
         }
         var (holders, missed) = (Set<String>(), 0)
         for delivery in deliveries {

@@ -57,6 +57,9 @@ package struct AuditCheck {
     /// The live keys so far, by their runs.
     var keys: [[UInt8]: RunKey] { runs.mapValues(\.key) }
 
+    /// Whether it has met a run whose start has not come, not even later.
+    package var hasUnstartedRun: Bool { unstarted.keys.contains { runs[$0] == nil } }
+
     /// Whether entries wait for the signature of their batch.
     package var isInBatch: Bool { !held.isEmpty }
 

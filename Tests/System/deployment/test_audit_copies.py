@@ -69,6 +69,8 @@ def test_a_new_grant_counts_a_copy_only_if_members_choose_it(trial, fleet, retur
     (replace_disk if returns else lose_disk)(fleet.first)
     said = trial.run(fleet.second.url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
     assert "can cost one more budget" in said and "add --spent-from-copies" in said
+    with_other_file = f"{GRANT} --as alice --spent-from-gateway --spent {log_of(fleet.third)}"
+    assert "add --spent-from-copies" in trial.run(fleet.second.url, with_other_file, 1).stderr
     for name in "alice", "bob":
         assert "CUT: A log of" in trial.run(fleet.second.url, f"{GRANT} --as {name} --spent-from-copies").stderr
     assert left(fleet.second) == ["4 ETH"]
@@ -95,7 +97,7 @@ def test_a_forged_copy_is_reported_and_the_honest_one_counts(trial, fleet):
 def test_a_log_that_went_back_in_time_gets_a_new_copy_and_the_old_one_keeps_its_entries(trial, fleet):
     snapshot = log_of(fleet.first).read_bytes()
     pay(fleet, 0.5)
-    wait_for_copies(fleet.first, fleet.second)
+    wait_for_copies(fleet.first, fleet.second, fleet.third)
     whole = log_of(fleet.first).read_bytes()
     fleet.first.kill(*fleet.first.processes)
     log_of(fleet.first).write_bytes(snapshot)
@@ -106,6 +108,44 @@ def test_a_log_that_went_back_in_time_gets_a_new_copy_and_the_old_one_keeps_its_
     assert "was cut or changed" in (trial.folder / "tee1.log").read_text()
     found, said = report(trial, fleet.second)
     assert sorted(found) == ["invoice-0.5", "invoice-1", "invoice-2", "invoice-3"] and "only as a copy" in said
+    for holder in fleet.second, fleet.third:
+        copy = copies_at(holder, fleet.first)[0]
+        copy.write_bytes(whole.replace(b"invoice-1", b"invoice-7"))
+    assert "is left out" in trial.run(fleet.second.url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
+
+
+@pytest.mark.parametrize("cut", ["its start", "all of it"])
+def test_a_copy_that_lacks_an_earlier_run_says_so(trial, fleet, cut):
+    first_run = log_of(fleet.first).read_bytes().splitlines(keepends=True)
+    fleet.first.kill(*fleet.first.processes)
+    fleet.first.start()
+    fleet.first.wait(lambda: log_of(fleet.first).read_bytes().count(b'"kind":"start"') > 1)
+    wait_for_copies(fleet.first, fleet.second, fleet.third)
+    replace_disk(fleet.first)
+    for holder in fleet.second, fleet.third:
+        copy = copies_at(holder, fleet.first)[0]
+        copy.write_bytes(b"".join(copy.read_bytes().splitlines(True)[1 if cut == "its start" else len(first_run):]))
+    assert "Earlier entries are missing" in report(trial, fleet.second, code=int(cut == "its start"))[1]
+
+
+def test_copies_have_the_start_of_a_run_whose_gateway_alone_has_lost_its_disk(trial, fleet):
+    fleet.first.stop("gateway")
+    whole = log_of(fleet.first).read_bytes()
+    for holder in fleet.second, fleet.third:
+        holder.stop("gateway")
+        copies_at(holder, fleet.first)[0].write_bytes(whole)
+    log_of(fleet.first).unlink()
+    for each in fleet.instances:
+        each.start("gateway")
+        each.wait()
+    fleet.first.wait(lambda: log_of(fleet.first).stat().st_size)
+    found, said = report(trial, fleet.second)
+    assert found == ["invoice-1", "invoice-2", "invoice-3"] and "INCOMPLETE" not in said
+
+
+def test_a_log_that_begins_long_after_another_is_named_also_without_a_copy(trial, fleet):
+    log_of(fleet.second).with_suffix(".jsonl.1").write_text('{"run":"00","number":0,"time_ms":1,"kind":"start","x":1}\n')
+    assert report(trial, fleet.second, code=1)[1].count("begins only at") == 2
 
 
 def test_copies_follow_a_rotation_and_continue_after_a_crash_that_tore_a_line(trial, fleet):

@@ -135,6 +135,18 @@ def test_a_restored_dump_counts_as_a_restored_backup(payer, server):
     recovers(payer.start(), paid)
 
 
+def test_a_dump_that_is_loaded_into_the_new_journal_of_a_running_signer_counts_as_a_restored_backup(payer, server):
+    payer.node.hides_pool = True
+    payer.start().pay("first", 1)
+    dump = server.run("pg_dump", *server.access, payer.database.rpartition("/")[2])
+    paid = payer.pay("lost", 2)
+    payer.kill()
+    payer.database = server.new_database()
+    payer.start()
+    server.sql(f"\\set ON_ERROR_STOP off\n{dump}", payer.database)
+    recovers(payer, paid)
+
+
 def test_a_restored_disk_is_noticed_by_a_signer_that_has_outlived_it(payer, server):
     payer.node.hides_pool = True
     payer.start().pay("first", 1)
@@ -207,6 +219,9 @@ def test_a_null_byte_in_the_message_of_a_node_stops_nothing(payer):
     ("postgresql://127.0.0.1:{port}/postgres?password=a&hunter2", "its URL is not valid"),
     ("postgresql://signer:a@hunter2@127.0.0.1:{port}/postgres", "write @ as %40"),
     ("postgresql://signer:hunter2/a@127.0.0.1:{port}/postgres", "write @ as %40"),
+    ("postgresql://signer:hunter2/postgres", "must be a URL such as"),
+    ("host=127.0.0.1 user=signer password=hunter2", "must be a folder, or"),
+    ("signer:hunter2@127.0.0.1/postgres", "must be a folder, or"),
     ("postgress://signer:hunter2@127.0.0.1:{port}/postgres", "must be a folder, or"),
 ])
 def test_no_error_shows_a_password(office, postgres, url, words):

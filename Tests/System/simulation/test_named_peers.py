@@ -38,6 +38,7 @@ class NamedWorld(World):
         peers = ",".join(f"http://{name}:{self.port}" for name in dict.fromkeys(self.names))
         mounts = 'for file in hosts nsswitch.conf; do mount --bind "$0/$file" "/etc/$file"; done; exec "$@"'
         machine.settings["HOST_ALLOWED_NAMES"] = ",".join(dict.fromkeys(self.names))
+        machine.settings["AUDIT_COPY_QUOTA_MB"] = "0"  # a lost log must be noticed also without a copy
         machine.commands["gateway"][:0] = [*UNSHARE, "sh", "-ec", mounts, self.folder, "env", f"PEERS={peers}"]
         return machine
 

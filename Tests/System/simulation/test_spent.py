@@ -119,7 +119,7 @@ def test_the_gateway_finds_each_time_in_its_log_and_serves_no_other_file(single)
     logged = entries(single.first)
     for since in (entry["time_ms"] for entry in logged[-12:]):
         part, = json.loads(ask(single.first.port, "GET", f"/audit/files?since_ms={since}")[2])["logs"][0]["files"]
-        assert json.loads(part.pop("start")) == logged[0] and part.pop("name") == "i0.jsonl"
+        assert json.loads(part.pop("start")) == logged[0] and part.pop("name") == "i0.jsonl" and part.pop("head")
         first = next(place for place, entry in enumerate(logged) if entry["time_ms"] >= since)
         assert [*map(json.loads, lines(**part)[1]["lines"].splitlines())] == logged[first - 1:]
     assert lines(**part | {"from": 2**63 - 1, "to": 0}) == (200, {"lines": "", "next": 2**63 - 1})

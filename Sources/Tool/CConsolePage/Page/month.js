@@ -90,12 +90,12 @@ const nameOfLog = (log) => (asText(log.peer) ? `the instance ${shortened(asText(
 function gapsOfLostLogs(logs, copies, month) {
   const ends = [...groupsBy(copies, nameOfLog)].map(([name, all]) => [name, Math.max(...all.map(({ ends }) => ends))]);
   const first = Math.min(...logs.map((log) => asNumber(log.begins_ms) ?? Infinity));
-  const isLate = ({ begins_ms: time }) => time > Math.max(month.since, first + NEW_FLEET_MS) && time < month.until;
+  const isLate = ({ begins_ms: time }) => time > Math.max(month.since, first + NEW_FLEET_MS) && logs.length > 1;
+  const hasNewLog = logs.some(({ begins_ms: time }) => time > month.since);
   return [
-    ...ends.filter(([, end]) => end >= month.since && end < month.until).map(([name, end]) =>
+    ...ends.filter(([, end]) => (end >= month.since || hasNewLog) && end < month.until).map(([name, end]) =>
       `A log of ${name} exists only as a copy, which ends at ${moment(end)}.`),
-    ...(copies.length ? [] : logs.filter(isLate)).map((log) =>
-      `The log of ${nameOfLog(log)} begins at ${moment(log.begins_ms)}, and no copy of an earlier one exists.`),
+    ...logs.filter(isLate).map((log) => `The log of ${nameOfLog(log)} begins only at ${moment(log.begins_ms)}.`),
   ];
 }
 

@@ -13,7 +13,7 @@ package struct GatewayLogs {
     package struct Part {
         /// The file and its instance, for messages.
         package let source: String
-        let instance: String
+        package let instance: String
         /// An earlier line, with the attestation of the run with which the part begins.
         let start: [UInt8]?
         fileprivate let peer: String?

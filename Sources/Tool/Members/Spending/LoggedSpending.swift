@@ -106,6 +106,9 @@ package struct LoggedFigures: Sendable {
         return "The log at \(instance) begins only at \(Moment(milliseconds: first).text). \(advice)"
     }
 
+    /// Why a member must accept these figures explicitly; nil if no copy is cut or left out.
+    package var doubtOfCopies: String? { (cutCopies + unusableCopies).first }
+
     /// Why these figures cannot be used; nil if they can.
     package var obstacle: String? { flaws.first ?? (sources.isEmpty ? "No audit log with entries is at hand." : nil) }
 

@@ -135,17 +135,28 @@ struct WindowCheck {
         return gaps + ["These logs lack payments that you counted when you last approved a grant."]
     }
 
-    /// The times of the last entries of these copies that no other entry follows, and that no log itself has.
+    /// The times of the last entries of these copies that no verified entry follows, and that no log itself has.
     func openEnds(of sources: Set<String>, amongCopies all: Set<String>) -> [Int64] {
-        stretches.filter { stretch in
-            let end = stretch.last.receipt
-            return sources.contains(stretch.source)
-                && !stretches.contains { other in
-                    let last = other.last.receipt
-                    if last == end, !all.contains(other.source) { return true }
-                    return other.first.previous == end.hash || last.run == end.run && last.number > end.number
-                }
+        let verified = stretches.filter { flawOfSignature($0) == nil }
+        func closes(_ end: Receipt, _ other: Stretch) -> Bool {
+            let last = other.last.receipt
+            if last == end { return !all.contains(other.source) }
+            return other.first.previous == end.hash || last.run == end.run && last.number > end.number
+        }
+        return verified.filter { stretch in
+            sources.contains(stretch.source) && !verified.contains { closes(stretch.last.receipt, $0) }
         }.map(\.last.event.time)
+    }
+
+    /// These sources, and those that they continue without a gap.
+    func withPredecessors(_ sources: [String]) -> [String] {
+        var found = Set(sources)
+        while true {
+            let wanted = Set(stretches.filter { found.contains($0.source) }.map(\.first.previous))
+            let earlier = Set(stretches.filter { wanted.contains($0.last.receipt.hash) }.map(\.source))
+            if earlier.isSubset(of: found) { return found.sorted() }
+            found.formUnion(earlier)
+        }
     }
 
     private func flawOfSignature(_ stretch: Stretch) -> String? {

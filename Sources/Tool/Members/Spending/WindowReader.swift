@@ -37,7 +37,9 @@ package struct WindowReader {
         figures.unusableCopies = unusableCopies
         guard figures.flaws.isEmpty else { return figures }
         let signs = check.signsOfMissingLogs(after: lastGrant)
-        let late = sources.sorted { $0.key < $1.key }.compactMap { figures.doubt(about: $0.key, withSources: $0.value) }
+        let late = sources.sorted { $0.key < $1.key }.compactMap { instance, files in
+            figures.doubt(about: instance, withSources: check.withPredecessors(files))
+        }
         figures.doubts = (hasNamedPeers ? signs : []) + late
         var uncopied = missing
         for (peer, files) in copies.sorted(by: { $0.key < $1.key }) {

@@ -13,7 +13,7 @@ import TextFormats
 
 /// Checks each line of audit logs, and passes it on. The logs can be larger than the memory.
 package struct AuditLogReader {
-    private static let nameEarlier =
+    static let nameEarlier =
         "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
     private static let awaitBatch =
         "If the gateway runs, try again. After a crash, its next start removes these lines. Otherwise the file was cut."
@@ -23,9 +23,9 @@ package struct AuditLogReader {
     private static let compare = "Keep the file as it is, and compare it with your copies."
 
     /// The state of the check after all lines so far.
-    package private(set) var check: AuditCheck
-    private let attestation: RunAttestation
-    private var period: PeriodSelection?
+    package internal(set) var check: AuditCheck
+    let attestation: RunAttestation
+    var period: PeriodSelection?
 
     /// - Parameter period: leaves out the lines that it does not select.
     package init(_ attestation: RunAttestation, expecting receipts: [Receipt] = [], period: PeriodSelection? = nil) {
@@ -47,62 +47,7 @@ package struct AuditLogReader {
         try await endFile(path, take)
     }
 
-    /// Reads all that a gateway and its peers have: their own logs, and then what only their copies have. Each entry
-    /// is passed on once.
-    ///
-    /// - Parameter checksAllCopies: whether to verify also the copies whose originals are at hand.
-    package mutating func read(
-        from client: GatewayClient, checksAllCopies: Bool = false, _ take: (AuditLine) throws -> Void
-    ) async throws -> LogGaps {
-        var logs = try await GatewayLogs(since: 0, at: client)
-        var entries = CopiedEntries()
-        for part in logs.parts {
-            try await read(part, from: &logs, isCopy: false) { line in
-                if let entry = line.entry { entries.add(entry, copiedFrom: nil) }
-                try take(line)
-            }
-        }
-        for copy in checksAllCopies ? logs.copies : await logs.copiesOfLostLogs() {
-            try await read(copy, from: &logs) { line in
-                let entry = line.entry.flatMap { entries.add($0, copiedFrom: copy.peer) ? $0 : nil }
-                guard entry != nil || line.flaw != nil else { return }
-                try take(AuditLine(entry: entry, flaw: line.flaw, isOfCopy: true))
-            }
-        }
-        return LogGaps(missing: logs.missing, copies: entries.gaps)
-    }
-
-    /// Each copy has a check of its own, so that a forged one can't hide the entries of another.
-    private mutating func read(
-        _ copy: GatewayLogs.Copy, from logs: inout GatewayLogs, _ take: (AuditLine) throws -> Void
-    ) async throws {
-        var reader = AuditLogReader(attestation, expecting: check.missing)
-        // The oldest file can begin with entries of a run whose start it repeats only later.
-        var unstarted: AuditLine?
-        for part in copy.parts {
-            try await reader.read(part, from: &logs, isCopy: true) { line in
-                if line.hint == Self.nameEarlier, unstarted == nil { unstarted = line } else { try take(line) }
-            }
-        }
-        if let unstarted, unstarted.entry != nil || reader.check.count == 0 { try take(unstarted) }
-        check.missing = reader.check.missing
-    }
-
-    private mutating func read(
-        _ part: GatewayLogs.Part, from logs: inout GatewayLogs, isCopy: Bool, _ take: (AuditLine) throws -> Void
-    ) async throws {
-        var buffer = LineBuffer()
-        try await logs.fetch(part) { page in
-            buffer.append(page[...])
-            var lines = buffer.takeWholeLines()
-            // A gateway copies only its peers' recent files.
-            if isCopy, lines.first?.number == 1 { lines[0].beginsStretch = true }
-            try await verify(period?.select(lines) ?? lines, of: part.source, take)
-        }
-        try await endFile(part.source, take)
-    }
-
-    private mutating func verify(_ lines: [LogLine], of path: String, _ take: (AuditLine) throws -> Void) async throws {
+    mutating func verify(_ lines: [LogLine], of path: String, _ take: (AuditLine) throws -> Void) async throws {
         for line in await ParsedLine.all(lines, for: check) {
             var key: QuorumPublicKey?
             if let entry = line.entry, entry.event.document != nil { key = await attestation.liveKey(in: entry) }
@@ -110,7 +55,7 @@ package struct AuditLogReader {
         }
     }
 
-    private mutating func endFile(_ path: String, _ take: (AuditLine) throws -> Void) async throws {
+    mutating func endFile(_ path: String, _ take: (AuditLine) throws -> Void) async throws {
         try await verify(period?.endFile() ?? [], of: path, take)
         for finding in check.endFile() { try take(Self.line(finding, of: path)) }
     }
@@ -142,21 +87,6 @@ package struct AuditLine {
     package var hint: String?
     /// Whether it is from a gateway's copy of a peer's log.
     package var isOfCopy = false
-}
-
-/// What the logs of a fleet lack, or may lack. Each is a sentence.
-package struct LogGaps: Sendable {
-    /// The instances that gave no log.
-    package var missing: [String] = []
-    /// Where the copies of lost logs end.
-    package var copies: [String] = []
-
-    package init(missing: [String] = [], copies: [String] = []) {
-        self.missing = missing
-        self.copies = copies
-    }
-
-    package var all: [String] { missing + copies }
 }
 
 extension GatewayClient {

@@ -14,12 +14,16 @@ struct CopiedEntries {
         let firstTime: Int64
         var last: Receipt
         var lastTime: Int64
+        /// The hash of the entry before the run, if a copy has its start.
+        let previous: [UInt8]?
     }
 
     /// The numbers so far, by run.
     private var seen: [[UInt8]: RangeSet<Int>] = [:]
     /// The hashes of the entries that another run follows.
     private var followed: Set<[UInt8]> = []
+    /// The last entry of each run.
+    private var ends: [[UInt8]: Receipt] = [:]
     /// What only copies have, by run.
     private var rescued: [[UInt8]: Rescued] = [:]
 
@@ -34,24 +38,37 @@ struct CopiedEntries {
         guard seen[receipt.run]?.contains(number) != true else { return false }
         seen[receipt.run, default: RangeSet()].insert(contentsOf: number..<number + 1)
         if number == 0 { followed.insert(entry.previous) }
+        if receipt.number >= ends[receipt.run]?.number ?? 0 { ends[receipt.run] = receipt }
         guard let peer else { return true }
-        var run = rescued[receipt.run] ?? Rescued(peer: peer, firstTime: time, last: receipt, lastTime: time)
+        let previous = number == 0 ? entry.previous : nil
+        var run =
+            rescued[receipt.run]
+            ?? Rescued(peer: peer, firstTime: time, last: receipt, lastTime: time, previous: previous)
         if receipt.number > run.last.number { (run.last, run.lastTime) = (receipt, time) }
         rescued[receipt.run] = run
         return true
     }
 
+    /// Whether a copy has what comes before the first entry of a file. ``gaps`` then tells if anything is missing.
+    func hasCopy(before entry: AuditEntry) -> Bool {
+        rescued[entry.receipt.run] != nil || rescued.values.contains { $0.last.hash == entry.previous }
+    }
+
     /// A sentence for each place where a copy lacks entries, or may lack them.
     var gaps: [String] {
-        rescued.values.sorted { $0.lastTime < $1.lastTime }.flatMap { run -> [String] in
+        let knownEnds = Set(ends.values.map(\.hash) + [Receipt.noEntry])
+        return rescued.values.sorted { $0.lastTime < $1.lastTime }.flatMap { run -> [String] in
             let numbers = seen[run.last.run]?.ranges.map(\.self) ?? []
+            let start = Moment(milliseconds: run.firstTime).text
             var gaps: [String] = []
-            if numbers.count > 1 || numbers.first?.lowerBound != 0 {
-                let time = Moment(milliseconds: run.firstTime).text
-                gaps.append("The copy of the log of \(run.peer) lacks entries of the run that it has from \(time).")
+            if numbers.first?.lowerBound != 0 || run.previous.map(knownEnds.contains) == false {
+                gaps.append("The copy of a log of \(run.peer) begins at \(start). Earlier entries are missing.")
             }
-            let isLastOfRun = numbers.last.map { UInt64($0.upperBound - 1) } == run.last.number
-            if isLastOfRun, !followed.contains(run.last.hash) {
+            if numbers.count > 1 {
+                gaps.append(
+                    "The log of \(run.peer) and its copies lack entries of the run that was active at \(start).")
+            }
+            if ends[run.last.run] == run.last, !followed.contains(run.last.hash) {
                 gaps.append(GatewayLogs.Copy.sentence(of: run.peer, endingAt: run.lastTime))
             }
             return gaps

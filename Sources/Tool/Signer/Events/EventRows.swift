@@ -33,20 +33,34 @@ extension Records {
 
     /// Announces the payments that have ended unpaid while the account was restored, now that this is final.
     func addEventsAfterRecovery(of account: Int64, at now: Moment) throws {
-        let sql = """
-            SELECT payment, body FROM events WHERE state IN ('failed', 'replaced', 'cancelled')
-            AND number IN (SELECT max(number) FROM events GROUP BY payment) ORDER BY number
-            """
-        for row in try database.run(sql) {
-            guard let isFinal = try? JSONNode(parsing: row["body"] as [UInt8]).object().required("final").truth() else {
-                throw JournalFault.damaged("an event is not JSON")
-            }
-            guard !isFinal else { continue }
-            let found: [JournalEntry<UnreadChain>] = try entries("WHERE number = ?", row["payment"] as Int64)
+        for payment in try paymentsLastReportedAsUnpaidButNotFinal().sorted() {
+            let found: [JournalEntry<UnreadChain>] = try entries("WHERE number = ?", payment)
             for entry in found where entry.account == account && entry.payment.isFinal {
+                guard entry.payment.state.name != .mined else { continue }
                 try addEvent(report(on: entry, caller: nil), at: now)
             }
         }
+    }
+
+    /// Reads the events in pages, because a statement has a time limit in PostgreSQL.
+    private func paymentsLastReportedAsUnpaidButNotFinal() throws -> Set<Int64> {
+        let sql = """
+            SELECT payment, body FROM events WHERE number > ? AND number <= ?
+            AND state IN ('failed', 'replaced', 'cancelled') ORDER BY number
+            """
+        let last: Int64? = try database.run("SELECT max(number) AS last FROM events").first?["last"]
+        let pageSize: Int64 = 50_000
+        var payments: Set<Int64> = []
+        for start in stride(from: 0, to: last ?? 0, by: Int(pageSize)) {
+            for row in try database.run(sql, [start, start + pageSize]) {
+                let (payment, body): (Int64, [UInt8]) = try (row["payment"], row["body"])
+                guard let isFinal = try? JSONNode(parsing: body).object().required("final").truth() else {
+                    throw JournalFault.damaged("an event is not JSON")
+                }
+                if isFinal { payments.remove(payment) } else { payments.insert(payment) }
+            }
+        }
+        return payments
     }
 
     private func addEvent(_ report: PaymentReport, at now: Moment) throws {

@@ -8,9 +8,12 @@ package enum JournalLocation: Sendable {
 
     package static let rule = "must be a folder, or it \(PostgresURL.rule)"
 
-    /// nil if the text breaks ``rule``. A mistyped URL must not become the name of a folder, which is logged.
+    /// nil if the text breaks ``rule``. A mistyped URL, or libpq's keywords, must not become a folder: two signers would
+    /// each have a journal, and its name is logged.
     package init?(_ text: String) {
-        guard text.contains("://") || text.hasPrefix("postgresql:") || text.hasPrefix("postgres:") else {
+        let signs = ["://", "postgresql:", "postgres:", "host=", "dbname=", "password=", "service="]
+        let hasPassword = text.drop { $0 != ":" }.contains("@")
+        guard hasPassword || signs.contains(where: text.contains) else {
             self = .folder(text)
             return
         }
@@ -34,7 +37,18 @@ package struct PostgresURL: Sendable, CustomStringConvertible {
         if let end = rest.lastIndex(of: UInt8(ascii: "@")), rest[..<end].contains(where: "@/?".utf8.contains) {
             return nil
         }
+        let hosts = rest.split(separator: UInt8(ascii: "@")).suffix(1).joined().prefix { !"/?".utf8.contains($0) }
+        guard String(decoding: Array(hosts), as: UTF8.self).split(separator: ",").allSatisfy(Self.hasNumericPort) else {
+            return nil
+        }
         self.text = text
+    }
+
+    /// In a URL that lacks its host, the password is in the place of the port.
+    private static func hasNumericPort(_ host: Substring) -> Bool {
+        let afterAddress = host.hasPrefix("[") ? host.drop { $0 != "]" } : host
+        let port = afterAddress.drop { $0 != ":" }.dropFirst()
+        return port.isEmpty || UInt16(port) != nil
     }
 
     package var description: String { "in PostgreSQL" }

@@ -53,11 +53,13 @@ struct JournalHistory {
     func beginTerm() throws -> (mark: Mark, wasOutdated: Bool) {
         try database.transaction(writes: true) {
             let sql = "SELECT 1 FROM journal WHERE origin = \(Self.origin) AND writer = xmin::text FOR UPDATE"
-            let wasOutdated = try database.run(sql).isEmpty
+            // A dump that is restored into a new journal adds a second row.
+            let wasOutdated = try database.run(sql).isEmpty || database.run("SELECT 1 FROM journal").count != 1
             if wasOutdated { try Records(database: database).markAsRestored() }
             // Random, so that two histories never share a term.
             let term = Term.random(in: 1..<1 << 61)
             try database.run("INSERT INTO terms VALUES (?, pg_backend_pid(), 0)", [term])
+            try database.run("DELETE FROM journal WHERE ctid <> (SELECT min(ctid) FROM journal)")
             try database.run("UPDATE journal SET origin = \(Self.origin), writer = \(Self.writer), term = ?", [term])
             return (Mark(term: term, commits: 0), wasOutdated)
         }

@@ -65,7 +65,8 @@ enum PostgresSchema {
     }
 
     static func requireOwn(_ database: PostgresDatabase) throws(JournalFault) {
-        guard try database.hasTable("journal"), let row = try database.run("SELECT version FROM journal").first else {
+        let sql = "SELECT version FROM journal ORDER BY version DESC"
+        guard try database.hasTable("journal"), let row = try database.run(sql).first else {
             throw .disconnected("the database has no journal of renclave")
         }
         let version: Int64 = try row["version"]

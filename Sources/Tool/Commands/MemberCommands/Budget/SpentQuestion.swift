@@ -45,7 +45,7 @@ struct SpentQuestion {
         + "\(GrantOnServer.erasing). Then members run renclave unlock, and take the figures of the audit logs."
 
     private static let priceOfCopy =
-        "Payments after the end of a copy are not counted, so this can cost one more budget."
+        "Payments that no usable copy has are not counted, so this can cost one more budget."
     private static let tornEnd = "If a crash has torn the end of a file, cut a copy after its last signed line."
 
     let options: SpentOptions
@@ -94,7 +94,7 @@ struct SpentQuestion {
         // A named file may stand for the log of a machine that is gone.
         let gaps = options.spentFromCopies ? figures.gapsBesideCopies : figures.missing + figures.doubts
         let gap = options.spent.isEmpty ? gaps.first : nil
-        if let cut = figures.cutCopies.first, !options.spentFromCopies, options.spent.isEmpty {
+        if let cut = figures.doubtOfCopies, !options.spentFromCopies {
             throw CommandFailure.failed(
                 [gap, cut, Self.priceOfCopy].compactMap(\.self).joined(separator: " "),
                 hint: "To accept that, add --spent-from-copies. If the log itself is at hand, name it in --spent.")
@@ -138,10 +138,10 @@ struct SpentQuestion {
         return assumed
     }
 
-    private static func consent(to figures: LoggedFigures) -> String { figures.cutCopies.isEmpty ? "yes" : "copy" }
+    private static func consent(to figures: LoggedFigures) -> String { figures.doubtOfCopies == nil ? "yes" : "copy" }
 
     private func answer(to figures: LoggedFigures) -> [String] {
-        if figures.obstacle == nil, !figures.cutCopies.isEmpty {
+        if figures.obstacle == nil, figures.doubtOfCopies != nil {
             output.remark("Do you accept the copy, although that can cost one more budget?")
             output.prompt("Type copy, no, or the names of all further files: ")
         } else if figures.obstacle == nil {

@@ -41,7 +41,8 @@ struct AuditOptions: ParsableArguments {
             }
             return (reader.check, gaps)
         }
-        for (index, path) in files.enumerated() {
+        // A pattern such as audit.jsonl* also names the folder of the copies.
+        for (index, path) in files.enumerated() where !path.hasSuffix(".copies") {
             try await reader.read(file: path, follows: follows && index == files.count - 1, take)
         }
         return (reader.check, LogGaps())
