@@ -144,7 +144,8 @@ def test_copies_have_the_start_of_a_run_whose_gateway_alone_has_lost_its_disk(tr
 
 
 def test_a_log_that_begins_long_after_another_is_named_also_without_a_copy(trial, fleet):
-    log_of(fleet.second).with_suffix(".jsonl.1").write_text('{"run":"00","number":0,"time_ms":1,"kind":"start","x":1}\n')
+    old = '{"run":"00","number":0,"time_ms":1,"kind":"start","text":""}\n'
+    log_of(fleet.second).with_suffix(".jsonl.1").write_text(old)
     assert report(trial, fleet.second, code=1)[1].count("begins only at") == 2
 
 

@@ -8,8 +8,8 @@ package enum JournalLocation: Sendable {
 
     package static let rule = "must be a folder, or it \(PostgresURL.rule)"
 
-    /// nil if the text breaks ``rule``. A mistyped URL, or libpq's keywords, must not become a folder: two signers would
-    /// each have a journal, and its name is logged.
+    /// nil if the text breaks ``rule``. A mistyped URL, or libpq's keywords, must not become a folder: two signers
+    /// would each have a journal, and its name is logged.
     package init?(_ text: String) {
         let signs = ["://", "postgresql:", "postgres:", "host=", "dbname=", "password=", "service="]
         let hasPassword = text.drop { $0 != ":" }.contains("@")
