@@ -9,6 +9,7 @@ A ceremony takes ten times as long as the start of an instance, so each is held 
 import contextlib
 import fcntl
 import gc
+import os
 import pathlib
 import shutil
 import signal
@@ -34,6 +35,12 @@ SLOWEST = "test_simulation.py", "test_members.py"
 def pytest_configure():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # the fixtures must still stop their processes
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job would pass on that it ignores Ctrl-C
+
+
+def pytest_generate_tests(metafunc):
+    """A test with the mark `both_stores` also runs on PostgreSQL. RENCLAVE_STORE chooses the store of the others."""
+    if "store" in metafunc.fixturenames and metafunc.definition.get_closest_marker("both_stores"):
+        metafunc.parametrize("store", ["sqlite", "postgresql"])
 
 
 def pytest_collection_modifyitems(items):
@@ -73,6 +80,17 @@ def postgres():
     """For tests that need only a database of their own, and leave the server as it is."""
     with running_postgres() as server:
         yield server
+
+
+@pytest.fixture
+def store():
+    return os.environ.get("RENCLAVE_STORE", "sqlite")
+
+
+@pytest.fixture
+def database(store, request):
+    """The URL of a new database for a signer's journal; None for SQLite."""
+    return request.getfixturevalue("postgres").new_database() if store == "postgresql" else None
 
 
 @pytest.fixture(scope="session")

@@ -13,9 +13,9 @@ def office(share, ceremony):
 
 
 @pytest.fixture
-def payer(office, folder, stack):
+def payer(office, folder, stack, database):
     """Its signer is not started yet."""
-    return ChainPayer(office, folder, stack)
+    return ChainPayer(office, folder, stack, database)
 
 
 @pytest.fixture(params=["solana", "tron"])

@@ -29,6 +29,7 @@ def funded(payer):
     return payer
 
 
+@pytest.mark.both_stores
 def test_one_list_pays_on_three_families_and_a_second_run_pays_nothing(funded):
     payer = funded
     payer.office.trial.write("list.csv", "id,to,amount,chain\na,Ann,0.5 ETH,\nb,Ann,25 USDC,\nc,Ann,500 USDT,Tron\n"
@@ -129,6 +130,7 @@ def ether(nonce, gas_price):
         "chainId": 1337, "nonce": nonce, "to": ANN, "value": 1, "gas": 21_000, "gasPrice": gas_price}}
 
 
+@pytest.mark.both_stores
 def test_sign_warns_when_it_signs_an_id_for_a_second_transaction_also_after_a_restart(funded):
     def warns(body):
         status, signed = funded.signer.ask("sign", body)

@@ -172,8 +172,8 @@ class KeepingGateway(HostileGateway):
 class ChainPayer(Payer):
     """`node` is its EVM node. No node makes a block by itself, and no wallet on Solana or Tron is funded yet."""
 
-    def __init__(self, office, folder, stack):
-        super().__init__(office, folder, stack)
+    def __init__(self, office, folder, stack, database=None):
+        super().__init__(office, folder, stack, database)
         self.gateway = stack.enter_context(KeepingGateway(office.instance).running())
         self.solana, self.tron = Solana(stack), Tron(stack)
         for chain in self.solana, self.tron:

@@ -2,21 +2,8 @@
 # Copyright (c) the renclave authors
 """One instance under production's rules for each file. Each test has its own signer, journal, wallet and chain."""
 
-import os
-
 import pytest
 from payer import Payer, PayoutOffice
-
-
-def pytest_generate_tests(metafunc):
-    """A test with the mark `both_stores` also runs on PostgreSQL. RENCLAVE_STORE chooses the store of the others."""
-    if "store" in metafunc.fixturenames and metafunc.definition.get_closest_marker("both_stores"):
-        metafunc.parametrize("store", ["sqlite", "postgresql"])
-
-
-@pytest.fixture
-def store():
-    return os.environ.get("RENCLAVE_STORE", "sqlite")
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +13,6 @@ def office(share, ceremony):
 
 
 @pytest.fixture
-def payer(office, folder, stack, store, request):
+def payer(office, folder, stack, database):
     """Its signer is not started yet."""
-    database = request.getfixturevalue("postgres").new_database() if store == "postgresql" else None
     return Payer(office, folder, stack, database)

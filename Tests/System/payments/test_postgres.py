@@ -9,6 +9,7 @@ import signal
 import pytest
 from geth_node import SEND
 from geth_pool import Refusal
+from http_double import JSONServer
 from instances import ROOT, free_port
 from payer import Payer, raising
 from postgres import PASSWORD, running_postgres
@@ -64,6 +65,27 @@ def test_a_standby_answers_repeats_and_continues_open_payments_when_the_sender_d
     payer.reaches("large", "sent")
     payer.pay("second", 2)
     assert sorted(payer.paid()) == [1, 2, 2 * 10**18] and payer.metric("standby") == 0
+
+
+def test_the_webhook_gets_every_event_in_order_across_a_takeover(payer, folder, stack):
+    def is_delivered():
+        return [*dict.fromkeys(received)] == [each["id"] for each in payer.signer.ask("events")[1]["events"]]
+
+    received, backend = [], stack.enter_context(JSONServer().running())
+    backend.answer = lambda _method, _path, headers, _body: (received.append(headers["webhook-id"]), (200, b"{}"))[1]
+    (secret := folder / "secret").touch(0o600)
+    secret.write_text(f"whsec_{'A' * 44}\n")
+    options = "--webhook", backend.url, "--webhook-secret-file", str(secret)
+    payer.start(*options).pay("first", 1)
+    standby = payer.another_signer(*options)
+    payer.until("it is delivered", is_delivered)
+    payer.kill()
+    switch(payer, standby)
+    payer.pay("second", 2)
+    payer.settle()
+    payer.until("all is delivered", lambda: payer.payment("second")["final"] and is_delivered())
+    payer.until("none is left", lambda: payer.metric("undelivered_events") == 0)
+    assert len({*received}) >= 4
 
 
 def test_a_paused_signer_that_wakes_up_with_a_signature_sends_nothing(payer):
