@@ -69,8 +69,9 @@ def test_a_new_grant_counts_a_copy_only_if_members_choose_it(trial, fleet, retur
     (replace_disk if returns else lose_disk)(fleet.first)
     said = trial.run(fleet.second.url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
     assert "can cost one more budget" in said and "add --spent-from-copies" in said
-    with_other_file = f"{GRANT} --as alice --spent-from-gateway --spent {log_of(fleet.third)}"
-    assert "add --spent-from-copies" in trial.run(fleet.second.url, with_other_file, 1).stderr
+    for file in log_of(fleet.third), copies_at(fleet.third, fleet.first)[0]:
+        with_file = f"{GRANT} --as alice --spent-from-gateway --spent {file}"
+        assert "add --spent-from-copies" in trial.run(fleet.second.url, with_file, 1).stderr
     for name in "alice", "bob":
         assert "CUT: A log of" in trial.run(fleet.second.url, f"{GRANT} --as {name} --spent-from-copies").stderr
     assert left(fleet.second) == ["4 ETH"]
@@ -128,19 +129,21 @@ def test_a_copy_that_lacks_an_earlier_run_says_so(trial, fleet, cut):
     assert "Earlier entries are missing" in report(trial, fleet.second, code=int(cut == "its start"))[1]
 
 
-def test_copies_have_the_start_of_a_run_whose_gateway_alone_has_lost_its_disk(trial, fleet):
+@pytest.mark.parametrize("lacking", [0, 1])
+def test_copies_have_the_start_of_a_run_whose_gateway_alone_has_lost_its_disk(trial, fleet, lacking):
     fleet.first.stop("gateway")
-    whole = log_of(fleet.first).read_bytes()
+    lines = log_of(fleet.first).read_bytes().splitlines(keepends=True)
     for holder in fleet.second, fleet.third:
         holder.stop("gateway")
-        copies_at(holder, fleet.first)[0].write_bytes(whole)
+        copies_at(holder, fleet.first)[0].write_bytes(b"".join(lines[:len(lines) - lacking]))
     log_of(fleet.first).unlink()
     for each in fleet.instances:
         each.start("gateway")
         each.wait()
     fleet.first.wait(lambda: log_of(fleet.first).stat().st_size)
-    found, said = report(trial, fleet.second)
-    assert found == ["invoice-1", "invoice-2", "invoice-3"] and "INCOMPLETE" not in said
+    found, said = report(trial, fleet.second, code=lacking)
+    assert found[:2] == ["invoice-1", "invoice-2"] and ("INCOMPLETE" in said) == bool(lacking)
+    trial.run(fleet.second.url, "renclave audit verify", lacking)
 
 
 def test_a_log_that_begins_long_after_another_is_named_also_without_a_copy(trial, fleet):

@@ -244,6 +244,7 @@ def test_a_null_byte_in_the_message_of_a_node_stops_nothing(payer):
     ("postgresql://signer:hunter2/postgres", "must be a URL such as"),
     ("host=127.0.0.1 user=signer password=hunter2", "must be a folder, or"),
     ("signer:hunter2@127.0.0.1/postgres", "must be a folder, or"),
+    ("postgresql//signer@127.0.0.1/postgres", "must be a folder, or"),
     ("postgress://signer:hunter2@127.0.0.1:{port}/postgres", "must be a folder, or"),
 ])
 def test_no_error_shows_a_password(office, postgres, url, words):

@@ -65,6 +65,11 @@ package struct WindowReader {
             for line in next { try await check.take(line.bytes) }
         }
         try await check.end()
+        // A file in AUDIT_FILE.copies/HOST:PORT can lack its end, wherever it is read.
+        let folders = path.split(separator: "/").dropLast()
+        if folders.dropLast().last?.hasSuffix(".copies") == true, let peer = folders.last {
+            copies[String(peer), default: []].insert(path)
+        }
     }
 
     /// Adds the logs of a gateway and its peers. What cannot be fetched is noted as missing.

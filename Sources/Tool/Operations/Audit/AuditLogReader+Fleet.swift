@@ -6,22 +6,26 @@ import AuditReader
 import GatewayAPI
 package import GatewayAccess
 import Members
+import Protocol
 import Session
 import TextFormats
 
 /// What the logs of a fleet lack, or may lack. Each is a sentence.
 package struct LogGaps: Sendable {
     /// The instances that gave no log.
-    package var missing: [String] = []
-    /// The signs of lost logs, and how far their copies reach.
-    package var losses: [String] = []
+    package let missing: [String]
+    /// How far the copies of lost logs reach.
+    package let losses: [String]
+    /// The instances that are new, or have lost their disk.
+    package let lateLogs: [String]
 
-    package init(missing: [String] = [], losses: [String] = []) {
+    package init(missing: [String] = [], losses: [String] = [], lateLogs: [String] = []) {
         self.missing = missing
         self.losses = losses
+        self.lateLogs = lateLogs
     }
 
-    package var all: [String] { missing + losses }
+    package var all: [String] { missing + losses + lateLogs }
 }
 
 extension AuditLogReader {
@@ -59,10 +63,13 @@ extension AuditLogReader {
                 try take(AuditLine(entry: entry, flaw: line.flaw, isOfCopy: true))
             }
         }
-        for start in openStarts where check.hasUnstartedRun || start.last?.entry.map(entries.hasCopy) != true {
-            for line in start { try take(AuditLine(entry: nil, flaw: line.flaw, hint: line.hint)) }
+        for start in openStarts {
+            let first = check.hasUnstartedRun ? nil : start.last?.entry
+            guard first.map(entries.hasCopy(before:)) != true else { continue }
+            let isOfCopy = first.map { entries.hasCopy(ofRun: $0.receipt.run) } ?? false
+            for line in start { try take(AuditLine(entry: nil, flaw: line.flaw, hint: line.hint, isOfCopy: isOfCopy)) }
         }
-        return LogGaps(missing: logs.missing, losses: entries.gaps + Self.lateLogs(beginnings))
+        return LogGaps(missing: logs.missing, losses: entries.gaps, lateLogs: Self.lateLogs(beginnings))
     }
 
     /// An instance with a new disk looks like a new instance, and no peer may have a copy.

@@ -85,7 +85,7 @@ package struct AuditLine {
     package let flaw: CommandFailure?
     /// The way out, if the flaw may be harmless.
     package var hint: String?
-    /// Whether it is from a gateway's copy of a peer's log.
+    /// Whether its flaw is in a gateway's copy of a peer's log, or is that such a copy ends too early.
     package var isOfCopy = false
 }
 

@@ -49,10 +49,14 @@ struct CopiedEntries {
         return true
     }
 
-    /// Whether a copy has what comes before the first entry of a file. ``gaps`` then tells if anything is missing.
+    /// Whether a copy has the entry before this one.
     func hasCopy(before entry: AuditEntry) -> Bool {
-        rescued[entry.receipt.run] != nil || rescued.values.contains { $0.last.hash == entry.previous }
+        guard entry.receipt.number > 0 else { return rescued.values.contains { $0.last.hash == entry.previous } }
+        let before = Int(clamping: entry.receipt.number - 1)
+        return hasCopy(ofRun: entry.receipt.run) && seen[entry.receipt.run]?.contains(before) == true
     }
+
+    func hasCopy(ofRun run: [UInt8]) -> Bool { rescued[run] != nil }
 
     /// A sentence for each place where a copy lacks entries, or may lack them.
     var gaps: [String] {

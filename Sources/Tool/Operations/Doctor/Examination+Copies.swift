@@ -17,6 +17,8 @@ extension Examination {
         if runs == 1 { singles.append("Only this enclave has the key, so payments stop with it.") }
         if setup.copiedPeers == 0 {
             singles.append("This gateway shares audit logs with no peer, so its log may be on this disk alone.")
+        } else if let runs, let copied = setup.copiedPeers, copied < runs - 1 {
+            singles.append("This gateway has current copies of only \(copied) of its \(runs - 1) peers' audit logs.")
         }
         singles += journalFiles.map { "The signer's journal \($0.quoted) is on this disk alone." }
         guard singles.isEmpty else {
@@ -25,8 +27,9 @@ extension Examination {
         guard let runs, let copied = setup.copiedPeers else {
             return .unchecked("The gateway does not report its peers.", cure: "Update it, and use a member's token.")
         }
-        return .ok("Enclaves with the key: \(runs). Peers whose audit log has a current copy here: \(copied).")
-            .reported()
+        let text =
+            "\(runs) enclaves have the key. This gateway copies \(copied) audit logs; check its peers for its own."
+        return .ok(text).reported()
     }
 
     /// Those of this user, and of the packages' units.

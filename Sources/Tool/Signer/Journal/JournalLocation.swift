@@ -11,9 +11,12 @@ package enum JournalLocation: Sendable {
     /// nil if the text breaks ``rule``. A mistyped URL, or libpq's keywords, must not become a folder: two signers
     /// would each have a journal, and its name is logged.
     package init?(_ text: String) {
-        let signs = ["://", "postgresql:", "postgres:", "host=", "dbname=", "password=", "service="]
-        let hasPassword = text.drop { $0 != ":" }.contains("@")
-        guard hasPassword || signs.contains(where: text.contains) else {
+        let signs = [
+            "://", "postgresql:", "postgres:", "postgresql//", "postgres//", "host=", "dbname=", "password=",
+            "service=",
+        ]
+        let hasUser = text.prefix { $0 != "/" }.contains("@") || text.drop { $0 != ":" }.contains("@")
+        guard hasUser || signs.contains(where: text.contains) else {
             self = .folder(text)
             return
         }

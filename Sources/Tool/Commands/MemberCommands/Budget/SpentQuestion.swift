@@ -94,14 +94,16 @@ struct SpentQuestion {
         // A named file may stand for the log of a machine that is gone.
         let gaps = options.spentFromCopies ? figures.gapsBesideCopies : figures.missing + figures.doubts
         let gap = options.spent.isEmpty ? gaps.first : nil
-        if let cut = figures.doubtOfCopies, !options.spentFromCopies {
+        let doubt = options.spent.isEmpty ? figures.doubtOfCopies : figures.cutCopies.first
+        // The flag wouldn't help with a log that has no usable copy.
+        if let doubt, !options.spentFromCopies, figures.gapsBesideCopies.isEmpty || !options.spent.isEmpty {
             throw CommandFailure.failed(
-                [gap, cut, Self.priceOfCopy].compactMap(\.self).joined(separator: " "),
+                [gap, doubt, Self.priceOfCopy].compactMap(\.self).joined(separator: " "),
                 hint: "To accept that, add --spent-from-copies. If the log itself is at hand, name it in --spent.")
         }
         if let cause = gap ?? figures.obstacle {
             throw CommandFailure.failed(
-                cause,
+                ([cause] + figures.unusableCopies.prefix(1)).joined(separator: " "),
                 hint: "Name each file with entries since \(Moment(milliseconds: figures.since).text) in --spent, "
                     + "or answer at a terminal. \(Self.tornEnd) "
                     + "Without any log, the budgets count as spent in full.")
@@ -142,7 +144,10 @@ struct SpentQuestion {
 
     private func answer(to figures: LoggedFigures) -> [String] {
         if figures.obstacle == nil, figures.doubtOfCopies != nil {
-            output.remark("Do you accept the copy, although that can cost one more budget?")
+            if figures.cutCopies.isEmpty || !figures.gapsBesideCopies.isEmpty {
+                output.remark("Warning: A log may be missing that has no usable copy. NONE of its payments is counted.")
+            }
+            output.remark("Do you accept these incomplete figures, although that can cost one more budget?")
             output.prompt("Type copy, no, or the names of all further files: ")
         } else if figures.obstacle == nil {
             let since = Moment(milliseconds: figures.since).text

@@ -124,7 +124,8 @@ struct PaymentsRecoverCommand: ToolCommand {
             }
             if files.isEmpty {
                 let found = try await reader.read(from: gateway, take)
-                gaps += found.all
+                gaps += found.missing + found.losses
+                for sentence in found.lateLogs { session.output.remark("Warning: \(sentence)") }
             } else {
                 for path in files { try await reader.read(file: path, take) }
             }
