@@ -13,6 +13,8 @@ SHIPPED = "renclave", "genesis_key_generator", "renclave-host"
 EVERYWHERE = re.compile(r"ld-linux|lib(c|m|gcc_s)\.so|lib(swift|Foundation|dispatch|BlocksRuntime)")
 # Debian 12, Debian 13 and Ubuntu 24.04 have or provide these packages. Check all three before you add one.
 PACKAGES = {"libcrypto.so.3": "libssl3", "libsodium.so.23": "libsodium23", "libsqlite3.so.0": "libsqlite3-0"}
+# The tool loads it with dlopen, and nothing can be installed in the image later.
+ON_DEMAND = {"docker/Dockerfile": ["libpq5"]}
 LISTS = {
     "docker/Dockerfile": r"RUN needed='(.*?)'",
     "docs/deployment.md": r"The `renclave` tool needs (.*?), and for `https`",
@@ -35,7 +37,7 @@ def test_a_release_loads_only_libraries_that_every_supported_system_has():
 @pytest.mark.parametrize("file", LISTS)
 def test_a_list_names_exactly_the_packages_of_those_libraries(file):
     listed = re.search(LISTS[file], (ROOT / file).read_text(), re.DOTALL)[1]
-    assert set(re.findall(r"\blib[a-z]+[0-9][\w-]*", listed)) == set(PACKAGES.values())
+    assert set(re.findall(r"\blib[a-z]+[0-9][\w-]*", listed)) == {*PACKAGES.values(), *ON_DEMAND.get(file, [])}
 
 
 def test_the_dockerfile_installs_all_that_setup_installs_for_a_build():
