@@ -103,6 +103,7 @@ struct GatewaySettingsTests {
             LogLevelSetting.rustLog.name, LogFormat.setting.name, NetworkSettings.interface.name,
             NetworkSettings.guest.name, NetworkSettings.gateway.name, NetworkSettings.nameServers.name,
             NetworkSettings.testAddress.name, NetworkSettings.testHostName.name, NetworkSettings.testPage.name,
+            LockSettings.copyQuota.name,
         ]
         #expect(names.isSubset(of: SettingNames.all))
         #expect(
@@ -111,6 +112,13 @@ struct GatewaySettingsTests {
                 "DEV_ATTESTATION_ROOT_FILE", "ENCLAVE_ALLOWED_UIDS", "ENCLAVE_REHEARSE_PRODUCTION",
                 "ENCLAVE_SOCKET_GROUP", "ENCLAVE_USER", "WALLET_CACHE",
             ])
+    }
+
+    @Test("the quota of copies is in MiB, and 0 is allowed")
+    func copyQuota() throws {
+        #expect(try settings().lock.copyQuotaBytes == 1 << 30)
+        #expect(try settings(["AUDIT_COPY_QUOTA_MB": "0"]).lock.copyQuotaBytes == 0)
+        for value in ["-1", "1GB", "10000001"] { expectBad(LockSettings.copyQuota, value) }
     }
 
     @Test("a port is a number from 1 to 65535", arguments: ["0", "65536", "-1", "", "http", "80,", "80,80", "0x50"])
