@@ -58,6 +58,9 @@ func checkPeerAnswers(_ body: [UInt8]) {
         precondition(information.enclaveIdentifier.count == 16, "an identifier of a wrong length")
         precondition(information.fingerprint.map { $0.count == 32 } ?? true, "a fingerprint of a wrong length")
     }
+    if let log = try? ListedLog(answer: body, AuditCalls.files) {
+        precondition(log.files.allSatisfy { $0.from >= 0 && $0.to >= 0 }, "a file with a negative offset")
+    }
     if let reason = PeerAnswer.reason(body) {
         precondition((1...64).contains(reason.utf8.count), "a reason that is no word")
         precondition(reason.utf8.allSatisfy { (0x5F...0x7A).contains($0) && $0 != 0x60 }, "a reason that is no word")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAPI
 import Glibc
 import ProcessStart
 
@@ -17,7 +18,7 @@ struct CopyFolder: Sendable {
         fileprivate(set) var size: Int
 
         var head: [UInt8] { Array(0..<min(size, LogFile.headBytes), ofFile: descriptor) }
-        var tail: [UInt8] { Array(max(0, size - CopyFolder.tailBytes)..<size, ofFile: descriptor) }
+        var tail: [UInt8] { Array(max(0, size - AuditCalls.tailBytes)..<size, ofFile: descriptor) }
     }
 
     /// Why no more is copied; each follows "because".
@@ -42,8 +43,6 @@ struct CopyFolder: Sendable {
     }
 
     static let suffix = ".copies"
-    /// The end of a line is a signature or a hash, which covers all lines before it.
-    static let tailBytes = 128
     private static let emptyFiles = 8
     private static let mostOpenCopies = 16
     /// A peer always lists its present file and the one before, so these two would be copied again.

@@ -15,8 +15,11 @@ struct ListedLog: Sendable {
 extension ListedLog {
     /// What a peer lists of itself.
     init(asking peer: PeerClient, _ call: Call, since time: Int64) async throws {
+        try self.init(answer: await peer.ask(call, query: "since_ms=\(time)"), call)
+    }
+
+    init(answer: [UInt8], _ call: Call) throws {
         self.init()
-        let answer = try await peer.ask(call, query: "since_ms=\(time)")
         guard let log = try JSONBody(answer: answer, call)[AuditCalls.logs].first else { return }
         let keys = AuditCalls.Part.keys
         gateway = try log[AuditCalls.Log.keys.gateway]

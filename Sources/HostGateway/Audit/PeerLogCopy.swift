@@ -79,11 +79,8 @@ struct PeerLogCopy {
 
     /// The first page of the range.
     private func bytes(_ range: Range<Int>, of file: LogFile.Part, at peer: PeerClient) async throws -> [UInt8] {
-        var request = JSONObject()
-        request.write(AuditCalls.Part.keys.file, file.file)
-        request.write(AuditCalls.Part.keys.from, range.lowerBound)
-        request.write(AuditCalls.Part.keys.to, range.upperBound)
-        let body = try JSONBody(answer: await peer.ask(AuditCalls.lines, body: request.finished()), AuditCalls.lines)
+        let request = AuditCalls.request(for: range, ofFile: file.file)
+        let body = try JSONBody(answer: await peer.ask(AuditCalls.lines, body: request), AuditCalls.lines)
         let page = Array(try body[AuditCalls.page].utf8)
         // Bytes that are not UTF-8 arrive changed, and would shift all later ones.
         guard page.count <= range.count, try body[AuditCalls.next] == range.lowerBound + page.count else {

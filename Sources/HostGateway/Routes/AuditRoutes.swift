@@ -52,11 +52,16 @@ actor AuditRoutes: RouteGroup {
         }
     }
 
-    /// Of the files that ended before the time, the last one shows that no entry is missing after it.
+    /// When the oldest file to list has ended. Of the files that ended before the time, the last one is listed, because
+    /// it shows that no entry is missing after it.
+    private static func oldestEnd(among ends: [Int64], since time: Int64) -> Int64 {
+        ends.filter { $0 < time }.max() ?? time
+    }
+
     private func parts(since time: Int64) -> [LogFile.Part] {
         guard let file else { return [] }
         let ends = LogFile.each(of: file) { log, isCurrent in isCurrent ? nil : log.changedAt }
-        let oldest = ends.filter { $0 < time }.max() ?? time
+        let oldest = Self.oldestEnd(among: ends, since: time)
         return LogFile.each(of: file) { log, isCurrent in
             isCurrent || log.changedAt >= oldest ? log.part(since: time) : nil
         }
@@ -65,7 +70,7 @@ actor AuditRoutes: RouteGroup {
     private func copies(since time: Int64) -> [LogFile.Part] {
         guard let file else { return [] }
         return LogFile.copies(beside: file).flatMap { copies in
-            let oldest = copies.map(\.changedAt).filter { $0 < time }.max() ?? time
+            let oldest = Self.oldestEnd(among: copies.map(\.changedAt), since: time)
             return copies.filter { $0.changedAt >= oldest }.map { $0.part(since: time) }
         }
     }

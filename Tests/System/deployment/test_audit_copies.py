@@ -12,6 +12,7 @@ from calls import information
 from fleet_faults import BudgetFleet, copies_at, log_of, lose_disk, wait_for_copies
 from instances import ROOT, Instance, ask, find_executables, free_port, wait_until
 from json_servers import JSONServer
+from terminal import run_at_terminal
 
 GRANT = "renclave budget grant --yes --machines-gone"
 
@@ -74,6 +75,16 @@ def test_a_new_grant_counts_a_copy_only_if_members_choose_it(trial, fleet, retur
         assert "add --spent-from-copies" in trial.run(fleet.second.url, with_file, 1).stderr
     for name in "alice", "bob":
         assert "CUT: A log of" in trial.run(fleet.second.url, f"{GRANT} --as {name} --spent-from-copies").stderr
+    assert left(fleet.second) == ["4 ETH"]
+
+
+def test_at_a_terminal_a_copy_needs_its_own_word_and_yes_is_not_enough(trial, fleet):
+    lose_disk(fleet.first)
+    question = "Type copy, no, or the names of all further files: "
+    for name in "alice", "bob":
+        code, shown = run_at_terminal([*GRANT.split(), "--as", name], trial.environment(fleet.second.url), trial.home,
+                                      [(question, "yes"), (question, "copy")])
+        assert code == 0 and "can cost one more budget" in shown, shown
     assert left(fleet.second) == ["4 ETH"]
 
 

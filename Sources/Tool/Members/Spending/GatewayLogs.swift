@@ -25,6 +25,13 @@ package struct GatewayLogs {
         fileprivate let copyOf: String?
     }
 
+    /// An instance that gave no log.
+    package struct MissingLog {
+        package let sentence: String
+        /// Set if it is a peer that did not respond, so that a copy can stand in for its log.
+        var silentPeer: String?
+    }
+
     /// What one gateway has copied of one peer's log.
     package struct Copy {
         /// The peer's host and port.
@@ -42,17 +49,12 @@ package struct GatewayLogs {
         }
     }
 
-    /// The end of a line is a signature, which covers all lines before it.
-    private static let tailBytes = 128
     /// 16 GiB in pages of 256 KiB. It ends a gateway that never stops sending.
     private static let mostPages = 65_536
 
     /// Each instance's in their order.
     package private(set) var parts: [Part] = []
-    /// A sentence for each instance without a log.
-    package private(set) var missing: [String] = []
-    /// The peers that did not respond, by their sentences in ``missing``.
-    private(set) var silentPeers: [String: String] = [:]
+    package private(set) var missing: [MissingLog] = []
     /// Also those whose originals are among ``parts``.
     package private(set) var copies: [Copy] = []
     /// Whether the gateway finds peers by name, so that its list may lack an instance.
@@ -80,11 +82,10 @@ package struct GatewayLogs {
         for log in logs {
             let (peer, files) = (try log[AuditCalls.Log.keys.peer], try parts(in: log))
             if try log[AuditCalls.Log.keys.gateway] == nil {
-                let sentence = "The peer \(instance(peer)) did not send its log."
-                missing.append(sentence)
-                silentPeers[sentence] = peer
+                missing.append(
+                    MissingLog(sentence: "The peer \(instance(peer)) did not send its log.", silentPeer: peer))
             } else if files.isEmpty {
-                missing.append("The instance \(instance(peer)) keeps no audit log.")
+                missing.append(MissingLog(sentence: "The instance \(instance(peer)) keeps no audit log."))
             }
             parts += files
         }
@@ -119,9 +120,10 @@ package struct GatewayLogs {
     }
 
     private mutating func hasOriginal(of copy: Part) async -> Bool {
-        let end = max(0, copy.to - Self.tailBytes)..<max(0, copy.to)
-        for file in parts where file.to >= copy.to && (file.head == nil || file.head == copy.head) {
-            guard let tail = try? await bytes(end, of: copy) else { return false }
+        let end = max(0, copy.to - AuditCalls.tailBytes)..<max(0, copy.to)
+        let candidates = parts.filter { $0.to >= copy.to && ($0.head == nil || $0.head == copy.head) }
+        guard !candidates.isEmpty, let tail = try? await bytes(end, of: copy) else { return false }
+        for file in candidates {
             if (try? await bytes(end, of: file)) == tail { return true }
         }
         return false
@@ -142,13 +144,8 @@ package struct GatewayLogs {
     }
 
     private mutating func page(of part: Part, from: Int, to: Int) async throws -> (bytes: [UInt8], next: Int) {
-        let keys = AuditCalls.Part.keys
-        var request = JSONObject()
-        request.write(AuditCalls.Log.keys.peer, part.peer)
-        request.write(keys.file, part.file)
-        request.write(keys.from, from)
-        request.write(keys.to, to)
-        let answer = try await client.call(AuditCalls.lines, request.finished())
+        let request = AuditCalls.request(for: from..<to, ofFile: part.file, at: part.peer)
+        let answer = try await client.call(AuditCalls.lines, request)
         let (page, next) = try answer.read(AuditCalls.lines, from: client.address) { body throws(RequestError) in
             (Array(try body[AuditCalls.page].utf8), try body[AuditCalls.next])
         }

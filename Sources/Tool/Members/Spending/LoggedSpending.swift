@@ -112,6 +112,30 @@ package struct LoggedFigures: Sendable {
     /// Why these figures cannot be used; nil if they can.
     package var obstacle: String? { flaws.first ?? (sources.isEmpty ? "No audit log with entries is at hand." : nil) }
 
+    /// What a command that asks no question may do with these figures.
+    package enum Verdict: Equatable, Sendable {
+        case usable
+        /// They are usable if the member accepts a copy that may lack its end.
+        case needsConsent(String)
+        case unusable(String)
+    }
+
+    /// - Parameters:
+    ///   - hasOwnFiles: whether the member has named files. These may stand for the log of a machine that is gone.
+    ///   - acceptsCopies: whether the member has accepted copies.
+    package func verdict(hasOwnFiles: Bool, acceptsCopies: Bool) -> Verdict {
+        if hasOwnFiles {
+            if !acceptsCopies, let cut = cutCopies.first { return .needsConsent(cut) }
+            return obstacle.map(Verdict.unusable) ?? .usable
+        }
+        let gap = acceptsCopies ? gapsBesideCopies.first : (missing + doubts).first
+        // Consent wouldn't help with a log that has no usable copy.
+        if !acceptsCopies, gapsBesideCopies.isEmpty, let doubt = doubtOfCopies {
+            return .needsConsent(gap.map { "\($0) \(doubt)" } ?? doubt)
+        }
+        return (gap ?? obstacle).map(Verdict.unusable) ?? .usable
+    }
+
     /// One sentence for each log with verified entries.
     package var sourceLines: [String] {
         sources.sorted { $0.key < $1.key }.map { source, times in

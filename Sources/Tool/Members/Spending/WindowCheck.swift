@@ -135,17 +135,18 @@ struct WindowCheck {
         return gaps + ["These logs lack payments that you counted when you last approved a grant."]
     }
 
-    /// The times of the last entries of these copies that no verified entry follows, and that no log itself has.
-    func openEnds(of sources: Set<String>, amongCopies all: Set<String>) -> [Int64] {
+    /// The last entries of these copies that no verified entry follows, and that no log itself has.
+    func openEnds(ofCopies copies: Set<String>) -> [(source: String, time: Int64)] {
+        guard !copies.isEmpty else { return [] }
         let verified = stretches.filter { flawOfSignature($0) == nil }
         func closes(_ end: Receipt, _ other: Stretch) -> Bool {
             let last = other.last.receipt
-            if last == end { return !all.contains(other.source) }
+            if last == end { return !copies.contains(other.source) }
             return other.first.previous == end.hash || last.run == end.run && last.number > end.number
         }
         return verified.filter { stretch in
-            sources.contains(stretch.source) && !verified.contains { closes(stretch.last.receipt, $0) }
-        }.map(\.last.event.time)
+            copies.contains(stretch.source) && !verified.contains { closes(stretch.last.receipt, $0) }
+        }.map { ($0.source, $0.last.event.time) }
     }
 
     /// These sources, and those that they continue without a gap.

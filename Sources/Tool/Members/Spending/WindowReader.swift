@@ -12,13 +12,12 @@ import TextFormats
 /// Reads what the budgets' window needs of audit logs, from files and through a gateway.
 package struct WindowReader {
     private var check: WindowCheck
-    private var missing: [String] = []
+    private var missing: [GatewayLogs.MissingLog] = []
     /// The names of the fetched files, by instance.
     private var sources: [String: [String]] = [:]
     /// The names of the files of copies that were read, by the host and port of their peer.
     private var copies: [String: Set<String>] = [:]
     private var unusableCopies: [String] = []
-    private var silentPeers: [String: String] = [:]
     private let lastGrant: LastGrant
     /// Whether the gateway finds peers by name, so that its list may lack an instance.
     private var hasNamedPeers = false
@@ -33,7 +32,7 @@ package struct WindowReader {
     /// What the logs so far say.
     package var figures: LoggedFigures {
         var figures = check.figures
-        figures.missing = missing
+        figures.missing = missing.map(\.sentence)
         figures.unusableCopies = unusableCopies
         guard figures.flaws.isEmpty else { return figures }
         let signs = check.signsOfMissingLogs(after: lastGrant)
@@ -42,18 +41,19 @@ package struct WindowReader {
         }
         figures.doubts = (hasNamedPeers ? signs : []) + late
         var uncopied = missing
+        let openEnds = check.openEnds(ofCopies: Set(copies.values.joined()))
         for (peer, files) in copies.sorted(by: { $0.key < $1.key }) {
-            let silent = missing.first { silentPeers[$0].map { AuditCalls.names($0, peer) } == true }
-            let open = check.openEnds(of: files, amongCopies: Set(copies.values.joined()))
+            let silent = missing.compactMap(\.silentPeer).first { AuditCalls.names($0, peer) }
+            let open = openEnds.filter { files.contains($0.source) }.map(\.time)
             // The end of a log that was lost before the window no longer matters.
             let ends = Set(open).filter { $0 >= check.since || silent != nil }.sorted()
             let name = peer.cut(toScalars: 100).quoted
             figures.cutCopies += ends.map { GatewayLogs.Copy.sentence(of: name, endingAt: $0) }
-            if !ends.isEmpty { uncopied.removeAll { $0 == silent } }
+            if let silent, !ends.isEmpty { uncopied.removeAll { $0.silentPeer == silent } }
         }
         // A new disk makes a log begin late. Only holders spend, so the copies must then show each of them.
         let doubts = figures.cutCopies.isEmpty || late.isEmpty ? figures.doubts : signs
-        figures.gapsBesideCopies = uncopied + doubts
+        figures.gapsBesideCopies = uncopied.map(\.sentence) + doubts
         return figures
     }
 
@@ -78,7 +78,7 @@ package struct WindowReader {
             try await GatewayClient.withClients(of: [address], in: session) { try await fetch(with: $0[0]) }
         } catch {
             let cause = (error as? CommandFailure)?.sentence ?? "Its response is invalid."
-            missing.append("The logs behind \(address.text) cannot be fetched. \(cause)")
+            missing.append(.init(sentence: "The logs behind \(address.text) cannot be fetched. \(cause)"))
         }
     }
 
@@ -88,7 +88,6 @@ package struct WindowReader {
         var logs = try await GatewayLogs(since: since, at: client)
         hasNamedPeers = logs.hasNamedPeers
         missing += logs.missing
-        silentPeers = logs.silentPeers
         for part in logs.parts {
             sources[part.instance, default: []].append(part.source)
             try await read(part, from: &logs)

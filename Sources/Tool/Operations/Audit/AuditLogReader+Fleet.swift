@@ -47,7 +47,7 @@ extension AuditLogReader {
         for part in logs.parts {
             var (start, hasEntry) = ([AuditLine](), false)
             let time = try await read(part, from: &logs, isCopy: false) { line in
-                let isOpenStart = !hasEntry && line.flaw != nil && (line.entry != nil || line.hint == Self.nameEarlier)
+                let isOpenStart = !hasEntry && line.flaw != nil && (line.entry != nil || line.lacksEarlierFile)
                 if isOpenStart { start.append(line) }
                 if let entry = line.entry { entries.add(entry, copiedFrom: nil) }
                 hasEntry = hasEntry || line.entry != nil
@@ -69,7 +69,8 @@ extension AuditLogReader {
             let isOfCopy = first.map { entries.hasCopy(ofRun: $0.receipt.run) } ?? false
             for line in start { try take(AuditLine(entry: nil, flaw: line.flaw, hint: line.hint, isOfCopy: isOfCopy)) }
         }
-        return LogGaps(missing: logs.missing, losses: entries.gaps, lateLogs: Self.lateLogs(beginnings))
+        let missing = logs.missing.map(\.sentence)
+        return LogGaps(missing: missing, losses: entries.gaps, lateLogs: Self.lateLogs(beginnings))
     }
 
     /// An instance with a new disk looks like a new instance, and no peer may have a copy.
@@ -90,7 +91,7 @@ extension AuditLogReader {
         var unstarted: AuditLine?
         for part in copy.parts {
             _ = try await reader.read(part, from: &logs, isCopy: true) { line in
-                let mayStartLater = line.hint == Self.nameEarlier && line.entry == nil && unstarted == nil
+                let mayStartLater = line.lacksEarlierFile && line.entry == nil && unstarted == nil
                 if mayStartLater { unstarted = line } else { try take(line) }
             }
         }

@@ -13,7 +13,7 @@ import TextFormats
 
 /// Checks each line of audit logs, and passes it on. The logs can be larger than the memory.
 package struct AuditLogReader {
-    static let nameEarlier =
+    private static let nameEarlier =
         "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
     private static let awaitBatch =
         "If the gateway runs, try again. After a crash, its next start removes these lines. Otherwise the file was cut."
@@ -63,10 +63,10 @@ package struct AuditLogReader {
     private static func line(_ finding: AuditCheck.Finding, of path: String) -> AuditLine {
         guard let flaw = finding.flaw else { return AuditLine(entry: finding.entry, flaw: nil) }
         let (first, last) = (finding.lines.lowerBound, finding.lines.upperBound)
+        let lacksEarlierFile = flaw == .noStart || flaw == .gap && first == 1
         let wayOut: String? =
             switch flaw {
-            case .noStart: nameEarlier
-            case .gap where first == 1: nameEarlier
+            case _ where lacksEarlierFile: nameEarlier
             case .unfinishedBatch: awaitBatch
             case .foreign: useNewestFile
             default: nil
@@ -74,7 +74,7 @@ package struct AuditLogReader {
         let others = last > first ? " The same holds up to line \(last)." : ""
         let failure = CommandFailure.failed(
             "Line \(first) of \(path) \(flaw.rawValue).\(others)", hint: wayOut ?? compare)
-        return AuditLine(entry: finding.entry, flaw: failure, hint: wayOut)
+        return AuditLine(entry: finding.entry, flaw: failure, hint: wayOut, lacksEarlierFile: lacksEarlierFile)
     }
 }
 
@@ -87,6 +87,8 @@ package struct AuditLine {
     package var hint: String?
     /// Whether its flaw is in a gateway's copy of a peer's log, or is that such a copy ends too early.
     package var isOfCopy = false
+    /// Whether its flaw would vanish if an earlier file were read first.
+    var lacksEarlierFile = false
 }
 
 extension GatewayClient {

@@ -68,6 +68,19 @@ package enum AuditCalls {
         body: .required(Fields([Log.keys.peer, Part.keys.file, Part.keys.from, Part.keys.to])), sample: "@part.json",
         answer: .object(Fields([page, next])), access: .gateway, reasons: [.outOfRange, .auditUnavailable],
         roles: [.member, .peer], needsEntry: false)
+
+    /// How much of a copy's end is compared with a file. A line ends with a signature, which covers all earlier lines.
+    package static let tailBytes = 128
+
+    /// The body of ``lines`` that asks for the first page of a range.
+    package static func request(for range: Range<Int>, ofFile file: String, at peer: String? = nil) -> [UInt8] {
+        var request = JSONObject()
+        request.write(Log.keys.peer, peer)
+        request.write(Part.keys.file, file)
+        request.write(Part.keys.from, range.lowerBound)
+        request.write(Part.keys.to, range.upperBound)
+        return request.finished()
+    }
 }
 
 /// The first four fields of a line of the audit log, unverified. They find a time in a large file quickly.

@@ -91,25 +91,21 @@ struct SpentQuestion {
         for file in options.spent { try await reader.read(file: file) }
         if options.usesGateway { await reader.fetch(from: exchange.address, in: session) }
         let figures = reader.figures
-        // A named file may stand for the log of a machine that is gone.
-        let gaps = options.spentFromCopies ? figures.gapsBesideCopies : figures.missing + figures.doubts
-        let gap = options.spent.isEmpty ? gaps.first : nil
-        let doubt = options.spent.isEmpty ? figures.doubtOfCopies : figures.cutCopies.first
-        // The flag wouldn't help with a log that has no usable copy.
-        if let doubt, !options.spentFromCopies, figures.gapsBesideCopies.isEmpty || !options.spent.isEmpty {
+        switch figures.verdict(hasOwnFiles: !options.spent.isEmpty, acceptsCopies: options.spentFromCopies) {
+        case .usable:
+            show(figures)
+            return .logged(figures.charges)
+        case .needsConsent(let cause):
             throw CommandFailure.failed(
-                [gap, doubt, Self.priceOfCopy].compactMap(\.self).joined(separator: " "),
+                "\(cause) \(Self.priceOfCopy)",
                 hint: "To accept that, add --spent-from-copies. If the log itself is at hand, name it in --spent.")
-        }
-        if let cause = gap ?? figures.obstacle {
+        case .unusable(let cause):
             throw CommandFailure.failed(
                 ([cause] + figures.unusableCopies.prefix(1)).joined(separator: " "),
                 hint: "Name each file with entries since \(Moment(milliseconds: figures.since).text) in --spent, "
                     + "or answer at a terminal. \(Self.tornEnd) "
                     + "Without any log, the budgets count as spent in full.")
         }
-        show(figures)
-        return .logged(figures.charges)
     }
 
     private func ask(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
