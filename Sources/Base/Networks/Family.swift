@@ -141,6 +141,14 @@ package enum Family: Sendable {
         if case .tron = self { true } else { false }
     }
 
+    /// Whether rules can name the quorum's own wallets as recipients.
+    package var paysOwnWallets: Bool {
+        switch self {
+        case .evm, .solana, .tron: true
+        case .bitcoin, .cosmos, .xrp, .stellar, .aptos, .sui: false
+        }
+    }
+
     /// Whether an account can let the key of another sign for it, so that a rule names it in `from`.
     package var hasControlledAccounts: Bool {
         switch self {

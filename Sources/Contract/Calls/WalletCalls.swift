@@ -75,6 +75,9 @@ package enum WalletCalls {
         package let paymentID = Field(
             "payment_id", Text(1...128).optional,
             "The caller's name for the payment, for approvers and the audit log. It does not stop a second signature.")
+        package let toWallet = Field(
+            "to_wallet", Object(ToWallet.keys).optional,
+            "The wallet of yours that the transaction pays, for [rules that name it](guides/deposits.md).")
         package let flexible = Field(
             "flexible", Object(Flexible.keys).optional,
             "Lets [approvals outlive the nonce](guides/flexible.md).")
@@ -91,6 +94,18 @@ package enum WalletCalls {
             case .authorization: authorization
             }
         }
+    }
+
+    /// One of the quorum's own wallets as a recipient.
+    package struct ToWallet: FieldSet {
+        /// The fields.
+        package static let keys = ToWallet()
+
+        package let name = Field(
+            "wallet_name", Text(1...Limits.walletNameBytes).optional, "The name of a wallet in the rules.")
+        package let seedType = Field(
+            "seed_type", Text(Limits.seedTypeBytes).optional, "Instead: the type of a derived wallet of 256 bits.")
+        package let seedData = Field("seed_data", Text(Limits.seedDataBytes).optional, "Required with `seed_type`.")
     }
 
     /// What lets an approval leave the order and the fee open.
@@ -230,8 +245,8 @@ package enum WalletCalls {
         body: body(
             [Field("chain", NetworkName(), "Every EVM chain is `ethereum`."), request.path]
                 + SigningKind.allCases.map(request.content) + [
-                    request.note, request.paymentID, request.flexible, request.dryRun, request.approvals,
-                    request.validUntil,
+                    request.note, request.paymentID, request.toWallet, request.flexible, request.dryRun,
+                    request.approvals, request.validUntil,
                 ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(

@@ -173,6 +173,7 @@ extension Findings {
         facts.walletName = names.wallet(of: use)?.name
         facts.isImported = use.isImported
         facts.paymentID = use.paymentID
+        facts.toWallet = use.ownRecipient?.json(names: names)
         return facts
     }
 }

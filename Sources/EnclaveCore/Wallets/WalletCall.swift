@@ -29,6 +29,8 @@ struct WalletCall: Sendable {
     let approvals: BroughtApprovals
     let note: String?
     let paymentID: String?
+    /// The wallet that `to_wallet` names.
+    let recipient: WalletSource?
     let flexible: JSONBody?
     let isDryRun: Bool
     /// The rules that the client expects to be in force.
@@ -59,6 +61,7 @@ struct WalletCall: Sendable {
         approvals = try BroughtApprovals(body)
         note = try body[WalletCalls.request.note]
         paymentID = try body[WalletCalls.request.paymentID]
+        recipient = try body[WalletCalls.request.toWallet].map { try WalletSource(recipient: $0, names: names) }
         flexible = try body[WalletCalls.request.flexible]
         isDryRun = try body[WalletCalls.request.dryRun] ?? false
         self.digest = digest

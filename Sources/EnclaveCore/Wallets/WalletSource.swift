@@ -62,7 +62,7 @@ extension WalletSource {
         try Self.requireOneSource(in: body, mayBeNew: mayBeNew)
         language = try body[keys.language]
         let stated = try body[keys.expected]
-        switch try body[keys.name].map({ try names.requireWallet(named: $0) })?.source {
+        switch try body[keys.name].map({ try names.requireWallet(named: $0, in: body.path(keys.name)) })?.source {
         case .sealed(let text, let identifier):
             guard stated == nil || stated == identifier else { throw Self.otherWallet }
             kind = .sealed(text, field: keys.name.name)
@@ -79,6 +79,15 @@ extension WalletSource {
             expectedID = stated
         }
         guard networkOfKey == nil || passphrase == nil else { throw RequestError.notForKey(keys.passphrase.name) }
+    }
+
+    /// Reads `to_wallet`. It has no passphrase, so that the audit log tells all that finds the wallet again.
+    init(recipient body: JSONBody, names: Names) throws {
+        let keys = WalletCalls.ToWallet.keys
+        guard body.has(keys.name) || body.has(keys.seedType), body.has(keys.seedType) == body.has(keys.seedData) else {
+            throw body.node.refusal(.missingField, "must have wallet_name, or seed_type and seed_data")
+        }
+        try self.init(body, in: Span(), arena: nil, names: names, mayBeNew: false)
     }
 
     private static let otherWallet = RequestError(
@@ -118,10 +127,10 @@ extension WalletSource {
 }
 
 extension Names {
-    fileprivate func requireWallet(named name: String) throws(RequestError) -> KnownWallet {
+    fileprivate func requireWallet(named name: String, in field: String) throws(RequestError) -> KnownWallet {
         guard let wallet = wallet(named: name) else {
             throw RequestError(
-                .badWallet, WalletCalls.source.name.name, "is not the name of a wallet in the rules in force",
+                .badWallet, field, "is not the name of a wallet in the rules in force",
                 hint: "renclave wallet list shows the names")
         }
         return wallet

@@ -20,6 +20,8 @@ final class WalletWork: Sendable {
     private let call: WalletCall
     private let pipeline: SigningPipeline
     private let opener: WalletOpener
+    /// For `to_wallet`.
+    private let recipient: WalletOpener?
     /// nil unless it is a signature whose content is short.
     private let signable: (any Signable)?
     private var enclave: Enclave { pipeline.enclave }
@@ -29,6 +31,7 @@ final class WalletWork: Sendable {
         guard call.isJudged || !pipeline.isRepeat else { throw EnclaveError(.malformedMessage) }
         let seals = if case .create = call.task { true } else { false }
         opener = try WalletOpener(call.source, seals: seals, in: pipeline.enclave)
+        recipient = try call.recipient.map { try WalletOpener($0, seals: false, in: pipeline.enclave) }
         if case .sign(let request) = call.task, request.content.byteCount <= Self.quickContentBytes {
             var request = request
             if try pipeline.permitsForeignInputs(on: request.network) {
@@ -52,7 +55,8 @@ final class WalletWork: Sendable {
         case .addresses(_, _, let count, _): return count == nil ? .small : .medium
         case .sign:
             guard let signable else { return .large }
-            return Effort(curveOperations: signable.keyCount + (try pipeline.cost(of: signable.intent)))
+            let ofRecipient = recipient == nil ? 0 : 1 + signable.intent.transfers.count
+            return Effort(curveOperations: signable.keyCount + ofRecipient + (try pipeline.cost(of: signable.intent)))
         }
     }
 
@@ -60,7 +64,9 @@ final class WalletWork: Sendable {
     ///
     /// - Throws: what fails before an operation is judged.
     func outcomeIfOpen() throws -> CallOutcome<WalletResult>? {
-        try opener.keptWallet().map(outcome(with:))
+        let paid = try recipient?.keptWallet()
+        guard recipient == nil || paid != nil, let wallet = try opener.keptWallet() else { return nil }
+        return try outcome(with: wallet, paying: paid)
     }
 
     /// The same for any wallet; only on a worker.
@@ -68,16 +74,17 @@ final class WalletWork: Sendable {
         switch call.task {
         case .create(let label): try done(create(label: label, &scratch))
         case .export(let recipient): try export(to: recipient, &scratch)
-        case .addresses, .account, .sign: try outcome(with: opener.wallet(&scratch))
+        case .addresses, .account, .sign:
+            try outcome(with: opener.wallet(&scratch), paying: recipient?.wallet(&scratch))
         }
     }
 
-    private func outcome(with wallet: Wallet) throws -> CallOutcome<WalletResult> {
+    private func outcome(with wallet: Wallet, paying paid: Wallet?) throws -> CallOutcome<WalletResult> {
         switch call.task {
         case .addresses(let network, let path, let count, let curve):
             try done(addresses(of: wallet, on: network, from: path, count: count, curve: curve))
         case .account(let network, let path): try done(account(of: wallet, on: network, at: path))
-        case .sign(let request): try sign(request, with: wallet)
+        case .sign(let request): try sign(request, with: wallet, paying: paid)
         case .create, .export: throw EnclaveError(.internalFailure)
         }
     }
@@ -102,14 +109,40 @@ final class WalletWork: Sendable {
         return try request.read()
     }
 
-    private func sign(_ request: SigningRequest, with wallet: Wallet) throws -> CallOutcome<WalletResult> {
+    /// The use with the wallet of `to_wallet`, which its transaction must pay.
+    private func confirming(_ paid: Wallet?, in use: WalletUse) throws -> WalletUse {
+        guard let paid, let source = call.recipient, let intent = use.intent else { return use }
+        let (network, field) = (intent.network, WalletCalls.request.toWallet.name)
+        guard intent.kind == .transaction, network.family.paysOwnWallets else {
+            throw RequestError(.notSupported, field, "is only for transactions on ethereum, solana and tron")
+        }
+        guard source.networkOfKey ?? network == network else {
+            throw RequestError(.badWallet, field, "is an imported key for another chain than \(network.name)")
+        }
+        let address = try network.address(of: Keychain(paid, for: network).key(at: network.defaultPath))
+        guard
+            let own = OwnRecipient(
+                origin: source.origin, walletID: paid.names.identifier, address: address, paidBy: intent)
+        else {
+            throw RequestError(
+                .badWallet, field, "has the address \(address), which the transaction doesn't pay",
+                hint: "pay the wallet's first address, or leave out to_wallet")
+        }
+        var confirmed = use.with(own.named(in: intent))
+        confirmed.ownRecipient = own
+        return confirmed
+    }
+
+    private func sign(
+        _ request: SigningRequest, with wallet: Wallet, paying paid: Wallet?
+    ) throws -> CallOutcome<WalletResult> {
         let signable = try read(request, with: wallet)
         let keychain = Keychain(wallet, for: request.network)
         let key = try signable.key(in: keychain)
         let address = try signable.address(of: key)
         let walletID = wallet.names.identifier
         var operation = WalletOperation(signable, from: request.content, origin: call.source.origin, walletID: walletID)
-        operation.use = operation.use.with(signable.intent(signedBy: address))
+        operation.use = try confirming(paid, in: operation.use.with(signable.intent(signedBy: address)))
         operation.use.keyAddress = address
         if let account = operation.use.controlledAccount, try !pipeline.hasRules() {
             throw RequestError.foreignOwner(account, own: address)

@@ -26,6 +26,8 @@ package struct AuditFacts: Equatable, Sendable {
     package let note: String?
     /// The caller's name for the payment.
     package var paymentID: String?
+    /// The own wallet that the transaction pays.
+    package var toWallet: JSONValue?
     /// The id on the chain.
     package var transaction: String?
     /// Equal for signed transactions of which the chain executes at most one.
@@ -124,6 +126,7 @@ package struct AuditEntry: Sendable {
         facts.isImported = value.member("imported") == .bool(true)
         facts.paymentID = text("payment_id")
         facts.replacementKey = text("replacement_key").flatMap(Hex.decode)
+        facts.toWallet = value.member("to_wallet")
         facts.charged = value.member("charged")
         facts.requestKey = text("request_key").flatMap(Hex.decode)
         facts.because = value.member("because")

@@ -58,6 +58,7 @@ extension AuditEvent {
         fields.add("transaction_id", text: facts.transaction)
         fields.add("replacement_key", hex: facts.replacementKey)
         fields.add("intent", value: facts.intent)
+        fields.add("to_wallet", value: facts.toWallet)
         fields.add("charged", value: facts.charged)
         fields.add("request_key", hex: facts.requestKey)
         fields.add("because", value: facts.because)

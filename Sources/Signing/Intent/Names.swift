@@ -70,9 +70,14 @@ package final class Names: Sendable {
 
         /// Whether an operation uses this wallet, however its request names it.
         package func isUsed(by use: WalletUse) -> Bool {
+            (use.origin == nil || !use.hasPassphrase) && matches(origin: use.origin, walletID: use.walletID)
+        }
+
+        /// The same for a wallet without a passphrase.
+        func matches(origin: WalletOrigin?, walletID: [UInt8]?) -> Bool {
             switch source {
-            case .sealed(_, let identifier): use.origin == nil && use.walletID == identifier
-            case .derived(let origin): use.origin == origin && !use.hasPassphrase
+            case .sealed(_, let identifier): origin == nil && walletID == identifier
+            case .derived(let own): origin == own
             }
         }
     }

@@ -8,13 +8,15 @@ extension Screen {
     private static let mostLookAlikes = 3
 
     /// Marks receivers that the rules do not name, and those that can be mistaken for a named one.
-    static func marks(ofReceiversIn intent: Intent, names: Names) -> [Statement] {
+    static func marks(ofReceiversIn intent: Intent, besides own: OwnRecipient?, names: Names) -> [Statement] {
+        let ownRows = own?.rows(names: names) ?? []
         let speller = Speller(intent, names: names)
         var seen: Set<Address> = []
         let unnamed = intent.transfers.filter { !$0.receiver.isOwn && !$0.isFee }
             .map { $0.owner ?? $0.receiver.address }
-            .filter { $0 != intent.payer && speller.name(of: $0) == nil && seen.insert($0).inserted }
-        guard !unnamed.isEmpty else { return [] }
+            .filter { $0 != intent.payer && $0 != own?.address }
+            .filter { speller.name(of: $0) == nil && seen.insert($0).inserted }
+        guard !unnamed.isEmpty else { return ownRows }
 
         let known = names.addresses.filter { $0.network == intent.network.name }
         let byEnding = Dictionary(grouping: known, by: \.address.ending)
@@ -23,7 +25,7 @@ extension Screen {
             return ("LOOK-ALIKE", "\(address) ends like \"\(entry.name)\", but is ANOTHER address")
         }
         let who = unnamed.count == 1 ? "a receiver has" : "\(unnamed.count) receivers have"
-        return [("Unnamed", "\(who) no name in the rules")] + lookAlikes.prefix(mostLookAlikes)
+        return ownRows + [("Unnamed", "\(who) no name in the rules")] + lookAlikes.prefix(mostLookAlikes)
     }
 }
 

@@ -48,7 +48,7 @@ package struct Screen {
             let screen = Screen(
                 intent: intent, path: use.path, speller: Speller(intent, names: names), isWhole: isWhole)
             let act: Statement = ("Operation", "Sign \(intent.kind.inWords)")
-            return [act] + wallet + screen.all
+            return [act] + wallet + screen.all + (use.ownRecipient?.rows(names: names) ?? [])
         case .export(_, let fingerprint):
             return [row(ofActIn: use)] + wallet + [("Recipient", Hex.encode(fingerprint))]
         }
@@ -71,7 +71,8 @@ package struct Screen {
                 if let path = use.path { details.append(("Path", path)) }
                 summary.append(("From", screen.speller.text(payer)))
             }
-            return (details + screen.background, summary + screen.effects + marks(ofReceiversIn: intent, names: names))
+            let marks = marks(ofReceiversIn: intent, besides: use.ownRecipient, names: names)
+            return (details + screen.background, summary + screen.effects + marks)
         }
     }
 

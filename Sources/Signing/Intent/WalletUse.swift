@@ -24,6 +24,8 @@ package struct WalletUse: Sendable {
     package var hasPassphrase = false
     /// The address of the key that signs. Only the enclave knows it, with the open wallet.
     package var keyAddress: Address?
+    /// Set if the request names the wallet that it pays, and the enclave has confirmed that.
+    package var ownRecipient: OwnRecipient?
     /// The caller's own words, for screens and the audit log. No rule reads them.
     package var note: String?
     /// The caller's name for the payment. Like the note, no rule reads it.

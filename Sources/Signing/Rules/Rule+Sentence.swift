@@ -163,8 +163,11 @@ extension Rule {
 
     private var payees: String {
         guard let payees = receivers.payees else { return "ANYONE" }
-        guard payees.count <= Self.mostNames else { return "\(payees.count) addresses" }
-        return Self.list(payees.map(names.shortText), or: "addresses")
+        let listed =
+            payees.count > Self.mostNames
+            ? "\(payees.count) addresses" : Self.list(payees.map(names.shortText), or: "addresses")
+        guard let own = receivers.ownWallets else { return listed }
+        return (payees.isEmpty ? "" : "\(listed), or to ") + "your own wallets (\(own.words(in: names)))"
     }
 
     /// Such as `a, b or c`, or `4 callers`.

@@ -99,6 +99,8 @@ struct RuleIndex: Sendable {
         receivers = Column(rules) { rule in
             // There, `to` names contracts, or a payment can turn out to be change.
             guard rule.receivers.role != .calledContracts, rule.descriptor.wallet == nil else { return nil }
+            // The addresses of own wallets are in no list.
+            guard rule.receivers.ownWallets == nil else { return nil }
             return rule.receivers.payees.map { Set($0.map(\.address)) }
         }
     }

@@ -35,7 +35,7 @@ struct TokenOwners: Sendable {
     func named(in use: WalletUse) -> WalletUse {
         guard let intent = use.intent, intent.transfers.contains(where: { accounts(of: $0) != nil }) else { return use }
         let actions = intent.actions.map { action -> Action in
-            guard case .pay(let transfer) = action, let accounts = accounts(of: transfer),
+            guard case .pay(let transfer) = action, transfer.owner == nil, let accounts = accounts(of: transfer),
                 let owner = derived.owners(accounts, among: owners)[transfer.receiver.address.bytes]
             else { return action }
             return .pay(transfer.naming(owner: owner))

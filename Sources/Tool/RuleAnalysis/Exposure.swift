@@ -55,6 +55,8 @@ package struct Exposure: Sendable {
     package let uncounted: Uncounted?
     /// The budgets that count it; empty if requests can be repeated without limit.
     package let budgets: [Budget]
+    /// Whether the rule pays only the quorum's own wallets, so that only its fees leave them.
+    package let staysInOwnWallets: Bool
     /// Whether the coin can be lost only as fees.
     package fileprivate(set) var isOnlyFee: Bool
 }
@@ -94,7 +96,8 @@ extension SigningRules {
                 (whole, whole.singleCases.lazy.filter { part in !guards.contains { $0.covers(part) } })
             }
             for (whole, open) in parts where !open.isEmpty {
-                let request = open.prefix(Self.mostTries).lazy.flatMap(\.sharesOfCoins)
+                // Only the enclave knows the addresses of own wallets.
+                let request = open.prefix(Self.mostTries).lazy.filter { $0.payees != [] }.flatMap(\.sharesOfCoins)
                     .flatMap { SampleRequest.variants($0, names: self.names) }
                     .first { isSigned($0, for: caller, like: rule) }
                 for (stake, most) in whole.openStakes {
@@ -104,7 +107,8 @@ extension SigningRules {
                             stake: stake, most: most,
                             rule: rule.name, walletNames: names.wallets.filter(rule.covers).map(\.name),
                             payers: whole.namedPayers, request: request, uncounted: whole.uncounted,
-                            budgets: whole.budgets(counting: stake), isOnlyFee: stake == .coin && whole.coins == .zero))
+                            budgets: whole.budgets(counting: stake), staysInOwnWallets: whole.paysOnlyOwnWallets,
+                            isOnlyFee: stake == .coin && whole.coins == .zero))
                 }
             }
         }
@@ -129,6 +133,7 @@ extension [Exposure] {
         let same = firstIndex {
             ($0.network, $0.chainID, $0.stake, $0.uncounted) == (new.network, new.chainID, new.stake, new.uncounted)
                 && $0.budgets.map(\.name) == new.budgets.map(\.name) && $0.payers == new.payers
+                && $0.staysInOwnWallets == new.staysInOwnWallets
         }
         guard let same else { return append(new) }
         let isOnlyFee = self[same].isOnlyFee && new.isOnlyFee
@@ -144,6 +149,9 @@ extension RuleShape {
     var subject: OperationKind { subjects.first ?? .export }
     /// Of a part; nil for every chain.
     var chainID: ChainID? { chainIDs?.first }
+
+    /// Another program, or staking, can move money elsewhere.
+    fileprivate var paysOnlyOwnWallets: Bool { payees == [] && programs?.isEmpty == true && uncounted == nil }
 
     /// Of a part; empty unless it is for the transactions of the accounts in `from`.
     fileprivate var namedPayers: [Address] {
@@ -212,11 +220,14 @@ extension RuleShape {
     fileprivate var singleCases: some Collection<RuleShape> {
         let singles = wallets.singles
         let single = samplePayees?.filter { $0.memo == nil || canCarryMemo }.map { Optional(Set([$0])) } ?? [nil]
-        let receivers = (canPaySeveral || mostCalls > 1) && single.count != 1 ? single + [payees] : single
+        let hasOwn = rule.receivers.ownWallets != nil
+        let paysAll = hasOwn || (canPaySeveral || mostCalls > 1) && single.count != 1
+        let receivers = paysAll ? single + [payees] : single
         return (0..<singles.count * receivers.count).lazy.map { number in
             var part = self
             part.wallets = singles[number / receivers.count]
             part.payees = receivers[number % receivers.count]
+            if number % receivers.count < single.count { part.ownPayees = WalletSet() }
             return part
         }
     }

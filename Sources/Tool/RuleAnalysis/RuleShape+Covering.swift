@@ -192,7 +192,7 @@ private struct Comparison {
 
     private var coversReceivers: Bool {
         guard let payees = wide.payees, subject != .export, !subject.namesNoChain else { return true }
-        guard let theirs = narrow.payees else { return false }
+        guard let theirs = narrow.payees, wide.ownPayees.isSuperset(of: narrow.ownPayees) else { return false }
         guard subject != .deploy else { return true }
         let judgesMoreCoins =
             wide.rule.receivers.role == .payeesAndPaidContracts && narrow.rule.receivers.role == .payees

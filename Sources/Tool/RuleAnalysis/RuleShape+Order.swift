@@ -122,6 +122,7 @@ private struct OrderedPair {
     /// An address without a memo also stands for its entries with one.
     private var sharePayees: Bool {
         guard let first = earlier.payees, let second = later.payees else { return true }
+        if earlier.ownPayees.meets(later.ownPayees) { return true }
         return first.contains { second.contains($0) || second.contains(Payee($0.address, memo: nil)) }
             || second.contains { first.contains(Payee($0.address, memo: nil)) }
     }

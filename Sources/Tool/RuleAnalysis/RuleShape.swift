@@ -15,6 +15,8 @@ struct RuleShape {
     var subjects: Set<OperationKind>
     var chainIDs: Set<ChainID>?
     var payees: Set<Payee>?
+    /// Those that may be paid beside ``payees``.
+    var ownPayees: WalletSet
     var permitsMemos: Bool
     /// Also those that need no word.
     var features: Set<Feature>
@@ -29,6 +31,7 @@ struct RuleShape {
         wallets = WalletSet(rule.wallets)
         subjects = rule.kind.subjects
         payees = rule.receivers.payees
+        ownPayees = rule.receivers.ownWallets.map(WalletSet.init) ?? WalletSet()
         chainIDs = rule.chainIDs.identifiers ?? rule.domain.chainID.map { [$0] }
         permitsMemos = rule.memos.arePermitted
         features = rule.features.permitted.union(rule.features.withoutWord)
@@ -102,8 +105,8 @@ extension RuleShape {
             guard subject == .sign(.transaction) || subject == .sign(.typedData) else { return true }
             guard descriptor == other.descriptor else { return false }
             guard (payers == nil) == (other.payers == nil), payers.meets(other.payers) else { return false }
-            guard kind.allowed.contains(subject) == other.kind.allowed.contains(subject), payees.meets(other.payees)
-            else { return false }
+            guard kind.allowed.contains(subject) == other.kind.allowed.contains(subject) else { return false }
+            guard payees.meets(other.payees) || ownPayees.meets(other.ownPayees) else { return false }
             guard subject == .sign(.transaction), !transactions.contains(where: \.isCall) else { return sharesContract }
             let sharesCoins = coinLimit != .nothing && other.coinLimit != .nothing
             return sharesCoins || transactions.allSatisfy(\.canMoveTokens) && sharesContract

@@ -46,7 +46,7 @@ package struct DailyRules {
     let token: (symbol: String, contract: String, decimals: Int)?
     /// With their symbols. The first one is for the payments.
     private let limits: [(symbol: String, text: String)]
-    private let mostFee: String
+    let mostFee: String
 
     /// - Parameter label: for the names of the budgets, such as `agent on Base`; nil in a new document.
     package init(_ terms: Terms, label: String? = nil) throws(CommandFailure) {
@@ -151,7 +151,7 @@ package struct DailyRules {
         ])
     }
 
-    private static func members(_ fields: [(name: String, value: JSONValue?)]) -> [JSONMember] {
+    static func members(_ fields: [(name: String, value: JSONValue?)]) -> [JSONMember] {
         fields.compactMap { field in field.value.map { JSONMember(name: field.name, value: $0) } }
     }
 
@@ -190,6 +190,12 @@ package struct DailyRules {
             ])
         }
     }
+
+    /// Of the asset that is paid.
+    var symbol: String { limits[0].symbol }
+
+    /// The budget that counts the fees.
+    var feeBudget: String { budgetName(limits[limits.count - 1].symbol) }
 
     var conditions: [JSONMember] {
         let family = terms.network.family

@@ -36,7 +36,9 @@ extension RulesDraft {
             text.append(.address(address, named: name, memo: memo, on: network), to: "addresses")
         }
         let chosen = try places(choice) { rule in
-            rule.paysReceivers(on: network) && (rule.receivers.payees != nil || closesOpenRules && rule.approvals == 0)
+            // A rule for sweeps must not begin to pay customers' deposits to a supplier.
+            guard rule.paysReceivers(on: network), rule.receivers.payees != [] else { return false }
+            return rule.receivers.payees != nil || closesOpenRules && rule.approvals == 0
         }
         try requireAlike(chosen.filter { before.rules[$0].receivers.payees != nil }, in: ["to"], choice)
         if let other = chosen.first(where: { before.rules[$0].kind.network != network }) {
@@ -119,12 +121,12 @@ extension JSONValue {
 // MARK: Callers
 
 extension RulesDraft {
-    /// Lets a caller use rules. Those for exports must be named.
+    /// Lets a caller use rules. Those for exports and for own wallets must be named.
     ///
     /// - Parameter entry: for `callers`; nil if the document has it.
     package mutating func addCaller(_ name: String, entry: JSONValue?, to choice: Choice) throws(CommandFailure) {
         if let entry { text.append(entry, to: "callers") }
-        let chosen = try places(choice) { !$0.kind.allowed.contains(.export) }
+        let chosen = try places(choice) { !$0.kind.allowed.contains(.export) && $0.receivers.payees != [] }
         try requireAlike(chosen, in: ["callers"], choice)
         add(name, to: "callers", of: chosen)
     }
@@ -143,6 +145,7 @@ extension RulesDraft {
         }
         let chosen = try places(choice) { rule in
             let signsForChain = wallet.onlyNetwork == nil || wallet.onlyNetwork == rule.kind.network
+            guard rule.receivers.payees != [] else { return false }
             return signsForChain && !rule.kind.allowed.contains(.export) && rule.descriptor.wallet == nil
         }
         try requireAlike(chosen, in: ["wallets", "seed_types"], choice)

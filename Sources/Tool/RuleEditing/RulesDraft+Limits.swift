@@ -26,13 +26,7 @@ extension RulesDraft {
                 "The rule \(name.quoted) already exists.",
                 hint: "To change its limit: renclave rules budget AMOUNT SYMBOL --name \(name.shellWord)")
         }
-        if let entry { text.append(entry, to: "callers") }
-        if let wallet = daily.terms.wallet { try addEntry(of: wallet) }
-        for asset in daily.assets where !hasAsset(asset, in: daily.terms) { text.append(asset, to: "assets") }
-        for address in daily.addresses where !hasAddress(address, on: daily.terms.network) {
-            text.append(address, to: "addresses")
-        }
-        for budget in daily.budgets { text.append(budget, to: "budgets") }
+        try addVocabulary(of: daily, callerEntry: entry)
 
         func rule(_ name: String, _ conditions: [JSONMember]) -> JSONValue {
             .object([JSONMember(name: "name", value: .string(name))] + daily.subjects(caller: caller) + conditions)
@@ -56,6 +50,17 @@ extension RulesDraft {
             text.append(rule(name, daily.conditions), to: "rules")
             text.append(rule("\(name), all else", approved), to: "rules")
         }
+    }
+
+    /// Adds what the new rules refer to.
+    mutating func addVocabulary(of daily: DailyRules, callerEntry: JSONValue?) throws(CommandFailure) {
+        if let callerEntry { text.append(callerEntry, to: "callers") }
+        if let wallet = daily.terms.wallet { try addEntry(of: wallet) }
+        for asset in daily.assets where !hasAsset(asset, in: daily.terms) { text.append(asset, to: "assets") }
+        for address in daily.addresses where !hasAddress(address, on: daily.terms.network) {
+            text.append(address, to: "addresses")
+        }
+        for budget in daily.budgets { text.append(budget, to: "budgets") }
     }
 
     /// An entry that differs is added all the same, and the check of the result names the clash.

@@ -121,7 +121,7 @@ extension RulesDraft {
             $0.name == given || $0.sealedID.map { $0 == Hex.decode(given) } == true
         }
         let identifier = known == nil ? Hex.decode(given) : known?.sealedID
-        try remove(from: "wallets", removal) { _, text in
+        try remove(from: ["wallets", "to_wallets"], removal) { _, text in
             text == known?.name || identifier != nil && Hex.decode(text) == identifier
         }
         if removal.choice == .fitting, let known, let entry = text.entry(in: "wallets", known.name) {
@@ -145,16 +145,31 @@ extension RulesDraft {
         throw .failed("These rules list no \(kind) \(name.quoted).", hint: "renclave rules check FILE shows all names.")
     }
 
-    /// Takes entries from a list in rules. A list is never dropped: without `to` or `approvers`, a rule permits more.
     private mutating func remove(
         from field: String, _ removal: Removal, where isMeant: (Rule, String) -> Bool
     ) throws(CommandFailure) {
+        try remove(from: [field], removal, where: isMeant)
+    }
+
+    /// Whether a rule still names its wallets or its recipients without this list.
+    private func canDrop(_ field: String, of place: Int) -> Bool {
+        let others = [
+            "wallets": ["seed_types"], "to": ["to_wallets", "to_seed_types"], "to_wallets": ["to", "to_seed_types"],
+        ]
+        return others[field, default: []].contains { !list($0, of: place).isEmpty }
+    }
+
+    /// Takes entries from lists in rules. Without `to` or `approvers`, a rule would permit more, so it goes with them.
+    private mutating func remove(
+        from fields: [String], _ removal: Removal, where isMeant: (Rule, String) -> Bool
+    ) throws(CommandFailure) {
         var emptied: [Int] = []
         var uncounted: [Int] = []
-        for place in try places(removal.choice, fitting: { _ in true }) {
-            let rule = before.rules[place]
+        var emptiedFields: Set<String> = []
+        let chosen = try places(removal.choice, fitting: { _ in true })
+        for (place, field) in chosen.flatMap({ place in fields.map { (place, $0) } }) {
             let entries = list(field, of: place)
-            let meant = entries.indices.filter { isMeant(rule, entries[$0]) }
+            let meant = entries.indices.filter { isMeant(before.rules[place], entries[$0]) }
             let path: JSONDraft.Path = ["rules", .element(place), .member(field)]
             if meant.count < entries.count {
                 var shorter = text
@@ -165,16 +180,17 @@ extension RulesDraft {
                 } else {
                     text = shorter
                 }
-            } else if field == "wallets", !rule.wallets.seedTypes.isEmpty, !entries.isEmpty {
-                // The exception: without this list, a rule has only the wallets of its seed types.
+            } else if !entries.isEmpty, canDrop(field, of: place) {
                 text.remove(path)
-            } else if !entries.isEmpty {
+            } else if !entries.isEmpty, !emptied.contains(place) {
                 emptied.append(place)
+                emptiedFields.insert(field)
             }
         }
         guard emptied.isEmpty || removal.removesRules else {
+            let lists = emptiedFields.sorted().map(\.quoted).joined(separator: " or ")
             throw .failed(
-                "This is the last entry of \"\(field)\" in \(names(of: emptied)). Nothing was written.",
+                "This is the last entry of \(lists) in \(names(of: emptied)). Nothing was written.",
                 hint: "Add another one first. To remove such rules too, use --with-rules.")
         }
         guard uncounted.isEmpty || removal.removesRules else {

@@ -36,8 +36,12 @@ package struct Receivers: ContentCondition {
         case calledContracts
     }
 
-    /// nil for anyone.
+    static let ownFields = ["to_wallets", "to_seed_types"]
+
+    /// nil for anyone. Empty if the rule names only own wallets.
     package let payees: Set<Payee>?
+    /// Those of the quorum's wallets that may be paid too, if a request names them.
+    package let ownWallets: NamedWallets?
     package let role: Role
     private let addresses: Set<Address>
     private let kind: RuleKind
@@ -55,7 +59,8 @@ package struct Receivers: ContentCondition {
     }
 
     init(_ rule: WrittenRule, maxAmount: Quantity?) throws {
-        payees = try rule[Self.name]?.set(rule.names.payee)
+        ownWallets = try Self.ownWallets(in: rule)
+        payees = try rule[Self.name]?.set(rule.names.payee) ?? (ownWallets == nil ? nil : [])
         addresses = Set(payees?.map(\.address) ?? [])
         kind = rule.kind
         permitsFeeInToken = FeeLimit.inToken(of: rule) != nil
@@ -72,18 +77,36 @@ package struct Receivers: ContentCondition {
         }
     }
 
+    private static func ownWallets(in rule: WrittenRule) throws -> NamedWallets? {
+        let (named, types) = (rule.object["to_wallets"], rule.object["to_seed_types"])
+        guard let node = named ?? types else { return nil }
+        let isForPayments = rule.kind.allowed == [.sign(.transaction)] && rule.kind.transactions.isPayment
+        guard isForPayments, rule.family?.paysOwnWallets == true else {
+            throw node.refusal(.badRules, "is only for a rule that allows just payments, on ethereum, solana or tron")
+        }
+        return try NamedWallets(seedTypes: types, wallets: named, names: rule.names.vocabulary.names)
+    }
+
+    /// Whether the request has named a wallet that the rule lists, and this payment goes to it.
+    private func isToOwnWallet(_ transfer: Transfer, in use: WalletUse) -> Bool {
+        guard let ownWallets, let own = use.ownRecipient, own.receives(at: transfer.receiver.address) else {
+            return false
+        }
+        return ownWallets.contains(origin: own.origin, walletID: own.walletID)
+    }
+
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard payees != nil, let intent = use.intent else { return nil }
-        return objection(to: intent, withMemos: intent.customerMarks)
+        return objection(to: intent, of: use, withMemos: intent.customerMarks)
     }
 
     /// A second memo does not make a payment one to another recipient.
     func excludes(_ use: WalletUse, by caller: String) -> Bool {
         guard objection(to: use, by: caller) != nil, let intent = use.intent else { return false }
-        return intent.customerMarks.allSatisfy { objection(to: intent, withMemos: [$0]) != nil }
+        return intent.customerMarks.allSatisfy { objection(to: intent, of: use, withMemos: [$0]) != nil }
     }
 
-    private func objection(to intent: Intent, withMemos memos: [[UInt8]]) -> Wording? {
+    private func objection(to intent: Intent, of use: WalletUse, withMemos memos: [[UInt8]]) -> Wording? {
         guard !intent.deploys || intent.coins == .zero else { return "A new contract can pass its coins on to anyone" }
         for delegation in intent.delegations where delegation.target.map({ names($0, memos) }) != true {
             return "This \(delegation.words), which the rule does not name"
@@ -97,7 +120,8 @@ package struct Receivers: ContentCondition {
         {
             return "\(Money(call.value, .coin)) goes to \(call.contract), which the rule does not name"
         }
-        for transfer in intent.transfers + intent.stakes where !transfer.receiver.isOwn {
+        let payments = intent.transfers.filter { !isToOwnWallet($0, in: use) }
+        for transfer in payments + intent.stakes where !transfer.receiver.isOwn {
             if let proxy = transfer.receiver.proxy, names(proxy, memos) { continue }
             if transfer.isFee {
                 if permitsFeeInToken { continue }
@@ -107,7 +131,8 @@ package struct Receivers: ContentCondition {
             guard !names(owner, memos) else { continue }
             let flaw =
                 addresses.contains(owner) ? "without the memo that the rule demands" : "which the rule does not name"
-            let advice = addresses.contains(owner) ? "" : intent.advice(for: transfer)
+            var advice = addresses.contains(owner) ? "" : intent.advice(for: transfer)
+            if ownWallets != nil, use.ownRecipient == nil { advice += ". If it's your wallet, name it in to_wallet" }
             let place = transfer.place.map { " in \($0)" } ?? ""
             return "\(transfer.amountWords)\(place) goes to \(transfer.receiver.address), \(flaw)\(advice)"
         }
@@ -136,7 +161,10 @@ package struct Receivers: ContentCondition {
 
     func statements(in names: RuleNames) -> [Statement] {
         let label = role == .calledContracts ? "may call" : "to"
-        if let payees { return [(label, payees.map(names.text).listed)] }
+        if let payees {
+            let listed: [Statement] = payees.isEmpty ? [] : [(label, payees.map(names.text).listed)]
+            return listed + (ownWallets.map { [("to own wallets", $0.words(in: names))] } ?? [])
+        }
         let pays = kind.subjects.contains(.sign(.transaction)) && kind.transactions.isPayment
         return pays || kind.typedData.hasLimits ? [(label, "ANYONE")] : []
     }

@@ -73,15 +73,20 @@ package struct NamedWallets: ShownCondition {
     }
 
     private func names(_ use: WalletUse) -> Bool {
-        if let origin = use.origin {
-            if seedTypes.contains(Array(origin.type.utf8)) { return true }
-            return origins.contains(origin) && !use.hasPassphrase
-        }
-        guard let identifier = use.walletID else { return false }
-        return identifiers.contains(identifier)
+        contains(origin: use.origin, walletID: use.walletID, hasPassphrase: use.hasPassphrase)
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func contains(origin: WalletOrigin?, walletID: [UInt8]?, hasPassphrase: Bool = false) -> Bool {
+        if let origin {
+            if seedTypes.contains(Array(origin.type.utf8)) { return true }
+            return origins.contains(origin) && !hasPassphrase
+        }
+        return walletID.map(identifiers.contains) ?? false
+    }
+
+    func statements(in names: RuleNames) -> [Statement] { [("wallets", words(in: names))] }
+
+    func words(in names: RuleNames) -> String {
         var all = seedTypes.map { "every wallet of type \(ForeignText.quoted(String(decoding: $0, as: UTF8.self)))" }
         var unnamed = identifiers
         for wallet in names.vocabulary.names.wallets {
@@ -93,7 +98,7 @@ package struct NamedWallets: ShownCondition {
             if isListed { all.append("\"\(wallet.name)\"") }
         }
         all += unnamed.map(Hex.encode)
-        return [("wallets", all.isEmpty ? "none" : all.listed)]
+        return all.isEmpty ? "none" : all.listed
     }
 }
 

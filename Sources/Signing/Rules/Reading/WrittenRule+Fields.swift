@@ -9,6 +9,7 @@ import Networks
 extension WrittenRule {
     private static let general =
         ["name", "callers", "seed_types", "wallets", "allows", "approvals"] + ApprovalTerms.fields
+        + Receivers.ownFields
     private static let conditions: [any ContentCondition.Type] = [
         Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self, Descriptor.self,
         Payers.self,

@@ -11,8 +11,43 @@ import Rules
 import Session
 import TextFormats
 
-/// Who may pay what on which chain, for `rules new` and `rules add limit`.
+/// Who may pay what from which wallet, for `rules new` and `rules add limit`.
 struct DailyLimitOptions: ParsableArguments {
+    @OptionGroup var asset: DailyAssetOptions
+
+    @Option(
+        name: .customLong("wallet"),
+        help: ArgumentHelp("The sealed wallet. (default: the derived ones of the type hot)", valueName: "file"),
+        completion: .file())
+    var wallets: [String] = []
+
+    @Option(help: ArgumentHelp("A receiver. Repeat it for more. (default: anyone)", valueName: "name=address"))
+    var to: [String] = []
+
+    var caller: String { asset.caller }
+
+    func validate() throws {
+        guard wallets.count <= 1 else { throw DailyAssetOptions.repeated }
+        guard asset.daily != nil || wallets.isEmpty && to.isEmpty else { throw DailyAssetOptions.withoutDaily }
+    }
+
+    /// nil without `--daily`.
+    ///
+    /// - Parameter names: those of the document, in which `--wallet` can be a name.
+    func terms(among names: Names, in session: CommandSession) throws -> DailyRules.Terms? {
+        guard var terms = try asset.terms() else { return nil }
+        terms.wallet = try wallets.first.map { word in
+            if !MemberFiles.exists(word), let known = names.wallet(named: word) { return known }
+            let ofFile = try Names.KnownWallet(file: word, name: nil, in: session)
+            return names.wallets.first(where: ofFile.isSameWallet) ?? ofFile
+        }
+        terms.receivers = to
+        return terms
+    }
+}
+
+/// Who may move how much of which asset.
+struct DailyAssetOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp("The caller. Its key is NAME.pem, which is created if it is missing.", valueName: "name"))
     var caller = "payouts"
@@ -44,17 +79,13 @@ struct DailyLimitOptions: ParsableArguments {
     @Option(help: ArgumentHelp("With a token: the most for fees in any 24 hours, in coins.", valueName: "amount"))
     var dailyFees: String?
 
-    @Option(
-        name: .customLong("wallet"),
-        help: ArgumentHelp("The sealed wallet. (default: the derived ones of the type hot)", valueName: "file"),
-        completion: .file())
-    var wallets: [String] = []
-
-    @Option(help: ArgumentHelp("A receiver. Repeat it for more. (default: anyone)", valueName: "name=address"))
-    var to: [String] = []
-
     private var token: String? { tokens.first }
-    private var wallet: String? { wallets.first }
+
+    /// The parser would take the last one, and the limit would be for another asset than was meant.
+    fileprivate static let repeated = ValidationError(
+        "Give one --token and one --wallet. renclave rules add limit adds another.")
+    fileprivate static let withoutDaily = ValidationError(
+        "--token, --contract, --daily-fees, --wallet and --to need --daily.")
     var network: Network { chain?.network ?? FirstRules.usualNetwork }
 
     /// The chain that `--chain-id` or `--chain` names, in the form of the network's ids.
@@ -79,18 +110,13 @@ struct DailyLimitOptions: ParsableArguments {
     }
 
     func validate() throws {
-        // The parser would take the last one, and the limit would be for another asset than was meant.
-        guard tokens.count <= 1, wallets.count <= 1 else {
-            throw ValidationError("Give one --token and one --wallet. renclave rules add limit adds another.")
-        }
+        guard tokens.count <= 1 else { throw Self.repeated }
         guard caller.isPlainName else { throw ValidationError("--caller must have \(String.plainNameRule).") }
         _ = try namedChainID()
         guard daily == nil || chain != nil || chainId != nil else {
             throw ValidationError("--daily needs --chain, such as base, ethereum, solana or tron.")
         }
-        guard daily != nil || [token, contract, dailyFees, wallet, to.first].allSatisfy({ $0 == nil }) else {
-            throw ValidationError("--token, --contract, --daily-fees, --wallet and --to need --daily.")
-        }
+        guard daily != nil || [token, contract, dailyFees].allSatisfy({ $0 == nil }) else { throw Self.withoutDaily }
         guard (contract == nil) == (decimals == nil), contract == nil || token != nil else {
             throw ValidationError("--contract and --decimals need each other, and --token.")
         }
@@ -106,9 +132,7 @@ struct DailyLimitOptions: ParsableArguments {
     }
 
     /// nil without `--daily`.
-    ///
-    /// - Parameter names: those of the document, in which `--wallet` can be a name.
-    func terms(among names: Names, in session: CommandSession) throws -> DailyRules.Terms? {
+    func terms() throws -> DailyRules.Terms? {
         guard let daily else { return nil }
         try Self.requireOneReading(of: daily, in: "--daily")
         if let dailyFees { try Self.requireOneReading(of: dailyFees, in: "--daily-fees") }
@@ -117,12 +141,6 @@ struct DailyLimitOptions: ParsableArguments {
         terms.token = token
         if let contract, let decimals { terms.contract = (contract, decimals) }
         terms.dailyFees = dailyFees
-        terms.wallet = try wallet.map { word in
-            if !MemberFiles.exists(word), let known = names.wallet(named: word) { return known }
-            let ofFile = try Names.KnownWallet(file: word, name: nil, in: session)
-            return names.wallets.first(where: ofFile.isSameWallet) ?? ofFile
-        }
-        terms.receivers = to
         return terms
     }
 }

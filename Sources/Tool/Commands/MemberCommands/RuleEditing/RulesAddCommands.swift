@@ -16,11 +16,11 @@ import TextFormats
 /// `renclave rules add …`
 struct RulesAddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Add a receiver, a caller, a wallet, an approver or a limit to the rules.",
+        commandName: "add", abstract: "Add a receiver, a caller, a wallet, an approver, a limit or deposits.",
         discussion: "Each raises the version, and shows the change. Members then approve and load the file.",
         subcommands: [
             RulesAddReceiverCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
-            RulesAddApproverCommand.self, RulesAddLimitCommand.self,
+            RulesAddApproverCommand.self, RulesAddLimitCommand.self, RulesAddDepositsCommand.self,
         ])
 }
 

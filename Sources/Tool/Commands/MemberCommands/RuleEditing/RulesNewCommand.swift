@@ -38,18 +38,18 @@ struct RulesNewCommand: ToolCommand {
         guard !MemberFiles.exists(file) else {
             throw CommandFailure.failed(
                 "\(file) already exists. Nothing was written.",
-                hint: limit.daily == nil
+                hint: limit.asset.daily == nil
                     ? "Edit it, or name another file."
                     : "To add to these rules, run renclave rules add limit with the same options.")
         }
         try warnOfEarlierRules(under: manifest, in: session)
-        let (caller, network) = (limit.caller, limit.network)
+        let (caller, network) = (limit.caller, limit.asset.network)
         let key = try CallerKeyFile(caller, in: session)
         guard let terms = try limit.terms(among: .none, in: session) else {
-            let coin = limit.chain?.chainID.flatMap { KnownChain.find(network, chainID: $0) }?.coin
+            let coin = limit.asset.chain?.chainID.flatMap { KnownChain.find(network, chainID: $0) }?.coin
             let rules = try FirstRules(
-                for: manifest, caller: key.entry, name: caller, on: network, chainID: limit.namedChainID(), coin: coin,
-                in: session)
+                for: manifest, caller: key.entry, name: caller, on: network, chainID: limit.asset.namedChainID(),
+                coin: coin, in: session)
             try write(rules.text, with: key, in: session)
             session.output.remark("Edit the limits, and add \"to\". Then run: renclave rules check \(file.shellWord)")
             return .done

@@ -88,13 +88,18 @@ struct RulesExposureCommand: ToolCommand {
         guard !exposures.isEmpty else { return [("  In total", "nothing: all that costs money needs approvals")] }
         var rows: [Statement] = []
         for exposure in exposures {
-            rows.append(
-                (rows.isEmpty ? "  One request" : "", "\(exposure.words(names)), by the rule \(exposure.rule.quoted)"))
+            let place = exposure.staysInOwnWallets ? ", only to your own wallets" : ""
+            let words = "\(exposure.words(names))\(place), by the rule \(exposure.rule.quoted)"
+            rows.append((rows.isEmpty ? "  One request" : "", words))
         }
         rows += totals(exposures, names: names).enumerated().map { ($0.offset == 0 ? "  In total" : "", $0.element) }
         var shown: Set<String> = []
         for exposure in exposures where shown.insert(exposure.rule).inserted {
-            let request = exposure.request?.line ?? "none was found, so the amounts are only upper bounds"
+            let none =
+                exposure.staysInOwnWallets
+                ? "none is shown, because only the enclave knows these addresses; only the fees are lost"
+                : "none was found, so the amounts are only upper bounds"
+            let request = exposure.request?.line ?? none
             rows.append(("  Rule", exposure.rule.quoted))
             if !exposure.walletNames.isEmpty {
                 rows.append(("    named wallets", exposure.walletNames.joined(separator: ", ")))
@@ -159,6 +164,7 @@ extension Exposure {
             "wallet_names": walletNames.isEmpty ? nil : .array(walletNames.map(JSONValue.string)),
             "from": payers.isEmpty ? nil : .array(payers.map { .string($0.description) }),
             "budgets": budgets.isEmpty ? nil : .array(budgets.map { .string($0.name) }),
+            "to_own_wallets": staysInOwnWallets ? .bool(true) : nil,
             "not_counted": uncounted.map { .string($0.word) },
             "request": request,
         ])

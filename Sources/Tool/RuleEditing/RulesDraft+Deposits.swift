@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Members
+import Networks
+import Rules
+package import Session
+package import TextFormats
+
+/// Which deposits a caller may sweep, and where to.
+package struct DepositTerms {
+    let seedType: String
+    /// The names of wallets in the rules.
+    let destination: String
+    let gasWallet: String
+
+    package init(seedType: String, destination: String, gasWallet: String) {
+        self.seedType = seedType
+        self.destination = destination
+        self.gasWallet = gasWallet
+    }
+}
+
+extension RulesDraft {
+    /// Adds a rule that moves deposits to one wallet, and for a token another one that pays them their fees.
+    ///
+    /// - Parameter entry: for `callers`; nil if the document has it.
+    package mutating func addDeposits(
+        _ deposits: DepositTerms, within daily: DailyRules, named name: String, caller: String, entry: JSONValue?
+    ) throws(CommandFailure) {
+        let network = daily.terms.network
+        guard network.family.paysOwnWallets else { throw .misuse("Sweeps work on EVM chains, Solana and Tron.") }
+        guard !before.rules.contains(where: { $0.name == name }) else {
+            throw .failed("The rule \(name.quoted) already exists.", hint: "Choose another name with --name.")
+        }
+        for wallet in [deposits.destination, deposits.gasWallet] { try requireWallet(wallet, on: network) }
+        try addVocabulary(of: daily, callerEntry: entry)
+        let shared = daily.subjects(caller: caller).filter { $0.name != "seed_types" }
+        func rule(_ name: String, _ fields: [(name: String, value: JSONValue?)], _ rest: [JSONMember]) -> JSONValue {
+            .object(DailyRules.members([("name", .string(name))]) + shared + DailyRules.members(fields) + rest)
+        }
+        let types = JSONValue.array([.string(deposits.seedType)])
+        var rules = [
+            rule(
+                name, [("seed_types", types), ("to_wallets", .array([.string(deposits.destination)]))], daily.conditions
+            )
+        ]
+        if daily.token != nil {
+            let topUp: [(name: String, value: JSONValue?)] = [
+                ("wallets", .array([.string(deposits.gasWallet)])), ("to_seed_types", types),
+                ("max_value", .string(daily.mostFee)), ("budgets", .array([.string(daily.feeBudget)])),
+            ]
+            rules.append(
+                rule("\(name), gas", topUp, daily.conditions.filter { ["max_fee", "also"].contains($0.name) }))
+        }
+        try insert(rules, beforeApprovalsOf: caller, on: network)
+        let gas = daily.token == nil ? "" : " --gas-from \(deposits.gasWallet.shellWord)"
+        remarks.append(
+            "Note: Once the rules are active, sweep with: renclave sweep \(daily.symbol.shellWord) --type "
+                + "\(deposits.seedType.shellWord) --data CUSTOMER --to \(deposits.destination.shellWord)\(gas) "
+                + "--node CHAIN=URL")
+    }
+
+    private func requireWallet(_ name: String, on network: Network) throws(CommandFailure) {
+        guard let wallet = before.names.wallet(named: name) else {
+            throw .failed(
+                "The rules name no wallet \(name.quoted).", hint: "Add it first: renclave rules add wallet FILE")
+        }
+        guard wallet.onlyNetwork ?? network == network else {
+            throw .failed("The wallet \(name) is an imported key, and has no address on \(network.name).")
+        }
+    }
+
+    /// The first rule that matches decides, so the new ones must come before one that asks people.
+    private mutating func insert(
+        _ rules: [JSONValue], beforeApprovalsOf caller: String, on network: Network
+    ) throws(CommandFailure) {
+        let asking = try places(.fitting) {
+            $0.approvals > 0 && $0.kind.network == network && $0.callers.names.contains(caller)
+        }
+        for (offset, rule) in rules.enumerated() {
+            if let first = asking.first {
+                text.insert(rule, before: ["rules", .element(first + offset)])
+            } else {
+                text.append(rule, to: "rules")
+            }
+        }
+    }
+}
