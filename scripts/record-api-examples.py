@@ -150,6 +150,7 @@ def read_the_state(company: Watched) -> None:
         each["files"] for each in company.call(f"/audit/copies?since_ms={now}")["logs"]), 0.2)
     part = company.call(f"/audit/files?since_ms={now}")["logs"][0]["files"][0]
     company.call("/audit/lines", {name: part[name] for name in ("file", "from", "to")})
+    company.call("/audit/rules?index=0")
 
 
 def use_freeze(company: Watched, dora: KeyHolder, fay: PasskeyHolder) -> None:

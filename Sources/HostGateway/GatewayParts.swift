@@ -94,7 +94,7 @@ struct GatewayParts {
             file: file?.proposals, enclave: enclave, freeze: freeze, peers: peers, webhook: webhook, logger: logger)
         watcher = EnclaveWatcher(
             enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, sessions: lock.sessions,
-            hadKey: file?.last != nil)
+            history: file?.rules, hadKey: file?.last != nil, logger: logger)
     }
 
     private static func registerLag(of copier: AuditCopier?, in registry: PrometheusRegistry) {

@@ -33,6 +33,12 @@ actor AuditRoutes: RouteGroup {
                 try AuditCalls.lines.check(received.body)
                 return .task { try await self.lines(received) }
             },
+            Route(AuditCalls.rules) { [self] received in
+                guard let index = Int(received.option("index") ?? "0"), index >= 0 else {
+                    throw RequestError.outOfRange("index", expected: "a number from 0, in the query")
+                }
+                return .task { await self.rules(at: index) }
+            },
         ]
     }
 
@@ -72,6 +78,14 @@ actor AuditRoutes: RouteGroup {
         return LogFile.copies(beside: file).flatMap { copies in
             let oldest = Self.oldestEnd(among: copies.map(\.changedAt), since: time)
             return copies.filter { $0.changedAt >= oldest }.map { $0.part(since: time) }
+        }
+    }
+
+    private func rules(at index: Int) async -> Answer {
+        let kept = await file?.rules?.version(at: index)
+        return .json { object in
+            object.write(AuditCalls.versionCount, kept?.count ?? 0)
+            object.write(AuditCalls.version, kept?.json)
         }
     }
 

@@ -2,11 +2,12 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Logging
 import Protocol
 import Synchronization
 
-/// Looks at the enclave once a second. It tells the webhook what has changed, and the inbox which rules are in
-/// force.
+/// Looks at the enclave once a second. It tells the webhook what has changed, and the inbox and the history which
+/// rules are active.
 final class EnclaveWatcher: EnclaveObserver {
     private struct Seen {
         /// The enclave that had the key; empty if only the audit log tells of it.
@@ -22,18 +23,22 @@ final class EnclaveWatcher: EnclaveObserver {
     private let inbox: SharedInbox
     private let proposals: SharedProposals
     private let sessions: PasskeySessions
+    private let history: RulesHistory?
+    private let logger: Logger
     private let seen: Mutex<Seen>
 
     /// - Parameter hadKey: whether an enclave had the key before this gateway started.
     init(
         enclave: any EnclaveAccess, webhook: Webhook?, inbox: SharedInbox, proposals: SharedProposals,
-        sessions: PasskeySessions, hadKey: Bool
+        sessions: PasskeySessions, history: RulesHistory?, hadKey: Bool, logger: Logger
     ) {
         self.enclave = enclave
         self.webhook = webhook
         self.inbox = inbox
         self.proposals = proposals
         self.sessions = sessions
+        self.history = history
+        self.logger = logger
         seen = Mutex(Seen(withKey: hadKey ? [] : nil))
     }
 
@@ -50,6 +55,7 @@ final class EnclaveWatcher: EnclaveObserver {
         if let info { sessions.note(rulesVersion: info.rules?.version ?? 0) }
         await inbox.note(info?.rules)
         await proposals.reconcile(with: info)
+        if let info { await history?.note(info, of: enclave, logger: logger) }
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }

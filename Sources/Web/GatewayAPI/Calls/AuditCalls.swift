@@ -69,6 +69,19 @@ package enum AuditCalls {
         answer: .object(Fields([page, next])), access: .gateway, reasons: [.outOfRange, .auditUnavailable],
         roles: [.member, .peer], needsEntry: false)
 
+    /// How many versions of the rules a gateway has kept.
+    package static let versionCount = Field("count", Whole<Int>(), "How many versions this instance has kept.")
+    /// One of them.
+    package static let version = Field(
+        "rules", Sealed().optional, "As `GET /rules` gave them. Absent if `index` is not below `count`.")
+
+    /// `GET /audit/rules`.
+    package static let rules = Call(
+        .get, "/audit/rules", "Gives a version of the rules that this instance has held, with its approvals.",
+        option: ("index", "Counts from 0, the oldest. The default is 0."),
+        answer: .object(Fields([versionCount, version])), access: .gateway, reasons: [.outOfRange],
+        roles: [.member], needsEntry: false)
+
     /// How much of a copy's end is compared with a file. A line ends with a signature, which covers all earlier lines.
     package static let tailBytes = 128
 
