@@ -266,6 +266,18 @@ tests:
         exp_samples: [{labels: '{alertname="RenclaveWalletLacksFees", instance="a"}', value: 1}]
       - {expr: *firing, eval_time: 3m}
 
+  - name: a low balance
+    interval: 1m
+    input_series:
+      - {series: 'up{job="renclave", instance="a"}', values: 1x8}
+      - {series: 'renclave_signer_balance_low{instance="a"}', values: 0 1x5 0}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="RenclaveBalanceLow", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 7m}
+
   - name: a journal that cannot be used
     interval: 1m
     input_series:

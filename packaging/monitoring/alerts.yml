@@ -161,6 +161,13 @@ groups:
         annotations:
           summary: "A wallet cannot pay its fees. Send the chain's coin to the address in the label."
           steps: docs/operating/alerts.md#renclavewalletlacksfees
+      - alert: RenclaveBalanceLow
+        expr: renclave_signer_balance_low == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A wallet has less than its --low-balance, or its balance can't be read. Run renclave balance."
+          steps: docs/operating/alerts.md#renclavebalancelow
       - alert: RenclaveJournalUnusable
         expr: renclave_signer_journal_usable == 0
         for: 1m

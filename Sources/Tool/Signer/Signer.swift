@@ -26,8 +26,9 @@ package struct Signer: Sendable {
     private let wallets: WalletProxy
     private let budgets: BudgetReport
     private let waiter: ApprovalWaiter
+    private let lowBalances: [TypedAmount]
     /// Both are nil without a node.
-    private let paymentCalls: PaymentCalls?
+    let paymentCalls: PaymentCalls?
     private let webhook: EventWebhook?
 
     /// Asks the enclave for the addresses, and opens the journal.
@@ -35,6 +36,7 @@ package struct Signer: Sendable {
         let accounts = try await Accounts(options, client: client, logger: logger)
         token = options.token
         gateway = client.gateway
+        lowBalances = options.lowBalances
         waiter = ApprovalWaiter(limit: options.wait, logger: logger)
         monitor = Monitor(logger: logger)
         let served = try await ServedChains(options, accounts: accounts, monitor: monitor)
@@ -110,12 +112,18 @@ package struct Signer: Sendable {
     package static func withRunning<Value>(
         _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (String) async throws -> Value
     ) async throws -> Value {
+        try await withSigner(options, client: client, logger: logger) { _, url in try await body(url) }
+    }
+
+    static func withSigner<Value>(
+        _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (Signer, String) async throws -> Value
+    ) async throws -> Value {
         let signer = try await Signer(options, client: client, logger: logger)
         let (listener, url) = try await signer.listen(on: options.address)
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await signer.lookingAfterPayments { try await listener.run() } }
             defer { group.cancelAll() }
-            return try await body("\(url)/\(options.token.map { "\($0)/" } ?? "")")
+            return try await body(signer, "\(url)/\(options.token.map { "\($0)/" } ?? "")")
         }
     }
 
@@ -130,9 +138,10 @@ package struct Signer: Sendable {
     }
 
     private func lookingAfterPayments(while serve: () async throws -> Void) async throws {
-        guard let payments = paymentCalls?.payments else { return try await serve() }
+        guard let calls = paymentCalls else { return try await serve() }
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { await payments.run() }
+            group.addTask { await calls.payments.run() }
+            group.addTask { await BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).run() }
             group.addTask { await webhook?.run() }
             defer { group.cancelAll() }
             try await serve()
@@ -182,9 +191,15 @@ package struct Signer: Sendable {
                 let feed = EventFeed(journal: journal, waiter: waiter)
                 return SignerResponse(try await feed.answer(selection, for: request.client))
             }
+        case .balances: await rest("GET /balances", balances)
         case .openAPI: SignerResponse(SignerOpenAPI.json)
         case .budgets: await rest("GET /budgets") { try await budgets.answer() }
         }
+    }
+
+    private func balances() async throws -> SignerResponse {
+        guard let terms = paymentCalls?.terms else { throw EthereumMethods.needsNode("GET /balances") }
+        return SignerResponse(WrittenJSON(Balance.json(of: try await terms.balances())))
     }
 
     /// Anyone may ask, so the response doesn't say what is wrong with the journal.

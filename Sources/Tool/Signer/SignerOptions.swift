@@ -17,7 +17,7 @@ package struct SignerOptions: Sendable {
     }
 
     /// The default of a wallet call is the first that has keys for its chain.
-    package let wallets: [WalletSource]
+    package var wallets: [WalletSource]
     package let address: ListenAddress
     /// The first step of every path; nil if none is needed.
     package let token: String?
@@ -37,6 +37,8 @@ package struct SignerOptions: Sendable {
     /// The caller's name in the rules, with which a list is checked.
     package var caller: String?
     package var sending = SendingOptions()
+    /// A metric reports each address that has less of such an asset.
+    package var lowBalances: [TypedAmount] = []
     package var webhook: WebhookTarget?
 
     package init(wallets: [WalletSource], address: ListenAddress, token: String?) {

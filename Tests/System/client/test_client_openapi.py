@@ -61,26 +61,28 @@ def require_described(document, calls):
 
 def test_every_call_of_the_python_client_is_described(document, payer, front):
     signer, terms = client.Signer(front.url), TERMS | {"sender": payer.address}
-    for call in (signer.address, signer.senders, signer.budgets, lambda: signer.check(**terms),
+    for call in (signer.address, signer.senders, signer.budgets, signer.balances, lambda: signer.check(**terms),
                  lambda: signer.pay(**terms), lambda: signer.payment("a"), lambda: signer.events(after="1"),
                  lambda: signer.sign("ethereum", message="Hello", note="March", payment_id="b")):
         with contextlib.suppress(client.RenclaveError):
             call()
     assert require_described(document, front.calls) == {
-        "/", "/derive-address", "/sign", "/budgets", "/events", "/payments", "/payments/check", "/payments/{}"}
+        "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
+        "/payments/{}"}
 
 
 def test_every_call_of_the_typescript_client_is_described(document, typescript, payer, front):
     typescript.run("""
         for (const call of [
-          () => signer.address(), () => signer.budgets(), () => signer.check(given.terms),
+          () => signer.address(), () => signer.budgets(), () => signer.balances(), () => signer.check(given.terms),
           () => signer.pay(given.terms), () => signer.payment("a"), () => signer.cancel("a"),
           () => signer.payments({ state: "sent", before: 9, limit: 1 }), () => signer.events({ after: "1", limit: 1 }),
           () => signer.sign({ chain: "ethereum", message: "Hello", note: "March", paymentId: "b" }),
           () => signer.provider().request({ method: "eth_accounts" }),
         ]) await failure(call);""", url=front.url, terms=TERMS | {"from": payer.address})
     assert require_described(document, front.calls) == {
-        "/", "/derive-address", "/sign", "/budgets", "/events", "/payments", "/payments/check", "/payments/{}",
+        "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
+        "/payments/{}",
         "/payments/{}/cancel"}
 
 

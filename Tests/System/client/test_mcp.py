@@ -80,12 +80,14 @@ def test_an_agent_pays_is_refused_and_repeats_without_paying_twice(payer, stack)
     assert agent.call("check_payment", id="a", **terms)["next_step"] == again["next_step"]
     assert len(payer.settle()) == 1 and payer.dollars(BEN) == 30 * DOLLAR
     assert [(each["name"], each["left"]) for each in agent.call("budgets")["budgets"]] == [("daily", "20 USDC")]
+    assert all(each["balance"] for each in agent.call("balances")["balances"] if each["asset"] == "USDC")
 
 
 def test_an_agent_cannot_approve_and_its_payment_goes_on_when_a_person_has(agent, payer, office):
     tools = agent.portal.call(agent.client.list_tools).tools
     assert {tool.name: tool.annotations.read_only_hint for tool in tools} == {
-        "addresses": True, "budgets": True, "check_payment": True, "pay": False, "payment_state": True}
+        "addresses": True, "budgets": True, "balances": True, "check_payment": True, "pay": False,
+        "payment_state": True}
     pay, = (tool.input_schema for tool in tools if tool.name == "pay")
     assert ([*pay["properties"]], pay["required"]) == (["amount", "to", "id", "note", "chain"], [*TERMS])
     waiting = agent.call("pay", amount="2000 USDC", to="Northwind", id="a")

@@ -68,6 +68,22 @@ export interface Budget {
   full_in_ms?: number;
 }
 
+/** What one of the signer's addresses holds of one asset. Amounts are in whole units, such as "12.5". */
+export interface Balance {
+  chain: string;
+  address: string;
+  asset: string;
+  /** The wallet's name in the rules. */
+  wallet?: string;
+  /** The contract or the mint. Absent for the chain's coin. */
+  token?: string;
+  /** Absent if the node could not tell it. Then `error` says why. */
+  balance?: string;
+  /** What payments that are not mined yet will take of it, without their fees. */
+  in_flight?: string;
+  error?: string;
+}
+
 /** What would become of a payment. It only informs: the enclave decides. */
 export interface Forecast {
   chain: string;

@@ -7,7 +7,7 @@ import {
   StillPending, Unavailable, UnknownPayment,
 } from "./errors.js";
 import { createProvider, type Provider, type ProviderOptions } from "./provider.js";
-import type { Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
+import type { Balance, Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
 import { createSolanaSigner, type SolanaSigner, type SolanaSignerOptions } from "./solana.js";
 
 export interface SignerOptions {
@@ -176,6 +176,11 @@ export class Signer {
   /** The budgets of the signer's caller, and what they have left. */
   async budgets(): Promise<Budget[]> {
     return (await this.#connection.call<{ budgets: Budget[] }>("budgets", { expect: "budgets" })).budgets;
+  }
+
+  /** What each of the signer's addresses holds, of every asset in the rules. */
+  async balances(): Promise<Balance[]> {
+    return (await this.#connection.call<{ balances: Balance[] }>("balances", { expect: "balances" })).balances;
   }
 
   /** One page of events, oldest first. */

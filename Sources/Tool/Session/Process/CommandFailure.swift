@@ -55,6 +55,8 @@ package enum CommandStatus: Int32, Sendable {
     case failed = 1
     /// Wrong usage: nothing was sent to the gateway.
     case misuse = 2
+    /// A check has found nothing wrong, but could not look at everything.
+    case incomplete = 3
 }
 
 extension CommandFailure {

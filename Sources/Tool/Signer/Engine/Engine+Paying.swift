@@ -125,7 +125,7 @@ extension Engine {
         let note = earlier?.refusal?.request == nil ? order.note : earlier?.note
         let request = SignatureOrder<Family>(
             slot: draft.slot, transaction: draft.transaction, id: order.id, note: earlier?.marked(note) ?? note,
-            maxFee: draft.maxFee)
+            maxFee: draft.maxFee, toWallet: order.summary.toWallet)
         poll(request, of: earlier?.key)
     }
 

@@ -40,7 +40,10 @@ extension Engine {
         }
         let waiting = payment.refusal?.request == nil ? nil : payment.attempts.last?.transaction
         broadcaster.postponeBump(in: slot, by: waiting == nil ? settings.bumpAfter : settings.resendAfter, at: now)
-        if let waiting, !jobs[0].hasPolled { return poll(payment.order(for: waiting, in: slot, maxFee: nil), of: key) }
+        if let waiting, !jobs[0].hasPolled {
+            let cancels = payment.attempts.last?.isCancellation == true
+            return poll(payment.order(for: waiting, in: slot, maxFee: nil, isCancellation: cancels), of: key)
+        }
         try signReplacement(for: .bump(payment, slot))
     }
 

@@ -19,7 +19,9 @@ extension Engine {
         guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "is not decided yet") }
         book.save(payment)
         jobs[0].stage = .signing(signing)
-        perform(.sign(payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)))
+        let order = payment.order(
+            for: draft.transaction, in: draft.slot, maxFee: draft.maxFee, isCancellation: draft.isCancellation)
+        perform(.sign(order))
     }
 
     /// - Parameter key: nil for a new payment.
@@ -202,8 +204,12 @@ extension Job.Signing {
 }
 
 extension Payment {
-    func order(for transaction: Chain.Transaction, in slot: Slot, maxFee: String?) -> SignatureOrder<Chain> {
-        SignatureOrder(slot: slot, transaction: transaction, id: id, note: marked(note), maxFee: maxFee)
+    func order(
+        for transaction: Chain.Transaction, in slot: Slot, maxFee: String?, isCancellation: Bool = false
+    ) -> SignatureOrder<Chain> {
+        SignatureOrder(
+            slot: slot, transaction: transaction, id: id, note: marked(note), maxFee: maxFee,
+            toWallet: isCancellation ? nil : summary.toWallet)
     }
 
     /// Tells approvers why they see a payment again that they have approved before.

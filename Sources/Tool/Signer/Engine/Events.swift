@@ -99,6 +99,7 @@ struct SignatureOrder<Chain: ChainTypes>: Sendable {
     let note: String?
     /// Makes the approvals flexible.
     let maxFee: String?
+    var toWallet: OwnWallet?
 }
 
 /// What the enclave would do with a transaction, by the gateway's word.

@@ -99,6 +99,8 @@ struct PaymentSummary: Equatable, Sendable {
     /// The recipient's name in the rules.
     var name: String?
     var amount: String?
+    /// Set if the recipient is one of the quorum's wallets. The enclave checks that.
+    var toWallet: OwnWallet?
 }
 
 /// Why the next request that equals a payment without an id may be a repeat of it.

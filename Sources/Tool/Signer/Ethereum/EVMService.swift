@@ -157,11 +157,11 @@ final class EVMService: ChainService {
         return .data(transaction.encoded())
     }
 
-    func balance(of asset: Currency, at node: Node, held payer: Payer) async throws(SignerError) -> Amount? {
-        guard let holder = try? EthereumAddress(payer.address.bytes) else { return nil }
-        guard let contract = asset.contract else { return try await node.balance(of: holder, at: .latest) }
-        guard let token = try? EthereumAddress(contract.bytes) else { return nil }
-        return try await node.balance(of: holder, in: token, at: .latest)
+    func reserve(for transfer: EVMTransfer, from payer: Payer) async throws -> Amount {
+        guard let fee = try await feeSample(for: transfer, from: payer).highestFee else {
+            throw SignerError(expectedToFail: "the node's trial of the transfer reverts")
+        }
+        return fee
     }
 }
 

@@ -60,7 +60,8 @@ struct JournalCopy {
     }
 
     private static func content(of row: Row) -> [String: Column] {
-        row.places.mapValues { row.columns[$0].bytes.map(Column.blob) ?? row.columns[$0] }
+        // The source can be of an earlier version, without a column that is empty in the copy.
+        row.places.mapValues { row.columns[$0].bytes.map(Column.blob) ?? row.columns[$0] }.filter { $1 != .null }
     }
 }
 

@@ -85,6 +85,8 @@ enum JournalMigration {
                 if version == 1 { try database.execute(script: "ALTER TABLE payments ADD COLUMN caller TEXT") }
                 if version <= 2 { try migrateVersion2(database) }
                 if version == 3 { try database.execute(script: JournalSchema.additions) }
+                if (3...4).contains(version) { try database.execute(script: JournalSchema.ownWallets) }
+                try database.execute(script: JournalSchema.stamp)
             }
         } catch {
             throw error as? JournalFault ?? .damaged("it cannot be brought to version \(JournalSchema.version)")
@@ -112,7 +114,7 @@ enum JournalMigration {
             throw JournalFault.damaged("a payment has no sender")
         }
         try restoreNamedNonces(in: database)
-        try database.execute(script: dropping + JournalSchema.additions)
+        try database.execute(script: dropping + JournalSchema.additions + JournalSchema.ownWallets)
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {

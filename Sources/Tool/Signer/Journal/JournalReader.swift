@@ -35,6 +35,10 @@ package struct JournalReader: Sendable {
     }
 
     private func read(_ work: (Records) throws -> WrittenJSON) throws(CommandFailure) -> [UInt8] {
+        try reading(work).bytes
+    }
+
+    func reading<Value>(_ work: (Records) throws -> Value) throws(CommandFailure) -> Value {
         try explainingFaults {
             var database = try open()
             // A signer of an earlier release may still use the file, so only a copy is migrated.
@@ -43,7 +47,7 @@ package struct JournalReader: Sendable {
                 try JournalMigration.run(on: copy)
                 database = copy
             }
-            return try database.transaction(writes: false) { try work(Records(database: database)).bytes }
+            return try database.transaction(writes: false) { try work(Records(database: database)) }
         }
     }
 

@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 4
+    static let version: Int64 = 5
     /// "rncl".
     private static let application: Int64 = 0x726E_636C
 
@@ -40,14 +40,17 @@ enum JournalSchema {
             time_ms INTEGER NOT NULL, state TEXT NOT NULL, body BLOB NOT NULL);
         CREATE TABLE webhooks (url BLOB PRIMARY KEY, delivered INTEGER NOT NULL);
         CREATE TABLE signed_ids (id TEXT NOT NULL, claim BLOB NOT NULL, PRIMARY KEY (id, claim));
-        PRAGMA user_version = 4;
         """
+    /// What version 5 adds, in both stores.
+    static let ownWallets = "ALTER TABLE payments ADD COLUMN to_wallet text;"
+    static let stamp = "PRAGMA user_version = \(version);"
 
     /// Each is a transaction of its own, so that the pages reach the disk.
     static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
 
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
-        try database.execute(script: "BEGIN; \(tables) \(additions) PRAGMA application_id = \(application); COMMIT;")
+        let all = tables + additions + ownWallets + stamp
+        try database.execute(script: "BEGIN; \(all) PRAGMA application_id = \(application); COMMIT;")
     }
 
     /// Refuses other files and newer versions, and changes neither.

@@ -15,13 +15,13 @@ extension Records {
     private static let upsert = """
         INSERT INTO payments (id, account, key, effect, created_ms, note, recipient, name, amount, caller, transfer,
             max_fee, phase, continues, is_stuck, problem, reason, explanation, request, since_ms, repeat_mark,
-            was_dropped, state, is_open)
+            was_dropped, state, is_open, to_wallet)
         VALUES (?, ?, ?, ?, ?, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22,
-            ?23, ?24)
+            ?23, ?24, ?25)
         ON CONFLICT (account, key) DO UPDATE SET note = ?6, recipient = ?7, name = ?8, amount = ?9, caller = ?10,
             transfer = ?11, max_fee = ?12, phase = ?13, continues = ?14, is_stuck = ?15, problem = ?16, reason = ?17,
             explanation = ?18, request = ?19, since_ms = ?20, repeat_mark = ?21, was_dropped = ?22, state = ?23,
-            is_open = ?24
+            is_open = ?24, to_wallet = ?25
         RETURNING number
         """
 
@@ -38,7 +38,7 @@ extension Records {
                     summary.name, summary.amount, payment.caller, payment.transfer, payment.maxFee, phase.name,
                     phase.continues, payment.sending.isStuck, payment.sending.problem, phase.refusal?.reason,
                     phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
-                    payment.wasDropped, payment.state.name, payment.isOpen,
+                    payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet,
                 ])
         } catch {
             if case .constraint = error { throw IDTaken() }
@@ -191,7 +191,7 @@ extension Payment where Chain: StoredChain {
     fileprivate init(_ row: Row, attempts: [Row]) throws {
         try self.init(
             key: row["key"], id: row["id"], effect: row["effect"], created: row["created_ms"], note: row["note"],
-            summary: PaymentSummary(recipient: row["recipient"], name: row["name"], amount: row["amount"]),
+            summary: PaymentSummary(row),
             caller: row["caller"], transfer: row["transfer"], maxFee: row["max_fee"], phase: PaymentPhase(row),
             since: row["since_ms"], attempts: attempts.map(Attempt.init), repeatMark: row["repeat_mark"],
             wasDropped: row["was_dropped"])
@@ -249,3 +249,11 @@ extension SlotStatus {
 extension StateName: ColumnValue {}
 extension RepeatMark: ColumnValue {}
 extension Receipt.Result: ColumnValue {}
+
+extension PaymentSummary {
+    fileprivate init(_ row: Row) throws {
+        try self.init(recipient: row["recipient"], name: row["name"], amount: row["amount"])
+        // A reader doesn't migrate a journal in PostgreSQL, so version 4 can lack the column.
+        if row.column("to_wallet") != nil { toWallet = try row["to_wallet"] }
+    }
+}

@@ -68,7 +68,8 @@ package struct ChainName: Hashable, Sendable, CustomStringConvertible {
 
     // MARK: How the chain writes things
 
-    func address(_ bytes: [UInt8]) -> Address {
+    /// The address with these bytes.
+    package func address(_ bytes: [UInt8]) -> Address {
         switch network.family {
         case .solana: Address(bytes: bytes, text: Base58.usual.encode(bytes))
         default:

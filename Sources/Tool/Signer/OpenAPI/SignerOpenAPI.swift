@@ -60,6 +60,7 @@ enum SignerOpenAPI {
             ),
             ("/payments/check", ["post": check]), ("/payments/confirm", ["post": confirm]),
             ("/payments/recover", ["post": recover]),
+            ("/balances", ["get": operation("balances", "Show what each wallet holds.", nil, .schema("Balances"))]),
             ("/events", ["get": operation("events", "List changes of payments.", nil, .schema("EventList"), feed)]),
         ]
     }

@@ -10,7 +10,8 @@ enum SignerSchemas {
 
     static var all: JSONValue {
         [
-            "Order": .object(required: order, optional: orderOptions + [sender]), "Payment": payment,
+            "Order": .object(required: order, optional: orderOptions + [sender, toWallet]),
+            "Payment": payment, "Balances": balances,
             "PaymentList": .object(required: [("payments", .list(of: .schema("Payment")), "The newest first.")]),
             "Event": event, "EventList": eventList, "List": list, "CheckedList": checkedList,
             "Confirmation": confirmation, "Confirmed": confirmed, "Signatures": signatures, "Recovery": recovery,
@@ -34,6 +35,13 @@ enum SignerSchemas {
     ]
     private static let sender: JSONValue.Property = (
         "from", .text, "The address that pays. By default the chain's first."
+    )
+    private static let toWallet: JSONValue.Property = (
+        "to_wallet",
+        .object(optional: [
+            ("wallet_name", .text, "In the rules."), ("seed_type", .text, "Instead: the type of a derived wallet."),
+            ("seed_data", .text, "With seed_type."),
+        ]), "Your own wallet that has the address in to, for rules with to_wallets or to_seed_types."
     )
     private static let chain: [JSONValue.Property] = [
         ("chain", .text, "The chain's name, or its id if it has none."),
@@ -76,6 +84,18 @@ enum SignerSchemas {
         .object(
             required: [("events", .list(of: .schema("Event")), "The oldest first.")],
             optional: [("cursor", .text, "The value of after for the next call.")])
+    }
+
+    private static var balances: JSONValue {
+        let balance = JSONValue.object(
+            required: [chain[0], ("address", .text, "One of the signer's."), ("asset", .text, "Its symbol, or coin.")],
+            optional: [
+                ("wallet", .text, "The wallet's name in the rules."), ("token", .text, "The contract or the mint."),
+                ("balance", .text, "In whole units, in the newest block."),
+                ("in_flight", .text, "What payments that are not mined yet will take of it, without their fees."),
+                ("error", .text, "Why it has no balance."),
+            ])
+        return .object(required: [("balances", .list(of: balance), "One for each address, chain and asset.")])
     }
 
     // MARK: Lists

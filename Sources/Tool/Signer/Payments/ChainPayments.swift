@@ -15,8 +15,6 @@ protocol PayingChain: Sendable {
     func resolve(
         _ transfers: [NamedTransfer], from payer: Payer
     ) async throws -> [Result<ResolvedTransfer, SignerError>]
-    /// nil if the token's contract tells none.
-    func balance(of asset: Currency, held payer: Payer) async throws -> Amount?
     func head() async throws -> Int64
 
     /// Throws what a new id would be refused with.
@@ -45,6 +43,8 @@ protocol PayingChain: Sendable {
 struct ResolvedTransfer: Sendable {
     let effect: [UInt8]
     let feeSample: @Sendable () async throws -> FeeSample
+    /// The coins that the payer must have beside the amount.
+    let reserve: @Sendable () async throws -> Amount
     /// A transaction that the rules judge as they would the real one.
     let content: @Sendable (FeeSample) -> WrittenJSON
     /// If it returns, the payment is signed, has ended, or continues by itself.
@@ -79,6 +79,8 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         let effect = Service.effect(of: transfer)
         return ResolvedTransfer(effect: effect) { [service] in
             try await service.feeSample(for: transfer, from: payer)
+        } reserve: { [service] in
+            try await service.reserve(for: transfer, from: payer)
         } content: { [service] sample in
             service.content(of: transfer, like: sample, from: payer)
         } pay: { [self] id, note, summary in
@@ -152,12 +154,6 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     }
 
     // MARK: The node
-
-    func balance(of asset: Currency, held payer: Payer) async throws -> Amount? {
-        try await context.nodes.withFailover { node throws(SignerError) in
-            try await service.balance(of: asset, at: node, held: payer)
-        }
-    }
 
     func head() async throws -> Int64 {
         try await context.nodes.withFailover { node throws(SignerError) in try await service.head(of: node) }

@@ -58,8 +58,8 @@ protocol ChainService: Sendable {
     func feeSample(for transfer: Family.Transfer, from payer: Payer) async throws -> FeeSample
     /// A transaction that the rules judge as they would the real one.
     func content(of transfer: Family.Transfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON
-    /// nil if the token's contract tells none.
-    func balance(of asset: Currency, at node: Node, held payer: Payer) async throws(SignerError) -> Amount?
+    /// The coins that the payer must have for one transfer, beside its amount.
+    func reserve(for transfer: Family.Transfer, from payer: Payer) async throws -> Amount
 
     // MARK: For operators
 

@@ -50,11 +50,13 @@ struct SignatureLabels: Sendable {
     var identifier: String?
     var note: String?
     var flexible: FlexibleTerms?
+    var toWallet: OwnWallet?
 
     func write(to object: inout JSONObject) {
         object.write(WalletCalls.request.paymentID, identifier)
         object.write(WalletCalls.request.note, note)
         flexible?.write(to: &object)
+        toWallet?.write(to: &object)
     }
 }
 
@@ -63,7 +65,7 @@ extension SignatureOrder {
     /// at another signer. The enclave signs one nonce for each approval.
     var labels: SignatureLabels {
         let flexible = maxFee.map { FlexibleTerms(identifier: id ?? "eth_sendTransaction", maxFee: $0) }
-        return SignatureLabels(identifier: id, note: note, flexible: flexible)
+        return SignatureLabels(identifier: id, note: note, flexible: flexible, toWallet: toWallet)
     }
 }
 

@@ -33,6 +33,9 @@ package struct ReportedPayment: Sendable {
     /// Whether it is not yet signed, and a signer asks again by itself.
     package var goesOn: Bool { json.member("goes_on") == .bool(true) }
 
+    /// Whether its state can no longer change.
+    var isFinal: Bool { json.member("final") == .bool(true) }
+
     /// Whether its end is still to come.
     package var isOpen: Bool { goesOn || StateName.open.contains(state) && !hasExpiredTooOften }
 

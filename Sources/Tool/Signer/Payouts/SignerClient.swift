@@ -58,6 +58,31 @@ package struct SignerClient: Sendable {
         try ReportedPayment(body: await call("", Self.body(row, from: sender)))
     }
 
+    /// The same for a payment to one of the quorum's own wallets.
+    func pay(
+        _ id: String, _ amount: String, to address: String, of wallet: OwnWallet, from sender: String,
+        on chain: ChainName
+    ) async throws -> ReportedPayment {
+        let body = JSONValue.fields([
+            "id": .string(id), "to": .string(address), "amount": .string(amount), "to_wallet": wallet.json,
+            "from": .string(sender), "chain": .string(chain.word),
+        ])
+        return try ReportedPayment(body: await call("", body))
+    }
+
+    /// nil if the journal doesn't have the id.
+    func find(_ identifier: String) async throws -> ReportedPayment? {
+        do {
+            return try await show(identifier)
+        } catch let refusal as SignerRefusal {
+            guard refusal.reason == SignerError.Cause.unknownPayment.rawValue else { throw refusal }
+            return nil
+        }
+    }
+
+    /// The response of `GET balances`.
+    package func balances() async throws -> JSONValue { try JSONValue(answer: await send("/balances", nil)) }
+
     /// The newest payments below a number.
     package func list(state: String? = nil, before: Int64?, limit: Int) async throws -> [ReportedPayment] {
         let query = ["limit=\(limit)", state.map { "state=\($0)" }, before.map { "before=\($0)" }].compactMap(\.self)
@@ -102,9 +127,13 @@ package struct SignerClient: Sendable {
     }
 
     private func call(_ path: String, _ body: JSONValue? = nil) async throws -> [UInt8] {
+        try await send("/payments\(path)", body)
+    }
+
+    private func send(_ path: String, _ body: JSONValue?) async throws -> [UInt8] {
         let reply: HTTPReply
         do {
-            let request = JSONRequest("\(address.path)/payments\(path)", posting: body?.compact())
+            let request = JSONRequest(address.path + path, posting: body?.compact())
             reply = try await http.send(request, to: address.origin, within: Self.timeLimit)
         } catch {
             let cause = error is TimeLimitExceeded ? "it does not answer" : address.cause(of: error)

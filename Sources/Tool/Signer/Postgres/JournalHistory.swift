@@ -32,6 +32,12 @@ struct JournalHistory {
 
     let database: PostgresDatabase
 
+    /// Records the present version. A journal that was restored from a dump still looks like one afterwards.
+    func raiseVersion() throws(JournalFault) {
+        let kept = "CASE WHEN writer = xmin::text THEN \(Self.writer) ELSE '' END"
+        try database.run("UPDATE journal SET version = \(JournalSchema.version), writer = \(kept)")
+    }
+
     /// nil before the first term.
     func newestMark() throws(JournalFault) -> Mark? {
         guard let row = try database.run("SELECT term, commits FROM journal JOIN terms USING (term)").first else {

@@ -51,7 +51,7 @@ enum PostgresSchema {
     static func createIfMissing(in database: PostgresDatabase) throws {
         try database.transaction(writes: true) {
             try database.run("SELECT pg_advisory_xact_lock(\(lockSpace), 1)")
-            guard try !database.hasTable("journal") else { return }
+            guard try !database.hasTable("journal") else { return try migrate(database) }
             guard try !database.run("SELECT 1 WHERE getdatabaseencoding() IN ('UTF8', 'SQL_ASCII')").isEmpty else {
                 throw JournalFault.disconnected("the database's encoding is not UTF8")
             }
@@ -59,9 +59,17 @@ enum PostgresSchema {
             if try database.run("SELECT 1 FROM pg_namespace WHERE nspname = '\(name)'").isEmpty {
                 try database.execute(script: "CREATE SCHEMA \(name)")
             }
-            try database.execute(script: tables + numbering.joined() + JournalHistory.tables)
+            try database.execute(script: tables + JournalSchema.ownWallets + numbering.joined())
+            try database.execute(script: JournalHistory.tables)
         }
         try requireOwn(database)
+    }
+
+    /// The row of `journal` must keep telling whether the database was restored from a dump.
+    private static func migrate(_ database: PostgresDatabase) throws {
+        guard try !database.run("SELECT 1 FROM journal WHERE version = 4").isEmpty else { return }
+        try database.execute(script: JournalSchema.ownWallets)
+        try JournalHistory(database: database).raiseVersion()
     }
 
     static func requireOwn(_ database: PostgresDatabase) throws(JournalFault) {

@@ -75,7 +75,7 @@ struct ServedWallets: Sendable {
 
 extension WalletSource {
     /// Only for a wallet without a passphrase.
-    fileprivate func isSame(as other: WalletSource) -> Bool {
+    func isSame(as other: WalletSource) -> Bool {
         guard other.passphrase == nil else { return false }
         if let origin { return origin == other.origin }
         return sealed == other.sealed || expected == other.expected

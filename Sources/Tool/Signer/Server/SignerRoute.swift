@@ -22,6 +22,7 @@ enum SignerRoute: Route {
     case ready
     case metrics
     case budgets
+    case balances
     case events(EventSelection)
     case openAPI
 
@@ -56,7 +57,7 @@ enum SignerRoute: Route {
         switch self {
         case .payments(let route): route.method
         case .rpc, .wallet, .signBatch, .signBytes: .POST
-        case .publicKeys, .upcheck, .healthcheck, .ready, .metrics, .budgets, .events, .openAPI: .GET
+        case .publicKeys, .upcheck, .healthcheck, .ready, .metrics, .budgets, .balances, .events, .openAPI: .GET
         }
     }
 
@@ -64,7 +65,9 @@ enum SignerRoute: Route {
     var isOpen: Bool {
         switch self {
         case .upcheck, .healthcheck, .ready: true
-        case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics, .budgets, .events, .openAPI: false
+        case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics, .budgets, .balances, .events,
+            .openAPI:
+            false
         }
     }
 
@@ -76,6 +79,7 @@ enum SignerRoute: Route {
         case "/ready": .ready
         case "/metrics": .metrics
         case "/budgets": .budgets
+        case "/balances": .balances
         case "/openapi.json": .openAPI
         // It would give the addresses of wallets that the signer does not serve.
         case WalletRequest.Call.namedAddress.declaration.path[...]: nil

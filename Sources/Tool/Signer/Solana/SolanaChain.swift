@@ -35,7 +35,7 @@ struct SolanaChain: ExpiringChain {
 
     private static let signatureFee: UInt64 = 5000
     /// An account with fewer lamports, other than none, makes its transaction fail.
-    private static let smallestBalance: UInt64 = 890_880
+    static let smallestBalance: UInt64 = 890_880
     /// With this price, a token transfer to a new account stays below 0.005 SOL.
     private static let highestPrice: UInt64 = 10_000_000
     private static let lowestPrice: UInt64 = 1000

@@ -110,8 +110,7 @@ struct SolanaService: ExpiringService {
         return isMint ? .mint : .tokenAccount
     }
 
-    private static func program(of asset: Currency, _ account: SolanaAccountState?) throws(SignerError) -> SolanaProgram
-    {
+    static func program(of asset: Currency, _ account: SolanaAccountState?) throws(SignerError) -> SolanaProgram {
         guard let account, kind(of: account) == .mint else {
             throw SignerError(
                 .nodeRefused, "The node's cluster has no mint at the address that the rules give \(asset.symbol).",
@@ -136,13 +135,13 @@ struct SolanaService: ExpiringService {
         return .text(Base64.encode(message))
     }
 
-    func balance(of asset: Currency, at node: Node, held payer: Payer) async throws(SignerError) -> Amount? {
-        let address = payer.address.bytes
-        guard let mint = asset.contract?.bytes else {
-            return Amount(try await node.accounts([address]).accounts[0]?.lamports ?? 0)
+    func reserve(for transfer: SolanaTransfer, from payer: Payer) async throws -> Amount {
+        let terms = try await nodes.withFailover { node throws(SignerError) in
+            try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
         }
-        let program = try Self.program(of: asset, await node.accounts([mint]).accounts[0])
-        guard let account = program.associatedAccount(of: address, mint: mint) else { return nil }
-        return Amount(try await node.accounts([account]).accounts[0]?.tokenBalance ?? 0)
+        // With the price of a second attempt.
+        let price = SolanaChain.price(atMarket: terms.price, expiredCount: 1)
+        let fee = SolanaChain.fee(for: transfer, price: price, withRent: terms.isDestinationMissing)
+        return Amount(fee + SolanaChain.smallestBalance)
     }
 }

@@ -38,9 +38,12 @@ struct NamedTransfer: Sendable {
 
 /// The names and symbols that rules give to one chain.
 struct ChainNames: Sendable {
+    static let unnamedCoin = "of the chain's coin"
+
     let chain: ChainName
     private let speller: Speller
-    private let currencies: [Currency]
+    /// The coin first, if the rules give it a symbol.
+    let currencies: [Currency]
     private let addresses: [String: Names.KnownAddress]
 
     init(_ names: Names, on chain: ChainName) {
@@ -61,7 +64,7 @@ struct ChainNames: Sendable {
     /// The coin, which pays the fees, even if the rules give it no symbol.
     var coin: Currency {
         currencies.first { $0.contract == nil }
-            ?? Currency(symbol: "of the chain's coin", decimals: chain.network.coin.decimals, contract: nil)
+            ?? Currency(symbol: Self.unnamedCoin, decimals: chain.network.coin.decimals, contract: nil)
     }
 
     func has(symbol: String) -> Bool { currencies.contains { $0.symbol == symbol } }

@@ -273,7 +273,7 @@ private struct ChainPart {
     }
 
     private func balance(of asset: Currency) async throws -> Amount {
-        guard let balance = try await chain.balance(of: asset, held: payer) else {
+        guard let balance = try await chain.context.nodes.balance(of: asset, heldBy: payer.address) else {
             throw SignerError(
                 .nodeUnavailable, "The contract of \(asset.symbol) tells no balance on \(names.chain).",
                 hint: "compare its \"contract\" and \"chain_id\" in the rules with the node's chain")

@@ -66,10 +66,11 @@ struct PaymentTerms: Sendable {
 
     /// Answers `POST payments`. If this returns, the payment is signed, has ended, or continues by itself.
     func submit(_ body: [UInt8]) async throws -> PaymentReport {
-        let object = try JSONNode(body: body).object(WrittenPayment.fields + ["from"])
+        let object = try JSONNode(body: body).object(WrittenPayment.fields + ["from", "to_wallet"])
         let (written, sender) = (try WrittenPayment(object), object["from"])
+        let toWallet = try object["to_wallet"].map(OwnWallet.init)
         do {
-            try await pay(written, from: sender)
+            try await pay(written, from: sender, toWallet: toWallet)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
@@ -82,13 +83,15 @@ struct PaymentTerms: Sendable {
         return await payments.withConfirmations(report)
     }
 
-    private func pay(_ written: WrittenPayment, from sender: JSONNode?) async throws {
+    private func pay(_ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?) async throws {
         let choice = await choice(under: try await rules.recentOrLast(), needing: [written])
         let (place, payer, names) = try choice.choose(for: written, from: sender)
         let named = try names.transfer(to: written.to, amount: written.amount)
+        var summary = named.summary
+        summary.toWallet = toWallet
         do {
             let resolved = try await payments.chains[place].resolve([named], from: payer)[0].get()
-            try await resolved.pay(written.id, written.note, named.summary)
+            try await resolved.pay(written.id, written.note, summary)
         } catch let error as SignerError where error.isOfNode && error.lacksFunds {
             // People get the way out. Programs get the node's own error, which their libraries know.
             throw SignerError(.insufficientFunds, error.sentence, hint: "fund \(payer.address), also for the fee")

@@ -13,6 +13,9 @@ struct TronService: ExpiringService {
     typealias Chain = TronChain
     typealias Family = ExpiringFamily<TronChain>
 
+    /// About those of a token transfer.
+    private static let transferBytes: Int64 = 350
+
     let context: ChainContext
 
     func chain(of payer: Payer) -> TronChain { TronChain(address: payer.address) }
@@ -63,8 +66,8 @@ struct TronService: ExpiringService {
             try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
         }
         let (prices, resources, feeLimit) = (terms.prices, terms.resources, TronChain.feeLimit(on: terms))
-        // A token transfer has about 350 bytes. Another row of TRX may go to a new account.
-        let others = transfer.token == nil ? prices.activation : 350 * prices.bandwidth
+        // Another row of TRX may go to a new account.
+        let others = transfer.token == nil ? prices.activation : Self.transferBytes * prices.bandwidth
         let highestFee = terms.token?.trial.failure == nil ? Amount(feeLimit + UInt64(others)) : nil
         let energy = Amount(UInt64(resources.energy)).times(UInt64(prices.energy))
         return FeeSample(
@@ -80,9 +83,13 @@ struct TronService: ExpiringService {
         return .text(Hex.encode(rawData))
     }
 
-    func balance(of asset: Currency, at node: Node, held payer: Payer) async throws(SignerError) -> Amount? {
-        let address = payer.address.bytes
-        guard let token = asset.contract else { return Amount(UInt64(try await node.account(address)?.balance ?? 0)) }
-        return try await reader(of: node, for: payer).balance(of: address, in: token.bytes)
+    func reserve(for transfer: TronTransfer, from payer: Payer) async throws -> Amount {
+        let terms = try await nodes.withFailover { node throws(SignerError) in
+            try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
+        }
+        if let failure = terms.token?.trial.failure { throw SignerError(expectedToFail: failure) }
+        let energy = max(0, (terms.token?.trial.energy ?? 0) - terms.resources.energy)
+        let activation = transfer.token == nil && terms.recipient == nil ? terms.prices.activation : 0
+        return Amount(UInt64(energy * terms.prices.energy + Self.transferBytes * terms.prices.bandwidth + activation))
     }
 }

@@ -23,12 +23,12 @@ from .errors import (
     UnknownCursor,
     UnknownPayment,
 )
-from .results import Budget, Event, EventPage, Forecast, Payment, Signed
+from .results import Balance, Budget, Event, EventPage, Forecast, Payment, Signed
 from .signer import Signer
 
 __all__ = [
-    "ApprovalRequired", "Budget", "Event", "EventPage", "Forecast", "ForgedAnswer", "IdConflict", "InsufficientFunds",
-    "InvalidRequest", "NodeRefused", "NotAuthorized", "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget",
-    "Payment", "PaymentClosed", "Rejected", "RenclaveError", "Signed", "Signer", "SigningStopped", "StillPending",
-    "Unavailable", "UnknownCursor", "UnknownPayment",
+    "ApprovalRequired", "Balance", "Budget", "Event", "EventPage", "Forecast", "ForgedAnswer", "IdConflict",
+    "InsufficientFunds", "InvalidRequest", "NodeRefused", "NotAuthorized", "NotPermitted", "OperatorNeeded",
+    "OutcomeUnknown", "OverBudget", "Payment", "PaymentClosed", "Rejected", "RenclaveError", "Signed", "Signer",
+    "SigningStopped", "StillPending", "Unavailable", "UnknownCursor", "UnknownPayment",
 ]

@@ -115,6 +115,11 @@ def server(signer: Signer) -> MCPServer:
         return {"budgets": [dataclasses.asdict(budget) for budget in signer.budgets()]}
 
     @_tool(app, reads)
+    def balances() -> Answer:
+        """Show what the wallet holds of each asset, and how much of that is already being paid."""
+        return {"balances": [dataclasses.asdict(balance) for balance in signer.balances()]}
+
+    @_tool(app, reads)
     def check_payment(amount: Amount, to: Receiver, id: Id = "", chain: PaymentChain = "") -> Answer:
         """Try a payment against the rules, the budgets and the balance. It pays nothing."""
         forecast = signer.check(amount, to=to, id=id or None, chain=chain or None)

@@ -120,6 +120,24 @@ class Budget(Result):
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class Balance(Result):
+    """What one of the signer's addresses holds of one asset. Amounts are in whole units, such as "12.5"."""
+
+    chain: str
+    address: str
+    asset: str
+    wallet: str | None = None
+    """The wallet's name in the rules."""
+    token: str | None = None
+    """The contract or the mint. None for the chain's coin."""
+    balance: str | None = None
+    """None if the node could not tell it. Then `error` says why."""
+    in_flight: str | None = None
+    """What payments that are not mined yet will take of it, without their fees."""
+    error: str | None = None
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class Forecast(Result):
     """What would become of a payment. It only informs: the enclave decides."""
 

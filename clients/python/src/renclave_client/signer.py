@@ -22,7 +22,7 @@ from .errors import (
     UnknownPayment,
     refusal,
 )
-from .results import Budget, Event, EventPage, Forecast, Payment, Signed
+from .results import Balance, Budget, Event, EventPage, Forecast, Payment, Signed
 
 ENDED_UNPAID = "failed", "cancelled", "replaced"
 POLL_SECONDS = 0.5
@@ -83,6 +83,10 @@ class Signer:
     def budgets(self) -> list[Budget]:
         """The budgets of the signer's caller, and what they have left."""
         return [Budget.read(each) for each in self._connection.call("budgets")["budgets"]]
+
+    def balances(self) -> list[Balance]:
+        """What each of the signer's addresses holds, of every asset in the rules."""
+        return [Balance.read(each) for each in self._connection.call("balances")["balances"]]
 
     def pay(
         self, amount: str, *, to: str, id: str, note: str | None = None, sender: str | None = None,

@@ -200,7 +200,7 @@ struct PayoutPlan {
 
 extension [[String]] {
     /// The rows of a table, whose cells are aligned.
-    var inColumns: [String] {
+    package var inColumns: [String] {
         let widths = (first?.indices ?? 0..<0).map { column in map { $0[column].displayWidth }.max() ?? 0 }
         return map { cells in
             var line = zip(cells, widths).map { $0.padded(to: $1) }.joined(separator: "  ")

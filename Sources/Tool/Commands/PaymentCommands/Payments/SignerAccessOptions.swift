@@ -59,10 +59,7 @@ struct SignerAccessOptions: ParsableArguments {
             var options = try await options(in: session)
             let gate = SendingGate()
             options.sending.gate = gate
-            // The command tells what matters in its own words.
-            let isQuiet = session.environment("LOG_LEVEL") == nil
-            let logger =
-                isQuiet ? Logger(label: "") { _ in SwiftLogNoOpLogHandler() } : try SignerCommand.logger(in: session)
+            let logger = try Self.logger(in: session)
             return try await access.withClient(in: session) { client in
                 try await Signer.withRunning(options, client: client, logger: logger) { url in
                     try await body(SignerClient(url: url, from: "The signer's URL", gate: gate))
@@ -71,6 +68,12 @@ struct SignerAccessOptions: ParsableArguments {
         } catch let refusal as SignerRefusal {
             throw failure(refusal)
         }
+    }
+
+    /// For a signer inside a command, which tells what matters in its own words.
+    static func logger(in session: CommandSession) throws(CommandFailure) -> Logger {
+        guard session.environment("LOG_LEVEL") == nil else { return try SignerCommand.logger(in: session) }
+        return Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
     }
 
     func failure(_ refusal: SignerRefusal) -> CommandFailure {

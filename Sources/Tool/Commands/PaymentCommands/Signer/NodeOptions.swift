@@ -2,15 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import CommandKit
+package import CommandKit
 import Intent
 import Networks
-import Session
-import Signer
+package import Session
+package import Signer
 import TextFormats
 
 /// The nodes of a signer, and their chains.
-struct NodeOptions: ParsableArguments {
+package struct NodeOptions: ParsableArguments {
     private static let urlVariable = "RENCLAVE_NODE"
     private static let headerVariable = "RENCLAVE_NODE_HEADER"
 
@@ -36,7 +36,9 @@ struct NodeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Sign transactions only for this chain. (default: the node's)", valueName: "number"))
     var chainId: UInt64?
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         guard chainId != 0, nodeTimeout != 0 else {
             throw ValidationError("--chain-id and --node-timeout must be at least 1.")
         }
@@ -54,12 +56,23 @@ struct NodeOptions: ParsableArguments {
 
     /// Leaves `options.chains` empty if neither the option nor the variable names a node.
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
-        options.chains = try chains(in: session)
+        options.chains = try checkedChains(in: session)
         options.nodeTimeLimit = .seconds(nodeTimeout)
         options.chainID = chainId.map { Amount($0) }
-        let named = options.chains.compactMap(\.chain)
+    }
+
+    /// For commands that only read. Empty if neither the option nor the variable names a node.
+    package func readers(in session: CommandSession) throws(CommandFailure) -> [ChainReader] {
+        try checkedChains(in: session).map {
+            ChainReader($0, chainID: chainId.map { Amount($0) }, timeLimit: .seconds(nodeTimeout))
+        }
+    }
+
+    private func checkedChains(in session: CommandSession) throws(CommandFailure) -> [ChainNodes] {
+        let chains = try chains(in: session)
+        let named = chains.compactMap(\.chain)
         let namesEVM = named.contains { $0.network == .ethereum }
-        guard !namesEVM || named.count == options.chains.count, !namesEVM || chainId == nil else {
+        guard !namesEVM || named.count == chains.count, !namesEVM || chainId == nil else {
             throw .misuse(
                 "If one EVM node has its chain's name, a bare URL and --chain-id are unclear.",
                 hint: "Give each node as --node CHAIN=URL.")
@@ -69,6 +82,7 @@ struct NodeOptions: ParsableArguments {
         guard Set(others).count == others.count else {
             throw .misuse("A signer serves only one network of Solana, and one of Tron.")
         }
+        return chains
     }
 
     /// A URL can have `=` only after its scheme.

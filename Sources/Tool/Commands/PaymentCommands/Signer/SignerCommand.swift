@@ -76,6 +76,12 @@ struct SignerCommand: ToolCommand {
         completion: .file())
     var webhookSecretFile: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Report in a metric each address with less than this, such as \"500 USDC\". Repeat it for more assets.",
+            valueName: "amount"))
+    var lowBalance: [String] = []
+
     @OptionGroup var journal: JournalOptions
     @OptionGroup var access: WalletClientOptions
 
@@ -122,6 +128,10 @@ struct SignerCommand: ToolCommand {
         }
         options.sending.requiresID = requireId
         options.webhook = try webhookTarget(hasNode: !options.chains.isEmpty, in: session)
+        options.lowBalances = try lowBalance.map { try TypedAmount($0, in: "--low-balance") }
+        guard lowBalance.isEmpty || !options.chains.isEmpty else {
+            throw CommandFailure.misuse("--low-balance needs --node.")
+        }
         options.result = result
         options.wait = .seconds(wait)
         return options
@@ -180,6 +190,16 @@ struct SignerCommand: ToolCommand {
                 format: LineFormat(rawValue: try reader.value(LogFormat.setting, default: .text).rawValue) ?? .text)
         } catch {
             throw .misuse("\(error)")
+        }
+    }
+}
+
+extension TypedAmount {
+    init(_ written: String, in option: String) throws(CommandFailure) {
+        do {
+            self = try TypedAmount(written)
+        } catch {
+            throw .misuse("\(option) \(error.words).")
         }
     }
 }

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Intent
+import Networks
+package import TextFormats
+
+/// What one address holds of one asset.
+package struct Balance: Sendable {
+    /// The wallet's name in the rules.
+    let wallet: String?
+    let chain: ChainName
+    let address: Address
+    let asset: Currency
+    let amount: Result<Amount, SignerError>
+    /// nil without a journal.
+    let inFlight: Amount?
+
+    /// The response of `GET balances`.
+    package static func json(of balances: [Balance]) -> JSONValue {
+        .fields(["balances": .array(balances.map(\.json))])
+    }
+
+    var symbol: String { asset.symbol == ChainNames.unnamedCoin ? "coin" : asset.symbol }
+
+    private var json: JSONValue {
+        func number(_ amount: Amount?) -> JSONValue? { amount.map { .string($0.text(decimals: asset.decimals)) } }
+        var problem: String?
+        if case .failure(let error) = amount { problem = error.sentence }
+        return .fields([
+            "wallet": wallet.map(JSONValue.string), "chain": .string(chain.word),
+            "address": .string(address.description), "asset": .string(symbol),
+            "token": asset.contract.map { .string($0.description) }, "balance": number(try? amount.get()),
+            "in_flight": number(inFlight), "error": problem.map(JSONValue.string),
+        ])
+    }
+}
+
+/// The amounts of an address's payments that are not mined yet, by the bytes of their token. The coin has none.
+typealias AmountsInFlight = [[UInt8]?: Amount]
+
+extension Nodes {
+    /// In the newest block; nil if the token's contract tells none.
+    func balance(of asset: Currency, heldBy holder: Address) async throws(SignerError) -> Amount? {
+        try await withFailover { node throws(SignerError) in
+            switch network.family {
+            case .solana: try await node.solanaBalance(of: asset, heldBy: holder.bytes)
+            case .tron: try await node.tronBalance(of: asset, heldBy: holder)
+            default: try await node.evmBalance(of: asset, heldBy: holder.bytes)
+            }
+        }
+    }
+
+    func requireBalance(of asset: Currency, heldBy holder: Address) async throws(SignerError) -> Amount {
+        guard let amount = try await balance(of: asset, heldBy: holder) else {
+            throw SignerError(
+                .nodeRefused, "The contract of \(asset.symbol) tells no balance on the node's chain.",
+                hint: "compare its \"contract\" in the rules with that chain")
+        }
+        return amount
+    }
+
+    /// The coin and each token that the rules name on this chain.
+    func balances(
+        of address: Address, named wallet: String?, _ names: ChainNames, inFlight: AmountsInFlight?,
+        where isWanted: (Currency) -> Bool = { _ in true }
+    ) async -> [Balance] {
+        var balances: [Balance] = []
+        for asset in [names.coin] + names.currencies.filter({ $0.contract != nil }) where isWanted(asset) {
+            let amount: Result<Amount, SignerError>
+            do {
+                amount = .success(try await requireBalance(of: asset, heldBy: address))
+            } catch {
+                amount = .failure(error)
+            }
+            balances.append(
+                Balance(
+                    wallet: wallet, chain: names.chain, address: address, asset: asset, amount: amount,
+                    inFlight: inFlight.map { $0[asset.contract?.bytes] ?? .zero }))
+        }
+        return balances
+    }
+}
+
+extension Node {
+    fileprivate func evmBalance(of asset: Currency, heldBy bytes: [UInt8]) async throws(SignerError) -> Amount? {
+        guard let holder = try? EthereumAddress(bytes) else { return nil }
+        guard let contract = asset.contract else { return try await balance(of: holder, at: .latest) }
+        guard let token = try? EthereumAddress(contract.bytes) else { return nil }
+        return try await balance(of: holder, in: token, at: .latest)
+    }
+
+    fileprivate func solanaBalance(of asset: Currency, heldBy holder: [UInt8]) async throws(SignerError) -> Amount? {
+        guard let mint = asset.contract?.bytes else {
+            return Amount(try await accounts([holder]).accounts[0]?.lamports ?? 0)
+        }
+        let program = try SolanaService.program(of: asset, await accounts([mint]).accounts[0])
+        guard let account = program.associatedAccount(of: holder, mint: mint) else { return nil }
+        return Amount(try await accounts([account]).accounts[0]?.tokenBalance ?? 0)
+    }
+
+    fileprivate func tronBalance(of asset: Currency, heldBy holder: Address) async throws(SignerError) -> Amount? {
+        guard let token = asset.contract else { return Amount(UInt64(try await account(holder.bytes)?.balance ?? 0)) }
+        return try await TronNode(calls: self, chain: TronChain(address: holder))
+            .balance(of: holder.bytes, in: token.bytes)
+    }
+}
+
+extension Records {
+    /// Those that are signed, or that wait and continue by themselves.
+    func amountsInFlight(from address: Address, on chain: ChainName) throws -> AmountsInFlight {
+        func sums<Chain: StoredChain>(
+            _ payments: [Payment<Chain>], _ money: (Chain.Transfer) -> ([UInt8]?, Amount)
+        ) -> AmountsInFlight {
+            let moving = payments.filter {
+                [.sent, .stuck].contains($0.state.name) || $0.continues(as: $0.caller ?? "")
+            }
+            return AmountsInFlight(moving.compactMap(\.transfer).map(money), uniquingKeysWith: +)
+        }
+        guard let row = try accounts().first(where: { $0.chain == chain && $0.sender == address }) else { return [:] }
+        switch chain.network.family {
+        case .solana:
+            let open: [Payment<SolanaService.Family>] = try openPayments(of: row.number)
+            return sums(open) { ($0.token?.mint, Amount($0.amount)) }
+        case .tron:
+            let open: [Payment<TronService.Family>] = try openPayments(of: row.number)
+            return sums(open) { ($0.token, $0.amount) }
+        default:
+            let open: [Payment<EVMFamily>] = try openPayments(of: row.number)
+            return sums(open) { transfer in
+                transfer.template.tokenTransfer.map { ($0.token.bytes, $0.amount) } ?? (nil, transfer.template.value)
+            }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import GatewayAccess
+import Intent
+import Session
+import TextFormats
+
+/// Carries out the ``SweepPlan`` of one deposit.
+///
+/// Its sweeps are numbered from 1, in the ids `sweep:CHAIN:SYMBOL:ADDRESS:NUMBER`. Their top-ups add `:gas1`, `:gas2`
+/// and so on. So the journal tells which sweep is the last, and the next begins only when that is final.
+struct DepositSweep: Sendable {
+    /// What all deposits of a run share.
+    struct Route: Sendable {
+        let order: SweepOrder
+        let chain: any PayingChain
+        let names: ChainNames
+        let asset: Currency
+        let destination: Address
+        let minimum: Amount
+        /// The signer with the deposit wallets, and the one that pays the top-ups.
+        let mover: SignerClient
+        let funder: SignerClient
+    }
+
+    private static let mostSurveys = 8
+
+    private let route: Route
+    private let payer: Payer
+    private var plan: SweepPlan
+    /// nil until the journal was read.
+    private var number: Int?
+    private var topUpCount = 0
+    private var hasWaited = false
+    private(set) var result: SweepResult
+    private(set) var isOver = false
+
+    init(of payer: Payer, on route: Route) {
+        self.route = route
+        self.payer = payer
+        plan = SweepPlan(isCoin: route.asset.contract == nil, minimum: route.minimum)
+        result = SweepResult(data: payer.wallet.seedData ?? "", address: payer.address.description)
+    }
+
+    /// Takes steps until it has to wait, or is over.
+    mutating func advance() async {
+        do {
+            while !isOver {
+                try await readJournal()
+                switch try await nextStep() {
+                case .wait: return hasWaited = true
+                case .topUp(let amount, let isNew): try await topUp(amount, isNew: isNew)
+                case .move(let amount): try await move(amount)
+                case .stop(let outcome): end(with: outcome)
+                }
+            }
+        } catch let refusal as SignerRefusal {
+            fail(refusal.sentence, hint: refusal.hint, needsConfirmation: refusal.needsConfirmation)
+        } catch let failure as CommandFailure {
+            fail(failure.sentence, hint: nil, needsConfirmation: false)
+        } catch {
+            let error = SignerError(error)
+            fail(error.sentence, hint: error.hint, needsConfirmation: error.isOf(.needsConfirmation))
+        }
+    }
+
+    // MARK: The journal
+
+    private func moveID(_ number: Int) -> String {
+        "sweep:\(route.names.chain.word):\(route.asset.symbol):\(payer.address):\(number)"
+    }
+
+    private var moveID: String { moveID(number ?? 1) }
+
+    private func topUpID(_ count: Int) -> String { "\(moveID):gas\(count)" }
+
+    private mutating func readJournal() async throws {
+        if number == nil { number = try await currentNumber() }
+        result.move = try await route.mover.find(moveID)
+        plan.move = try result.move.map { try Self.recorded($0, in: route.asset) }
+        guard !plan.isCoin, plan.move.map({ $0.stage == .needsRequest }) ?? true else { return }
+        while try await route.funder.find(topUpID(topUpCount + 1)) != nil { topUpCount += 1 }
+        result.topUp = topUpCount == 0 ? nil : try await route.funder.find(topUpID(topUpCount))
+        plan.topUp = try result.topUp.map { try Self.recorded($0, in: route.names.coin) }
+    }
+
+    /// The last sweep, or the one after it if that is final. The numbers have no gaps, so it bisects.
+    private func currentNumber() async throws -> Int {
+        var (known, unknown) = (0, 1)
+        while try await route.mover.find(moveID(unknown)) != nil { (known, unknown) = (unknown, 2 * unknown) }
+        while unknown - known > 1 {
+            let middle = (known + unknown) / 2
+            if try await route.mover.find(moveID(middle)) == nil { unknown = middle } else { known = middle }
+        }
+        guard known > 0 else { return 1 }
+        // No signer has watched it since the last run.
+        for _ in 0..<Self.mostSurveys where try await route.mover.show(moveID(known)).isFinal == false {
+            guard try await route.chain.survey(payer) == .surveyed(isUpToDate: false) else { break }
+        }
+        return try await route.mover.show(moveID(known)).isFinal ? known + 1 : known
+    }
+
+    private static func recorded(_ payment: ReportedPayment, in asset: Currency) throws -> SweepPlan.Recorded {
+        let words = payment.json.text("amount")?.split(separator: " ") ?? []
+        guard words.count == 2, words[1] == asset.symbol,
+            let amount = Amount(String(words[0]), decimals: asset.decimals)
+        else { throw CommandFailure.failed("The journal has another payment with the id of this sweep.") }
+        let stage: SweepPlan.Recorded.Stage =
+            switch payment.state {
+            case .mined: .mined
+            case .waiting: payment.goesOn ? .underWay : .needsRequest
+            case .sent, .stuck: payment.hasExpiredTooOften ? .needsRequest : .underWay
+            case .rejected: .needsRequest
+            case .failed, .replaced, .cancelled, .outcomeUnknown: .ended
+            }
+        return SweepPlan.Recorded(stage: stage, amount: amount, isFinal: payment.isFinal)
+    }
+
+    // MARK: The steps
+
+    private func nextStep() async throws -> SweepPlan.Step {
+        if let step = plan.stepWithoutBalances { return step }
+        let nodes = route.chain.context.nodes
+        let deposit = try await nodes.requireBalance(of: route.asset, heldBy: payer.address)
+        guard plan.isWorthSweeping(deposit) else { return .stop(.nothingToSweep) }
+        if route.order.confirmsJournal { _ = try await route.chain.confirm(payer, .byOperator(lacking: nil)) }
+        // No coins go to a deposit from which this signer may not send.
+        try await route.chain.check(payer)
+        let coins = plan.isCoin ? deposit : try await nodes.requireBalance(of: route.names.coin, heldBy: payer.address)
+        // A node refuses to estimate a payment of all coins, because that leaves none for the fee.
+        let sample = NamedTransfer(
+            chain: route.names.chain, recipient: route.destination, name: nil,
+            amount: plan.isCoin ? Amount(1) : plan.move?.amount ?? deposit, asset: route.asset)
+        let reserve = try await route.chain.resolve([sample], from: payer)[0].get().reserve()
+        return plan.step(deposit: deposit, coins: coins, reserve: reserve)
+    }
+
+    private mutating func topUp(_ amount: Amount, isNew: Bool) async throws {
+        guard let source = route.order.gasAddress else {
+            throw CommandFailure.failed("It has too few coins for the fee. Name a wallet that pays them in --gas-from.")
+        }
+        plan.hasRequestedTopUp = true
+        _ = try await route.funder.pay(
+            topUpID(isNew ? topUpCount + 1 : topUpCount), route.names.coin.text(amount), to: result.address,
+            of: .derived(type: route.order.seedType, data: result.data), from: source, on: route.names.chain)
+    }
+
+    private mutating func move(_ amount: Amount) async throws {
+        plan.hasRequestedMove = true
+        _ = try await route.mover.pay(
+            moveID, route.asset.text(amount), to: route.destination.description,
+            of: .named(route.order.destination.name),
+            from: result.address, on: route.names.chain)
+    }
+
+    private mutating func end(with outcome: SweepPlan.Outcome) {
+        isOver = true
+        result.state =
+            switch outcome {
+            case .swept: plan.hasRequestedMove || hasWaited ? .swept : .sweptBefore
+            case .nothingToSweep: .empty
+            case .moveNotPaid, .topUpNotPaid, .feeRose: .failed
+            }
+        if outcome == .feeRose { result.problem = "The fee has risen above the top-up. Run the command again." }
+    }
+
+    private mutating func fail(_ sentence: String, hint: String?, needsConfirmation: Bool) {
+        isOver = true
+        result.state = .failed
+        let confirmation = "If no payment from this wallet will be repeated under its old id, add --confirm"
+        let advice = needsConfirmation ? confirmation : hint
+        result.problem = sentence + (advice.map { " Hint: \($0)" } ?? "")
+    }
+}

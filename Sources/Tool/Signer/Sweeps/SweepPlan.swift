@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+
+/// Decides the next step for one deposit. It has no I/O.
+///
+/// A sweep is a *move* of the deposit, and for a token perhaps a *top-up* before it. Both are payments with ids, which
+/// the journal pays at most once. A step that the journal has is only ever repeated with its recorded amount.
+struct SweepPlan {
+    /// A step as the journal has it.
+    struct Recorded: Equatable {
+        enum Stage {
+            /// It continues by itself.
+            case underWay
+            /// It is neither paid nor under way, but its id can be requested again.
+            case needsRequest
+            case mined
+            /// It will never be paid.
+            case ended
+        }
+
+        let stage: Stage
+        let amount: Amount
+        let isFinal: Bool
+    }
+
+    /// What to do now.
+    enum Step: Equatable {
+        case wait
+        /// - Parameter isNew: false to request the last top-up again.
+        case topUp(Amount, isNew: Bool)
+        case move(Amount)
+        case stop(Outcome)
+    }
+
+    /// How a sweep ends in this run.
+    enum Outcome: Equatable {
+        case swept
+        case nothingToSweep
+        case moveNotPaid
+        case topUpNotPaid
+        /// The top-up of this run no longer covers the fee.
+        case feeRose
+    }
+
+    let isCoin: Bool
+    /// A smaller deposit stays where it is.
+    let minimum: Amount
+    var move: Recorded?
+    /// The last one of this sweep.
+    var topUp: Recorded?
+    /// A run requests each step once, so that it can't keep paying, or keep being refused.
+    var hasRequestedMove = false
+    var hasRequestedTopUp = false
+
+    /// The step, if the journal alone decides it.
+    var stepWithoutBalances: Step? {
+        switch move?.stage {
+        case .underWay: return .wait
+        case .mined: return .stop(.swept)
+        case .ended: return .stop(.moveNotPaid)
+        case .needsRequest, nil: break
+        }
+        if hasRequestedMove { return .stop(.moveNotPaid) }
+        return topUp?.stage == .underWay ? .wait : nil
+    }
+
+    func isWorthSweeping(_ deposit: Amount) -> Bool { move != nil || deposit > .zero && deposit >= minimum }
+
+    /// - Parameters:
+    ///   - deposit: the balance of the asset.
+    ///   - coins: the balance of the chain's coin.
+    ///   - reserve: the coins that the move needs now, beside its amount.
+    func step(deposit: Amount, coins: Amount, reserve: Amount) -> Step {
+        if let step = stepWithoutBalances { return step }
+        guard isWorthSweeping(deposit) else { return .stop(.nothingToSweep) }
+        // Fees can rise before the move is signed.
+        let withMargin = reserve + reserve.divided(by: 4).quotient
+        guard !isCoin else {
+            if let move { return .move(move.amount) }
+            return deposit > withMargin ? .move(deposit.reduced(by: withMargin)) : .stop(.nothingToSweep)
+        }
+        return coins >= reserve ? .move(move?.amount ?? deposit) : step(toAdd: withMargin.reduced(by: coins))
+    }
+
+    private func step(toAdd missing: Amount) -> Step {
+        guard let topUp else { return hasRequestedTopUp ? .stop(.topUpNotPaid) : .topUp(missing, isNew: true) }
+        if topUp.stage == .needsRequest {
+            return hasRequestedTopUp ? .stop(.topUpNotPaid) : .topUp(topUp.amount, isNew: false)
+        }
+        // Until then, the balance may be from a node that hasn't seen the top-up.
+        guard topUp.isFinal else { return .wait }
+        guard hasRequestedTopUp else { return .topUp(missing, isNew: true) }
+        return .stop(topUp.stage == .mined ? .feeRose : .topUpNotPaid)
+    }
+}
