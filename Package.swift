@@ -208,6 +208,12 @@ let tool: [Target] = [
             "Rules", "SecretMemory", "Session", "TextFormats", "Wallets", "WebhookSigning", .coreMetrics, .logging,
             .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle, .unixSignals,
         ]),
+    .module(
+        "Tool/Books",
+        [
+            "AuditLog", "Chains", "Contract", "GatewayAccess", "Intent", "Networks", "Operations", "Protocol", "Quorum",
+            "RuleAnalysis", "Rules", "Session", "Signer", "TextFormats",
+        ], optimized: .never),
     .module("Tool/CPostgres"),
     .module("Tool/CRecovery", libraries: ["secp256k1"]),
     .system("Tool/CSQLite"),
@@ -254,9 +260,9 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/OperatorCommands",
         [
-            "Attestation", "AuditLog", "AuditReader", "CommandKit", "Console", "Contract", "GatewayAPI",
-            "GatewayAccess", "Intent", "Members", "Operations", "Primitives", "Protocol", "Quorum", "Rules",
-            "SecretMemory", "Session", "TextFormats", .argumentParser,
+            "Attestation", "AuditLog", "AuditReader", "Books", "CommandKit", "Console", "Contract", "GatewayAPI",
+            "GatewayAccess", "Intent", "Members", "Networks", "Operations", "PaymentCommands", "Primitives", "Protocol",
+            "Quorum", "Rules", "SecretMemory", "Session", "Signer", "TextFormats", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/ExpertCommands",
@@ -377,6 +383,7 @@ let tests: [Target] = [
             "Intent", "Members", "Networks", "ProcessKit", "Quorum", "RuleAnalysis", "RuleEditing", "Rules",
             "SecretMemory", "Session", "TextFormats", "VectorKit",
         ]),
+    .tests("Tool/BooksTests", ["Books", "Intent", "RuleAnalysis", "Rules"]),
     .tests(
         "Tool/SignerTests",
         [
@@ -440,7 +447,7 @@ let fuzzers: [Target] = [
         ]),
     .fuzz("Tool/FuzzPaymentList", ["FuzzKit", "Signer"]),
     .fuzz("Tool/FuzzProfile", ["FuzzKit", "GatewayAccess", "Members", "Operations"]),
-    .fuzz("Tool/FuzzRPC", ["Chains", "Contract", "FuzzKit", "Signer"]),
+    .fuzz("Tool/FuzzRPC", ["Books", "Chains", "Contract", "FuzzKit", "Signer"]),
 ]
 
 // MARK: - The package

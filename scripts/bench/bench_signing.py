@@ -14,6 +14,7 @@ import subprocess
 import unittest.mock
 
 import bench_audit
+import bench_books
 import bench_copies
 import bench_lists
 import bench_payments
@@ -172,7 +173,8 @@ def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
 FIGURES = {"vault": beside_vault, "baseline": beside_baseline, "batch": batches, "wallets": wallets, "server": server,
            "latency": latency, "addresses": tenfold_addresses, "log": tenfold_log, "audit": bench_audit.reading,
            "index": rule_index, "memory": memory, "payments": bench_payments.measure, "lists": bench_lists.measure,
-           "copying": bench_copies.copying, "postgres": bench_copies.postgres, "inbox": bench_copies.inbox}
+           "copying": bench_copies.copying, "postgres": bench_copies.postgres, "inbox": bench_copies.inbox,
+           "books": bench_books.measure}
 
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:

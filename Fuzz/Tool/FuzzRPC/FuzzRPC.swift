@@ -5,6 +5,7 @@ import Chains
 import Contract
 import FuzzKit
 
+@testable import Books
 @testable import Signer
 
 /// Every answer is JSON, whatever id it repeats. A transaction in geth's object is the one that was read.
@@ -14,7 +15,10 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     _ = NodeAddress(String(decoding: bytes, as: UTF8.self))
     _ = DeepJSON.result(in: bytes)
     readAsNodeReply(bytes)
-    if let node = try? JSONNode(parsing: bytes) { readAsSolanaOrTronReply(node) }
+    if let node = try? JSONNode(parsing: bytes) {
+        readAsSolanaOrTronReply(node)
+        readAsHistory(node)
+    }
     if let chain = ChainName(String(decoding: bytes.prefix(100), as: UTF8.self)) {
         precondition(ChainName(chain.id) == chain && ChainName(chain.word) == chain, "a chain's name means another")
     }
@@ -50,4 +54,27 @@ private func readAsSolanaOrTronReply(_ node: JSONNode) {
     if let block = try? Node.block(node) { precondition(block.id.count == 32 && block.number >= 0 && block.time >= 0) }
     if let result = try? Node.callResult(node) { precondition(result.energy >= 0) }
     if let receipt: TronReceipt = try? Node.receipt(node, of: [0]) { precondition(receipt.block >= 0) }
+}
+
+/// Only what moves something from or to the quorum's address is kept.
+private func readAsHistory(_ node: JSONNode) {
+    func scope(_ chain: String, address: String, token: String) -> ChainScope? {
+        ChainName(chain).map {
+            ChainScope(
+                chain: $0, addresses: [address], tokens: [token], log: ChainLog(), start: .block(1), until: nil,
+                finalized: BlockMark(number: 1, time: 0))
+        }
+    }
+    let (address, key) = ("0x" + String(repeating: "1", count: 40), String(repeating: "1", count: 32))
+    if let scope = scope("base", address: address, token: address),
+        let flow = try? TransferEvents(scope: scope, getLogs: { _ in nil }).flow(in: node.object())
+    {
+        precondition(scope.concerns(flow))
+    }
+    let holdings = [key: Holding(address: key, asset: Flow.coin)]
+    if let scope = scope("solana", address: key, token: "mint"),
+        let record = try? SolanaRecord(node, id: "", holdings: holdings, scope: scope)
+    {
+        precondition(record.execution.flows.allSatisfy(scope.concerns))
+    }
 }

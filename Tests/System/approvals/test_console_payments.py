@@ -162,7 +162,7 @@ def test_each_receiver_has_a_row_and_doubts_are_marked(browser, books, gateway):
     show(browser, books)
     assert sorted(zip(browser.texts(".payments .first"), browser.texts(".payments .second"))) == [
         ("1 SOL to OwneR, on Solana", ""), ("2 SOL to To, on Solana", ""),
-        *[("3 SOL to To, on Solana", "Same id as another payment · a")] * 2,
+        ("3 SOL to To, on Solana", "May be paid 2 times · a"),
         ("4 SOL to To, on EVM chain 5", "May be cancelled"), ("Cancellation, on EVM chain 5", "")]
 
 

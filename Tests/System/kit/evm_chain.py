@@ -6,6 +6,7 @@ import contextlib
 import dataclasses
 import functools
 import itertools
+import time
 from collections.abc import Iterable, Iterator
 
 import rlp
@@ -76,6 +77,7 @@ class Block:
     base_fee: int
     root: bytes
     receipts: list[Receipt]
+    time: int = dataclasses.field(default_factory=lambda: int(time.time()))  # many blocks can share a second
 
 
 class EVMChain:
@@ -83,7 +85,7 @@ class EVMChain:
 
     def __init__(self) -> None:
         self._database, self.base_fee, self.finality, self.finalized = AtomicDB(), GWEI, FINALITY, 0
-        self.blocks = [Block(0, self._new_hash(), self.base_fee, BLANK_ROOT_HASH, [])]
+        self.blocks = [Block(0, self._new_hash(), self.base_fee, BLANK_ROOT_HASH, [], int(time.time()) - 3600)]
         self.receipts: dict[str, Receipt] = {}
         self._reader = functools.lru_cache(16)(self._state)
 
@@ -96,8 +98,8 @@ class EVMChain:
         return f"0x{keccak(next(SERIALS)).hex()}"
 
     def _state(self, root: bytes) -> StateAPI:
-        context = ExecutionContext(b"\xc0" * 20, 0, len(self.blocks), 0, bytes(32), GAS_LIMIT, (), CHAIN_ID,
-                                   self.base_fee, 0)
+        context = ExecutionContext(b"\xc0" * 20, self.head.time, len(self.blocks), 0, bytes(32), GAS_LIMIT, (),
+                                   CHAIN_ID, self.base_fee, 0)
         return PragueVM.get_state_class()(self._database, context, root)
 
     def nonce(self, address: str, block: Block | None = None) -> int:

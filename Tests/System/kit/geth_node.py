@@ -38,6 +38,7 @@ class GethNode(JSONServer):
         super().__init__()
         self.lock, self.tip, self.hides_pool, self.pruned_below = threading.RLock(), GWEI, False, 0
         self.lag: Callable[[], int] = lambda: 0
+        self.most_log_blocks = 10_000  # in one eth_getLogs, as geth's --rpc.rangelimit
         self.faults: dict[str, Callable[[list], Any]] = {}
         self.calls: list[str] = []
         self.last_headers: Any = None
@@ -133,6 +134,16 @@ class GethNode(JSONServer):
             return METHODS[method](View(self, 0 if method == SEND else self.lag()), *parameters)
 
 
+def is_wanted(log: dict, query: dict) -> bool:
+    """Whether the filter of an eth_getLogs matches a log."""
+    def matches(wanted: str | list | None, value: str) -> bool:
+        return not wanted or value in [each.lower() for each in ([wanted] if isinstance(wanted, str) else wanted)]
+
+    topics = query.get("topics", [])
+    return (matches(query.get("address"), log["address"]) and len(topics) <= len(log["topics"])
+            and all(map(matches, topics, log["topics"])))
+
+
 class View:
     """The chain as one call sees it. A node that lags has not seen the pool either."""
 
@@ -161,7 +172,7 @@ class View:
         return block and {
             "number": hex(block.number), "hash": block.hash, "baseFeePerGas": hex(block.base_fee),
             "parentHash": self.chain.blocks[block.number - 1].hash if block.number else "0x" + "00" * 32,
-            "timestamp": hex(1_700_000_000 + block.number), "gasLimit": hex(GAS_LIMIT),
+            "timestamp": hex(block.time), "gasLimit": hex(GAS_LIMIT),
             "gasUsed": hex(sum(each.gas_used for each in block.receipts)),
             "transactions": [self.transaction(each.transaction.hash) if is_full else each.transaction.hash
                              for each in block.receipts]}
@@ -199,6 +210,15 @@ class View:
         if not block or block.number < self.node.pruned_below:
             return None
         return [self.receipt(each.transaction.hash) for each in block.receipts]
+
+    def logs(self, query: dict) -> list[dict]:
+        """Pruned blocks are left out without an error."""
+        first, last = (self.state(query[name]).number for name in ("fromBlock", "toBlock"))
+        if last - first >= self.node.most_log_blocks:
+            raise Refusal(f"exceed maximum block range: {self.node.most_log_blocks}", -32602)
+        receipts = [each for number in range(first, last + 1) for each in self.receipts(hex(number)) or []]
+        return [log | {name: each[name] for name in ("blockNumber", "blockHash", "transactionHash")}
+                for each in receipts for log in each["logs"] if is_wanted(log, query)]
 
     def _run(self, call: dict, tag: str) -> tuple[bytes, int]:
         """The output of a call, and all its gas."""
@@ -242,6 +262,7 @@ METHODS: dict[str, Callable[..., Any]] = {
     "eth_getTransactionByHash": View.transaction,
     "eth_getTransactionReceipt": View.receipt,
     "eth_getBlockReceipts": View.receipts,
+    "eth_getLogs": View.logs,
     "eth_call": View.call,
     "eth_estimateGas": View.estimate,
     SEND: View.send,

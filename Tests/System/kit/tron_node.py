@@ -13,6 +13,7 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from geth_node import is_wanted
 from google.protobuf.message import DecodeError
 from http_double import JSONServer
 from tron_chain import GENESIS, USDT, Block, Receipt, Rejection, State, Token, Transaction, TronChain
@@ -166,7 +167,8 @@ class TronNode(JSONServer):
 
     def answer(self, _method: str, path: str, headers: Any, body: bytes) -> tuple[int, bytes]:
         """The URL may have a prefix, where some hosted nodes put the API key."""
-        path, request, self.last_headers = "/".join(path.split("/")[-2:]), body, headers
+        path = "jsonrpc" if path.endswith("/jsonrpc") else "/".join(path.split("/")[-2:])
+        request, self.last_headers = body, headers
         with contextlib.suppress(ValueError):
             request = json.loads(body or "{}")
         with self.lock:
@@ -268,8 +270,9 @@ class View:
         if address in self.chain.contracts:
             return {"type": "Contract"} | fields
         permission = {"threshold": 1, "keys": [{"address": address, "weight": 1}]}
+        first = next((each.number for each in self.chain.blocks if each.state.is_active(address)), self.head.number)
         return fields | sparse(
-            create_time=self.chain.blocks[1].time, free_net_usage=self.state["free_net_used", address],
+            create_time=self.chain.blocks[max(1, first - 1)].time, free_net_usage=self.state["free_net_used", address],
             owner_permission={"permission_name": "owner"} | permission,
             active_permission=[{"type": "Active", "id": 2, "permission_name": "active",
                                 "operations": "7fff1fc0033e".ljust(64, "0")} | permission])
@@ -333,14 +336,30 @@ class View:
                       receipt=sparse(**receipt.resources), log=run and list(run.logs), result=message and "FAILED",
                       resMessage=message)
 
+    def json_rpc(self, request: dict) -> dict:
+        """Only eth_getLogs, after TronJsonRpcImpl and LogFilterWrapper. Addresses there have no prefix 41."""
+        query, reply = request["params"][0], {"jsonrpc": "2.0", "id": request["id"]}
+        first, last = (int(query[name], 16) for name in ("fromBlock", "toBlock"))
+        if last - first > 5000:
+            return reply | {"error": {"code": -32005, "message": "exceed max block range: 5000"}}
+        logs = [{"address": f"0x{log['address'][-40:]}", "topics": [f"0x{each}" for each in log["topics"]],
+                 "data": f"0x{log['data']}", "blockNumber": hex(block.number),
+                 "transactionHash": f"0x{receipt.transaction.id}"}
+                for block in self.chain.blocks[max(first, self.node.pruned_below):min(last, self.head.number) + 1]
+                for receipt in block.receipts if receipt.run and self.node.has_history for log in receipt.run.logs]
+        return reply | {"result": [log for log in logs if is_wanted(log, query)]}
+
 
 PATHS: dict[str, Callable[[View, dict], dict | bytes]] = {
     "wallet/getblock": View.block,
     "walletsolidity/getblock": View.block,
     "wallet/getaccount": View.account,
+    "walletsolidity/getaccount": View.account,
     "wallet/getaccountresource": View.resources,
     "wallet/getchainparameters": View.parameters,
     "wallet/triggerconstantcontract": View.constant_call,
+    "walletsolidity/triggerconstantcontract": View.constant_call,
+    "jsonrpc": View.json_rpc,
     BROADCAST: View.broadcast,
     "wallet/gettransactioninfobyid": View.info,
     "walletsolidity/gettransactioninfobyid": View.info,

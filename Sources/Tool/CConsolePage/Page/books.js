@@ -43,31 +43,42 @@ const plainCell = (text) => (/^[0-9A-Za-z][\w.:/ -]*$/.test(text) ? text : textC
 // Some spreadsheets also divide cells at semicolons and spaces.
 const quotedCell = (cell) => (/[,;" ]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell);
 
+// As `renclave audit show --csv` writes it: without a flag, with --spreadsheet, and with --decimal-comma.
+const CSV_FORMS = { plain: "Plain", spreadsheet: "For a spreadsheet", comma: "With decimal commas" };
+
+// A spreadsheet makes a number or a date of `0041` and `Jan-27`. A formula that is only a text stays as it is.
+function protectedCell(text) {
+  const mayChange = /\d|^(true|false|wahr|falsch)$/i.test(text) && !text.startsWith("0x");
+  return mayChange && /^[\w .:/-]{1,200}$/.test(text) ? `="${text}"` : "";
+}
+
 // The columns have the names of those of `renclave audit show --payments --csv`.
-function csvCells({ payment, movement: given }) {
+function csvCells({ payment, movement: given }, form) {
+  const guarded = (cell) => (value) => (form !== "plain" && protectedCell(value)) || cell(value);
+  const [text, plain] = [guarded(textCell), guarded(plainCell)];
   const movement = given ?? readMovement({});
   const hasAmount = movement.amount !== null;
   return {
-    time: `${new Date(payment.time).toISOString().slice(0, 19).replace("T", " ")} UTC`,
-    payment_id: textCell(payment.id), note: textCell(payment.note), caller: textCell(payment.caller),
-    wallet_id: plainCell(payment.walletID), chain: plainCell(payment.chain), chain_id: plainCell(payment.chainID),
-    from: plainCell(payment.from),
-    action: plainCell(payment.isCancellation ? "cancel" : movement.action || payment.kind),
-    to: plainCell(movement.to), owner: plainCell(movement.owner), name: textCell(movement.name),
-    asset: plainCell(movement.asset), symbol: textCell(movement.symbol),
-    amount: hasAmount && movement.symbol ? wholeUnitsOf(movement) : "",
-    smallest_units: hasAmount ? String(movement.amount) : "", approved_by: textCell(payment.approvers.join(", ")),
-    transaction_ids: plainCell(payment.transactions.join(" ")), warning: payment.warning,
-    entry: plainCell(payment.entry), wallet_name: textCell(payment.walletName),
-    imported: payment.isImported ? "yes" : "",
+    time: `${new Date(payment.time).toISOString().slice(0, 19).replace("T", " ")}${form === "plain" ? " UTC" : ""}`,
+    payment_id: text(payment.id), note: text(payment.note), caller: text(payment.caller),
+    wallet_id: plain(payment.walletID), chain: plain(payment.chain), chain_id: plain(payment.chainID),
+    from: plain(payment.from),
+    action: plain(payment.isCancellation ? "cancel" : movement.action || payment.kind),
+    to: plain(movement.to), owner: plain(movement.owner), name: text(movement.name),
+    asset: plain(movement.asset), symbol: text(movement.symbol),
+    amount: hasAmount && movement.symbol ? wholeUnitsOf(movement).replace(".", form === "comma" ? "," : ".") : "",
+    smallest_units: hasAmount ? plain(String(movement.amount)) : "", approved_by: text(payment.approvers.join(", ")),
+    transaction_ids: plain(payment.transactions.join(" ")), warning: payment.warning,
+    entry: plain(payment.entry), wallet_name: text(payment.walletName),
+    imported: payment.isImported ? "yes" : "", payable_times: String(payment.payableTimes),
   };
 }
 
 // The oldest first. Without the byte order mark, Excel does not read UTF-8.
-function saveCSV(lines, name) {
-  const rows = lines.map(csvCells).reverse();
+function saveCSV(lines, name, form) {
+  const rows = lines.map((line) => csvCells(line, form)).reverse();
   const table = [Object.keys(rows[0]), ...rows.map(Object.values)];
-  const text = table.map((cells) => `${cells.map(quotedCell).join(",")}\r\n`).join("");
+  const text = table.map((cells) => `${cells.map(quotedCell).join(form === "comma" ? ";" : ",")}\r\n`).join("");
   const href = URL.createObjectURL(new Blob(["\uFEFF", text], { type: "text/csv" }));
   el("a", { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), PATIENCE_MS);

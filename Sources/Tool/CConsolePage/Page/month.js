@@ -109,25 +109,44 @@ function gapsOfLog(log, { hasFailed, hasGaps, reached }) {
   ].filter(Boolean);
 }
 
-// A repeat has the same identity. A replacement, such as with a higher fee, moves the same with the same nonce.
-// The chain executes only one of them. Two ids are two payments, as in `renclave audit show --payments`.
+// Signatures are one payment if they move the same from the same wallet, and have either the same id of the same caller
+// or the same nonce. That is how `renclave audit show --payments` counts. `times` has the first time of each nonce.
 function joinSignatures(signatures) {
-  const [seen, payments] = [new Set(), new Map()];
+  const [seen, byID, byNonce, payments] = [new Set(), new Map(), new Map(), []];
   for (const signature of signatures.sort((a, b) => a.time - b.time)) {
     if (seen.has(signature.identity)) continue;
     seen.add(signature.identity);
     const moved = signature.movements.map((each) => [each.action, each.method, each.to, each.asset, `${each.amount}`]);
-    const key = JSON.stringify([signature.nonce || signature.identity, signature.id, signature.walletID, moved]);
-    const first = payments.get(key);
-    if (!first) {
-      payments.set(key, signature);
-      continue;
-    }
-    first.transactions.push(...signature.transactions);
-    first.approvers = [...new Set([...first.approvers, ...signature.approvers])];
-    if (signature.fee.amount > first.fee.amount) first.fee = signature.fee;
+    const keyOf = (name) => JSON.stringify(
+      [name, signature.walletID, signature.chain, signature.chainID, signature.from, moved]);
+    const nonce = signature.nonce || signature.identity;
+    const id = signature.id && !signature.isCancellation && keyOf([signature.caller, signature.id]);
+    const withNonce = byNonce.get(keyOf(nonce));
+    // Two ids are two payments, also if only one of them can be mined.
+    const first = byID.get(id) ?? (id && withNonce?.id ? undefined : withNonce);
+    const payment = first ?? { ...signature, times: new Map() };
+    if (first) addRepeat(first, signature);
+    else payments.push(payment);
+    if (!payment.times.has(nonce)) payment.times.set(nonce, signature.time);
+    if (!withNonce) byNonce.set(keyOf(nonce), payment);
+    if (id) byID.set(id, payment);
   }
-  return [...payments.values()];
+  return payments;
+}
+
+function addRepeat(payment, signature) {
+  payment.id ||= signature.id;
+  payment.transactions.push(...signature.transactions);
+  payment.approvers = [...new Set([...payment.approvers, ...signature.approvers])];
+  if (signature.fee.amount > payment.fee.amount) payment.fee = signature.fee;
+}
+
+// A payment belongs to each month in which it gets a nonce. Otherwise an old id could hide it in an old month.
+function paymentsIn(month, payments) {
+  return payments.flatMap((payment) => {
+    const times = [...payment.times.values()].filter((time) => time >= month.since && time < month.until);
+    return times.length ? [{ ...payment, time: times[0], payableTimes: times.length }] : [];
+  }).sort((a, b) => a.time - b.time).reverse();
 }
 
 // A map from each key to its members. Those with an empty key are left out.
@@ -144,7 +163,9 @@ function groupsBy(members, keyOf) {
 // What only the chain can settle.
 function markDoubts(payments) {
   const idOf = (payment) => payment.id && !payment.isCancellation && JSON.stringify([payment.caller, payment.id]);
-  for (const rivals of groupsBy(payments, (payment) => payment.nonce).values()) {
+  const claims = payments.flatMap((payment) => [...payment.times.keys()].map((nonce) => ({ payment, nonce })));
+  for (const group of groupsBy(claims, ({ nonce }) => nonce).values()) {
+    const rivals = group.map(({ payment }) => payment);
     if (rivals.length < 2) continue;
     const warning = rivals.some((payment) => payment.isCancellation)
       ? "May be cancelled: a cancellation was signed for its nonce."
@@ -154,6 +175,9 @@ function markDoubts(payments) {
   for (const namesakes of groupsBy(payments, idOf).values()) {
     if (new Set(namesakes.map((payment) => payment.nonce || payment.identity)).size < 2) continue;
     for (const payment of namesakes) payment.warning = "Same id as another payment: the chain can execute both.";
+  }
+  for (const payment of payments.filter(({ times }) => times.size > 1)) {
+    payment.warning = `May be paid ${payment.times.size} times: it was signed for as many nonces, and counts once.`;
   }
 }
 
@@ -174,7 +198,7 @@ async function loadMonth(name, isAsked) {
   markDoubts(all);
   lastMonth = {
     month, source, pages: Math.max(0, ...read.map((each) => each.pages)),
-    payments: all.filter(({ time }) => time >= month.since && time < month.until).reverse(),
+    payments: paymentsIn(month, all),
     gaps: [...new Set([...logs, ...copies].flatMap((log, place) => gapsOfLog(log, read[place]))),
       ...gapsOfLostLogs(logs, copies, month)],
     begins: copies.length ? Infinity : Math.min(...logs.map((log) => asNumber(log.begins_ms) ?? Infinity)),

@@ -112,8 +112,11 @@ let paymentSearch = "";
 function showPayments({ month, payments, gaps, begins }) {
   const [all, results, status] = [paymentLines(payments), el("div.stack.payments"), el("p.spoken", { role: "status" })];
   let [found, count] = [all, PAYMENT_ROWS];
+  const form = el("select.form", { "aria-label": "Form of the CSV file" },
+    Object.entries(CSV_FORMS).map(([value, label]) => el("option", { value }, label)));
   const save = button(".small.csv", [icon("download"), "CSV"], () => saveCSV(found,
-    `payments-${month.name}${found.length < all.length ? "-search" : ""}${gaps.length ? "-incomplete" : ""}.csv`));
+    `payments-${month.name}${found.length < all.length ? "-search" : ""}${gaps.length ? "-incomplete" : ""}.csv`,
+    form.value));
   const more = () => {
     count += 2 * PAYMENT_ROWS;
     draw();
@@ -139,7 +142,7 @@ function showPayments({ month, payments, gaps, begins }) {
   input.value = paymentSearch;
   draw();
   return [
-    el("div.tools", monthSwitch(month), el("label.search", icon("search"), input), save),
+    el("div.tools", monthSwitch(month), el("label.search", icon("search"), input), el("div.export", form, save)),
     gaps.length > 0 && el("p.notice.wait.gaps", el("strong", "Payments may be missing. "), gaps.slice(0, 8).join(" "),
       prose(" For all of them, run `renclave audit show --payments`.")),
     results, status,

@@ -18,7 +18,9 @@ extension CommandGroup {
 struct AuditCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "audit", abstract: "Check and read the audit log of what enclaves did.",
-        subcommands: [AuditVerifyCommand.self, AuditShowCommand.self, AuditFollowCommand.self])
+        subcommands: [
+            AuditVerifyCommand.self, AuditShowCommand.self, AuditFollowCommand.self, AuditReconcileCommand.self,
+        ])
 }
 
 /// `renclave token …`

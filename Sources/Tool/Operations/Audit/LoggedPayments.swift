@@ -104,7 +104,7 @@ package struct LoggedPayments: Sendable {
     }
 
     /// A replacement key has the network's name, a zero, the chain id after its length, the address and the nonce.
-    private static func nonce(in key: [UInt8]) -> UInt64? {
+    package static func nonce(in key: [UInt8]) -> UInt64? {
         let rest = key.drop { $0 != 0 }.dropFirst()
         guard let length = rest.first, rest.count > Int(length) + 20 else { return nil }
         let nonce = Amount(bytes: Array(rest.dropFirst(1 + Int(length) + 20)))

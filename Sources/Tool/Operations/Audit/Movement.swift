@@ -122,6 +122,9 @@ extension AuditEntry {
             + (intent.member("fee").map { [Movement($0, "fee", of: intent)] } ?? [])
     }
 
+    /// The chain id in its intent.
+    package var chainID: String? { event.facts.intent?.digits("chain_id") }
+
     /// Whether its movements were signed, and not refused.
     package var isSigned: Bool { event.kind == .signature || event.kind == .actions }
 

@@ -194,7 +194,7 @@ package struct PaymentBook: Sendable {
     }
 
     /// Not every signature has `approved_by`, but each approval has an entry before it.
-    private static func approver(in text: String) -> String {
+    package static func approver(in text: String) -> String {
         let ending = [" approved", " approved with a passkey"].first { text.hasSuffix($0) } ?? ""
         return String(text.dropLast(ending.count))
     }

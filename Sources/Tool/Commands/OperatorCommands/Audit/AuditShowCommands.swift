@@ -34,6 +34,8 @@ struct AuditShowCommand: ToolCommand {
     @Flag(help: "Print one row of CSV for each signed action and fee.")
     var csv = false
 
+    @OptionGroup var spreadsheet: SpreadsheetOptions
+
     @Flag(help: "Show each payment once, with its id, approvers and transactions. With --csv, print one row for each.")
     var payments = false
 
@@ -46,6 +48,9 @@ struct AuditShowCommand: ToolCommand {
 
     func validate() throws {
         guard !json || !csv else { throw ValidationError("Use either --json or --csv.") }
+        guard csv || spreadsheet.form == .plain else {
+            throw ValidationError("--spreadsheet and --decimal-comma need --csv.")
+        }
         guard !json || !payments else { throw ValidationError("--payments prints words or --csv, not --json.") }
         guard !periodOnly || filter.since != nil || filter.until != nil else {
             throw ValidationError("--period-only needs --since or --until.")
@@ -59,7 +64,7 @@ struct AuditShowCommand: ToolCommand {
         var totals = MovementTotals()
         var signatures = FirstSignatures()
         var book = PaymentBook()
-        if csv { try session.output.lines([payments ? PaymentReport.head : AuditTable.head]) }
+        if csv { try session.output.page(spreadsheet.form.head(payments ? PaymentReport.head : AuditTable.head)) }
         if periodOnly {
             try json || csv ? session.output.remark(Self.periodNotice) : session.output.lines([Self.periodNotice])
         }
@@ -80,7 +85,8 @@ struct AuditShowCommand: ToolCommand {
             guard filter.isInPeriod(entry.event.time) else { return }
             if case .first(let parts) = outcome {
                 guard !csv else {
-                    return try session.output.lines(AuditTable.rows(of: parts, signature: entry.event.facts))
+                    let rows = AuditTable.rows(of: parts, signature: entry.event.facts)
+                    return try session.output.lines(rows.map(spreadsheet.form.line))
                 }
                 for movement in parts.flatMap({ $0.movements }) { totals.add(movement) }
             }
@@ -89,7 +95,7 @@ struct AuditShowCommand: ToolCommand {
                 ? session.output.json(String(decoding: entry.line, as: UTF8.self))
                 : session.output.lines(Self.lines(of: entry, movements, outcome))
         }
-        if payments { try book.show(filter, asCSV: csv, on: session.output) }
+        if payments { try book.show(filter, asCSV: csv ? spreadsheet.form : nil, on: session.output) }
         if !json, !totals.rows.isEmpty { try session.output.lines(["", "Totals"] + LabelledLines(totals.rows).lines) }
         for mark in gaps.marks { try json || csv ? session.output.remark(mark) : session.output.lines([mark]) }
         if let first { throw first }

@@ -16,39 +16,24 @@ enum AuditTable {
     /// The rows of one signature. One of an earlier release has a row without amounts.
     ///
     /// - Parameter signature: the facts of its last entry.
-    static func rows(of parts: [FirstSignatures.Part], signature: AuditFacts) -> [String] {
-        parts.flatMap { entry, movements -> [String] in
+    static func rows(of parts: [FirstSignatures.Part], signature: AuditFacts) -> [[CSVForm.Cell]] {
+        parts.flatMap { entry, movements -> [[CSVForm.Cell]] in
             guard !movements.isEmpty else { return [row(entry, nil, signature)] }
             return movements.map { row(entry, $0, signature) }
         }
     }
 
-    private static func row(_ entry: AuditEntry, _ movement: Movement?, _ signature: AuditFacts) -> String {
+    private static func row(_ entry: AuditEntry, _ movement: Movement?, _ signature: AuditFacts) -> [CSVForm.Cell] {
         let event = entry.event
-        let cells: [String?] = [
-            Moment(milliseconds: event.time).text, entry.receipt.name, text(event.decision.caller),
-            text(event.decision.rule),
-            event.facts.wallet.map(Hex.encode), movement?.chain, movement?.chainID, signature.transaction,
-            movement?.payer,
-            movement?.action, text(movement?.method), movement?.receiver, text(movement?.name), movement?.asset,
-            text(movement?.symbol), movement?.wholeUnits, movement?.amount?.description, text(event.facts.note),
-            movement?.owner, text(signature.approvedBy?.joined(separator: ", ")),
+        var cells: [CSVForm.Cell] = [.time(event.time), .plain(entry.receipt.name), .text(event.decision.caller)]
+        cells += [
+            .text(event.decision.rule), .plain(event.facts.wallet.map { Hex.encode($0) }), .plain(movement?.chain),
         ]
-        return line(cells)
-    }
-
-    /// One line of CSV. A cell that a caller or the rules have written must come from ``text(_:)``.
-    static func line(_ cells: [String?]) -> String { cells.map { quoted($0 ?? "") }.joined(separator: ",") }
-
-    /// A spreadsheet makes a formula, a number or a date of a cell that does not begin with a letter. An apostrophe
-    /// keeps it text.
-    static func text(_ text: String?) -> String? {
-        text.map { $0.unicodeScalars.first?.properties.isAlphabetic ?? true ? $0 : "'" + $0 }
-    }
-
-    /// Some spreadsheets also divide cells at semicolons and spaces.
-    private static func quoted(_ cell: String) -> String {
-        guard cell.utf8.contains(where: ",;\" ".utf8.contains) else { return cell }
-        return "\"" + cell.unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined() + "\""
+        cells += [.plain(movement?.chainID), .plain(signature.transaction), .plain(movement?.payer)]
+        cells += [.plain(movement?.action), .text(movement?.method), .plain(movement?.receiver), .text(movement?.name)]
+        cells += [.plain(movement?.asset), .text(movement?.symbol), .number(movement?.wholeUnits)]
+        // As a number, a spreadsheet would keep only 15 of its digits.
+        cells += [.plain(movement?.amount?.description), .text(event.facts.note), .plain(movement?.owner)]
+        return cells + [.text(signature.approvedBy?.joined(separator: ", "))]
     }
 }

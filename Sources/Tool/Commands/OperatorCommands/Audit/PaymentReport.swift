@@ -84,34 +84,33 @@ struct PaymentReport {
     }
 
     /// As CSV, with one row for each receiver.
-    var rows: [String] { movements.isEmpty ? [row(nil)] : movements.map { row($0) } }
+    var rows: [[CSVForm.Cell]] { movements.isEmpty ? [row(nil)] : movements.map { row($0) } }
 
-    private func row(_ movement: Movement?) -> String {
-        func text(_ texts: [String], separator: String) -> String? {
-            AuditTable.text(texts.joined(separator: separator))
-        }
-        var cells: [String?] = [
-            Moment(milliseconds: first.time).text, AuditTable.text(payment.identifier), text(notes, separator: "; "),
-            text(callers, separator: ", "), payment.wallet.map { Hex.encode($0) },
+    private func row(_ movement: Movement?) -> [CSVForm.Cell] {
+        var cells: [CSVForm.Cell] = [
+            .time(first.time), .text(payment.identifier), .text(notes.joined(separator: "; ")),
         ]
-        cells += [movement?.chain, movement?.chainID, movement?.payer, movement?.action, movement?.receiver]
-        cells += [movement?.owner, AuditTable.text(movement?.name), movement?.asset, AuditTable.text(movement?.symbol)]
-        cells += [movement?.wholeUnits, movement?.amount?.description, text(approvers, separator: ", ")]
-        cells += [transactions.joined(separator: " "), cancellations.joined(separator: " "), "\(payableTimes)"]
-        cells += [warnings.joined(separator: "; "), first.entry]
-        cells += [AuditTable.text(first.walletName), first.isOfImportedKey ? "yes" : nil]
-        return AuditTable.line(cells)
+        cells += [.text(callers.joined(separator: ", ")), .plain(payment.wallet.map { Hex.encode($0) })]
+        cells += [
+            .plain(movement?.chain), .plain(movement?.chainID), .plain(movement?.payer), .plain(movement?.action),
+        ]
+        cells += [.plain(movement?.receiver), .plain(movement?.owner), .text(movement?.name), .plain(movement?.asset)]
+        cells += [.text(movement?.symbol), .number(movement?.wholeUnits), .plain(movement?.amount?.description)]
+        cells += [.text(approvers.joined(separator: ", ")), .plain(transactions.joined(separator: " "))]
+        cells += [.plain(cancellations.joined(separator: " ")), .number("\(payableTimes)")]
+        cells += [.plain(warnings.joined(separator: "; ")), .plain(first.entry), .text(first.walletName)]
+        return cells + [.plain(first.isOfImportedKey ? "yes" : nil)]
     }
 }
 
 extension PaymentBook {
     /// Prints the payments that a filter selects. In words, totals follow.
-    func show(_ filter: AuditFilter, asCSV: Bool, on output: CommandOutput) throws {
+    func show(_ filter: AuditFilter, asCSV form: CSVForm?, on output: CommandOutput) throws {
         var (once, atMost) = (MovementTotals(), MovementTotals())
         var (doubtful, isAnyRepeated) = (0, false)
         for payment in payments {
             guard let report = PaymentReport(payment, filter) else { continue }
-            try output.lines(asCSV ? report.rows : report.lines)
+            try output.lines(form.map { report.rows.map($0.line) } ?? report.lines)
             for movement in report.movements {
                 once.add(movement)
                 for _ in 0..<report.payableTimes { atMost.add(movement) }
@@ -119,7 +118,7 @@ extension PaymentBook {
             if !report.warnings.isEmpty { doubtful += 1 }
             if report.payableTimes > 1 { isAnyRepeated = true }
         }
-        if !asCSV, !once.rows.isEmpty {
+        if form == nil, !once.rows.isEmpty {
             try output.lines(["", "Totals, with each payment once"] + LabelledLines(once.rows).lines)
             if isAnyRepeated {
                 try output.lines(["", "Totals, if every nonce was paid"] + LabelledLines(atMost.rows).lines)

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Networks
+import Session
+import Signer
+import TextFormats
+
+/// Compares what a chain says with what the log says. It has no I/O.
+///
+/// Money is explained if a logged transaction has moved it, or a logged authorization for that very payment.
+struct ChainBooks: Sendable {
+    /// Why a transaction could move the quorum's money.
+    enum Cause: Equatable, Sendable {
+        /// By its place among the log's transactions.
+        case logged(Int)
+        /// By the entry of the authorization.
+        case authorized(String)
+        /// It takes nothing.
+        case incoming
+        case unlogged
+    }
+
+    let chain: ChainName
+    let log: ChainLog
+    /// The labels of the quorum's addresses.
+    let wallets: [String: String]
+    let units: [String: Coin]
+    /// nil if the node could not be read.
+    private(set) var history: ChainHistory?
+    /// One for each execution.
+    private(set) var causes: [Cause] = []
+    private(set) var ledger: [LedgerLine] = []
+    private(set) var findings: [Finding] = []
+    /// The entries of the authorizations that have paid.
+    private(set) var usedAuthorizations: Set<String> = []
+
+    init(_ chain: ChainName, log: ChainLog, wallets: [String: String], units: [String: Coin]) {
+        self.chain = chain
+        self.log = log
+        self.wallets = wallets
+        self.units = units
+    }
+
+    mutating func report(_ kind: Finding.Kind, _ sentence: String, transaction: String? = nil) {
+        findings.append(Finding(kind, "\(chain): \(sentence)", chain: chain.word, transaction: transaction))
+    }
+
+    /// - Parameters:
+    ///   - covered: the times for which the logs have every signature.
+    ///   - used: the authorizations that have paid in earlier runs.
+    mutating func reconcile(_ found: consuming ChainHistory, covered: ClosedRange<Int64>, used: Set<String>) {
+        var history = found
+        history.executions.sort { ($0.block, $0.nonce ?? 0, $0.id) < ($1.block, $1.nonce ?? 0, $1.id) }
+        usedAuthorizations = used
+        var places: [String: Int] = [:]
+        for (place, transaction) in log.transactions.enumerated() {
+            if let id = transaction.id { places[id] = place }
+        }
+        var doubts = Doubts(log)
+        for execution in history.executions {
+            let cause = places[execution.id].map(Cause.logged) ?? cause(ofForeign: execution, &doubts)
+            if cause == .unlogged { report(unlogged: execution, covered: covered, &doubts) }
+            causes.append(cause)
+        }
+        for finding in history.findings { report(finding.kind, finding.sentence) }
+        addLedger(of: history, isCovered: covered.upperBound >= history.closing.block.time)
+        self.history = history
+    }
+
+    // MARK: Transactions
+
+    /// What the log permits without naming the transaction.
+    private struct Doubts {
+        /// What the allowances of each holding add up to.
+        var allowances: [Holding: Amount] = [:]
+        /// The entries of the authorizations for each payment.
+        var authorizations: [Flow: [String]] = [:]
+        /// On Solana, how many transactions of each address another key has paid for, so that the log has no ID.
+        var unnamed: [String: Int] = [:]
+
+        init(_ log: ChainLog) {
+            for permission in log.permissions {
+                let flow = permission.flow
+                if permission.isExact {
+                    authorizations[flow, default: []].append(permission.entry)
+                } else {
+                    allowances.merge(
+                        [Holding(address: flow.from ?? "", asset: flow.asset): flow.amount], uniquingKeysWith: +)
+                }
+            }
+            for transaction in log.transactions where transaction.id == nil {
+                unnamed[transaction.payer, default: 0] += 1
+            }
+        }
+    }
+
+    private func outflows(of execution: Execution) -> [Flow] { execution.flows.filter { isOwn($0.from) } }
+
+    func isOwn(_ address: String?) -> Bool { address.map { wallets[$0] != nil } ?? false }
+
+    private mutating func cause(ofForeign execution: Execution, _ doubts: inout Doubts) -> Cause {
+        guard execution.signer == nil else { return .unlogged }
+        var entries: [String] = []
+        for flow in outflows(of: execution) {
+            let unused = doubts.authorizations[flow]?.first {
+                !usedAuthorizations.contains($0) && !entries.contains($0)
+            }
+            guard let unused else { return .unlogged }
+            entries.append(unused)
+        }
+        usedAuthorizations.formUnion(entries)
+        return entries.first.map(Cause.authorized) ?? .incoming
+    }
+
+    private mutating func report(unlogged execution: Execution, covered: ClosedRange<Int64>, _ doubts: inout Doubts) {
+        let (flows, time) = (outflows(of: execution), execution.time ?? 0)
+        let moved = flows.prefix(3).map {
+            "\(money($0.amount, of: $0.asset)) from \(name(of: $0.from)) to \($0.to ?? "no one")"
+        }
+        let deed =
+            moved.isEmpty ? "was signed by \(name(of: execution.signer))" : "moved \(moved.joined(separator: ", and "))"
+        let fact = "At \(Moment(milliseconds: time).text), the transaction \(execution.id) \(deed)."
+        let (kind, verdict) = verdict(on: execution, flows, covered: covered, &doubts)
+        report(kind, "\(fact) \(verdict)", transaction: execution.id)
+    }
+
+    private func verdict(
+        on execution: Execution, _ flows: [Flow], covered: ClosedRange<Int64>, _ doubts: inout Doubts
+    ) -> (Finding.Kind, String) {
+        let time = execution.time ?? 0
+        if time > covered.upperBound { return (.interrupted, "The logs at hand may not reach that time.") }
+        if time < covered.lowerBound - covered.lowerBound % 1000 { return (.uncheckable, "The logs begin later.") }
+        if let signer = execution.signer {
+            guard execution.fee == .zero, doubts.unnamed[signer, default: 0] > 0 else {
+                return (.unexplained, "The log doesn't have it: the key was used elsewhere, or the log was cut.")
+            }
+            doubts.unnamed[signer, default: 0] -= 1
+            return (.uncheckable, "The log has a transaction whose fee another key pays, but not its ID.")
+        }
+        var allowances = doubts.allowances
+        for flow in flows {
+            let holding = Holding(address: flow.from ?? "", asset: flow.asset)
+            guard let left = allowances[holding], left >= flow.amount else {
+                return (
+                    .unexplained,
+                    "The log has no signature or allowance for it: the key was used elsewhere, or the log was cut."
+                )
+            }
+            allowances[holding] = left.reduced(by: flow.amount)
+        }
+        doubts.allowances = allowances
+        return (.uncheckable, "The log has an allowance that is large enough, but the event doesn't name its spender.")
+    }
+
+    // MARK: Balances
+
+    private mutating func addLedger(of history: ChainHistory, isCovered: Bool) {
+        let turnovers = Turnover.all(in: history.executions, of: Set(wallets.keys))
+        let coins = wallets.keys.map { Holding(address: $0, asset: Flow.coin) }
+        let holdings = Set(history.closing.balances.keys).union(turnovers.keys).union(coins)
+        ledger = holdings.map { holding in
+            LedgerLine(
+                holding, opening: history.opening.balances[holding], turnovers[holding] ?? Turnover(),
+                closing: history.closing.balances[holding],
+                derivesIncoming: holding.asset == Flow.coin && history.derivesIncomingCoins)
+        }.filter { !$0.isEmpty }
+        ledger = ledger.map { (key: sortKey(of: $0.holding), line: $0) }.sorted { $0.key < $1.key }.map(\.line)
+        for line in ledger { report(line, isCovered: isCovered) }
+        let unknown = Dictionary(grouping: ledger.filter { $0.difference == .unknown }, by: \.holding.asset)
+        for (asset, lines) in unknown.sorted(by: { $0.key < $1.key }) {
+            let who = lines.count == 1 ? name(of: lines[0].holding.address) : "\(lines.count) addresses"
+            let why =
+                asset == Flow.coin
+                ? "Nodes keep no earlier balances, so they come from an earlier run with --state."
+                : "Its contract tells no balance."
+            report(.uncheckable, "The \(unit(of: asset).symbol) of \(who) can't be added up. \(why)")
+        }
+    }
+
+    private func sortKey(of holding: Holding) -> String {
+        "\(wallets[holding.address] ?? "")\0\(holding.address)\0\(unit(of: holding.asset).symbol)"
+    }
+
+    private mutating func report(_ line: LedgerLine, isCovered: Bool) {
+        let (wallet, asset) = (name(of: line.holding.address), line.holding.asset)
+        switch line.difference {
+        case .none, .unknown: break
+        case .missing(let amount):
+            let sentence = "\(wallet) has \(money(amount, of: asset)) less than its transactions explain."
+            // On Tron, this is all that shows of a payment of TRX after the logs end.
+            let mayBeLater = !isCovered && asset == Flow.coin && chain.network.name == "tron"
+            report(
+                mayBeLater ? .interrupted : .unexplained,
+                sentence + (mayBeLater ? " The logs at hand may end too early." : ""))
+        case .surplus(let amount):
+            report(
+                .uncheckable,
+                "\(wallet) has \(money(amount, of: asset)) more than its transactions explain, so the node or the "
+                    + "token doesn't report every transfer.")
+        }
+    }
+
+    // MARK: Words
+
+    /// A token without a symbol is counted in its smallest unit.
+    func unit(of asset: String) -> Coin { units[asset] ?? Coin(asset, decimals: 0) }
+
+    func money(_ amount: Amount, of asset: String) -> String {
+        let unit = unit(of: asset)
+        return "\(amount.text(decimals: unit.decimals).withThousands) \(unit.symbol)"
+    }
+
+    private func name(of address: String?) -> String {
+        guard let address else { return "no one" }
+        return address + (wallets[address].flatMap { $0.isEmpty ? nil : " (\($0.quoted))" } ?? "")
+    }
+}

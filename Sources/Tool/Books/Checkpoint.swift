@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Glibc
+import Intent
+package import Session
+import TextFormats
+
+/// Where the last reconciliation stopped: the file of `--state`.
+package struct Checkpoint: Sendable {
+    /// What it keeps of one chain.
+    struct Chain: Sendable {
+        let state: ChainState
+        let usedAuthorizations: Set<String>
+    }
+
+    private static let marker = "renclave_reconcile"
+    private static let mostBytes = 256 << 20
+
+    /// The fingerprint of the quorum key.
+    private let quorumKey: [UInt8]
+    /// By the word of each chain.
+    var chains: [String: Chain] = [:]
+    /// The findings about the logs that need not be reported again. Every run reads all logs.
+    var reported: Set<String> = []
+
+    /// Reads a file, unless this is the first run. A damaged one is an error, because a new start would skip blocks.
+    package init(file path: String, quorumKey: [UInt8]) throws(CommandFailure) {
+        self.quorumKey = quorumKey
+        // The path is copied for the call.
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 || errno == ENOENT else { throw .system("\(path) cannot be read", errno) }
+        guard descriptor >= 0 else { return }
+        defer { close(descriptor) }
+        let isOwn: Bool
+        do {
+            let file = try JSONNode(parsing: FileDescriptor(number: descriptor).read(limit: Self.mostBytes)).object()
+            _ = try file.required(Self.marker).number(in: 1...1)
+            isOwn = try file.required("quorum_key").hex() == quorumKey
+            reported = Set(try file.required("reported").list().map { try $0.string() })
+            for chain in try file.required("chains").list().map({ try $0.object() }) {
+                chains[try chain.required("chain").string()] = try Self.chain(in: chain)
+            }
+        } catch {
+            throw .failed(
+                "\(path.quoted) is damaged, or is from a newer release.",
+                hint: "Restore it. Or remove it, and say where to start with --since.")
+        }
+        guard isOwn else {
+            throw .failed("\(path.quoted) belongs to another quorum.", hint: "Name a new file in --state.")
+        }
+    }
+
+    private static func chain(in object: JSONBody) throws -> Chain {
+        var state = ChainState(
+            block: try BlockMark(number: object.required("block").whole(), time: object.required("time_ms").whole()))
+        for entry in try object.required("holdings").list().map({ try $0.object() }) {
+            let holding = try Holding(
+                address: entry.required("address").string(), asset: entry.required("asset").string())
+            state.balances[holding] = try entry.required("balance").amount()
+            if let nonce = entry["nonce"] { state.nonces[holding.address] = try nonce.whole() }
+        }
+        return Chain(state: state, usedAuthorizations: Set(try object.required("used").list().map { try $0.string() }))
+    }
+
+    /// The content of the file.
+    package var bytes: [UInt8] {
+        let list = chains.sorted { $0.key < $1.key }.map { word, chain -> JSONValue in
+            let state = chain.state
+            let holdings = state.balances.sorted { ($0.key.address, $0.key.asset) < ($1.key.address, $1.key.asset) }
+            return .fields([
+                "chain": .string(word), "block": .number(state.block.number), "time_ms": .number(state.block.time),
+                "used": .array(chain.usedAuthorizations.sorted().map(JSONValue.string)),
+                "holdings": .array(
+                    holdings.map { holding, balance in
+                        .fields([
+                            "address": .string(holding.address), "asset": .string(holding.asset),
+                            "balance": .string(balance.description),
+                            "nonce": holding.asset == Flow.coin
+                                ? state.nonces[holding.address].map { .number($0) } : nil,
+                        ])
+                    }),
+            ])
+        }
+        let file = JSONValue.fields([
+            Self.marker: 1, "quorum_key": .hex(quorumKey), "reported": .array(reported.sorted().map(JSONValue.string)),
+            "chains": .array(list),
+        ])
+        return file.compact() + [UInt8(ascii: "\n")]
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import TextFormats
+
+/// Something that keeps a reconciliation from being clean.
+package struct Finding: Equatable, Sendable {
+    /// How serious it is.
+    package enum Kind: Sendable {
+        case unexplained
+        /// It wasn't checked, and a later run may succeed.
+        case interrupted
+        /// It wasn't checked, and no later run can do better.
+        case uncheckable
+    }
+
+    package let kind: Kind
+    package let sentence: String
+    /// As the command line names it; nil if it concerns the logs or the rules.
+    package var chain: String?
+    package var transaction: String?
+
+    package init(_ kind: Kind, _ sentence: String, chain: String? = nil, transaction: String? = nil) {
+        self.kind = kind
+        self.sentence = sentence
+        self.chain = chain
+        self.transaction = transaction
+    }
+
+    /// For people.
+    package var line: String { "\(kind == .unexplained ? "UNEXPLAINED" : "NOT CHECKED"): \(sentence)" }
+
+    /// For programs.
+    package var json: JSONValue {
+        .fields([
+            "kind": .string(kind == .unexplained ? "unexplained" : "not_checked"), "text": .string(sentence),
+            "chain": chain.map(JSONValue.string), "transaction_id": transaction.map(JSONValue.string),
+        ])
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Contract
+import Intent
+import Protocol
+import Rules
+import Session
+import TextFormats
+
+/// What the audit log says about rules, budgets and freezes.
+struct Governance: Sendable {
+    /// An entry for people, at the first instance that logged it.
+    struct Event: Sendable {
+        let time: Int64
+        let text: String
+        /// The SHA-256 of the rules that it has loaded.
+        var rules: [UInt8]?
+    }
+
+    /// What one signature took of a budget.
+    struct Spending: Sendable {
+        let time: Int64
+        let amount: WholeUnits
+        /// The SHA-256 of the rules that its run held; nil if the logs begin later than they were loaded.
+        let rules: [UInt8]?
+    }
+
+    private(set) var spending: [Budget.Identity: [Spending]] = [:]
+    private(set) var hasUnreadableCharge = false
+    private var loads: [[UInt8]: Event] = [:]
+    private var freezesByText: [String: Event] = [:]
+    private var rulesByRun: [[UInt8]: [UInt8]] = [:]
+
+    var rulesLoaded: [Event] { loads.values.sorted { $0.time < $1.time } }
+    var freezes: [Event] { freezesByText.values.sorted { $0.time < $1.time } }
+
+    mutating func add(_ entry: AuditEntry) {
+        let (event, run) = (entry.event, entry.receipt.run)
+        if event.kind == .rules, let hash = event.decision.operation {
+            rulesByRun[run] = hash
+            if event.time < loads[hash]?.time ?? .max {
+                loads[hash] = Event(time: event.time, text: event.text, rules: hash)
+            }
+        }
+        if event.kind == .freeze, event.time < freezesByText[event.text]?.time ?? .max {
+            freezesByText[event.text] = Event(time: event.time, text: event.text)
+        }
+        guard let charged = event.facts.charged else { return }
+        guard let charges = try? JSONNode(parsing: charged.compact()).elements(atMost: 256).map(Charge.init) else {
+            return hasUnreadableCharge = true
+        }
+        for charge in charges {
+            spending[charge.budget, default: []].append(
+                Spending(time: event.time, amount: charge.amount, rules: rulesByRun[run]))
+        }
+    }
+}
+
+/// One budget over a period, recomputed from the log.
+struct BudgetUse: Sendable {
+    /// One day in UTC.
+    struct Day: Sendable {
+        var spent = WholeUnits.zero
+        var limit: WholeUnits?
+    }
+
+    static let dayMilliseconds: Int64 = 86_400_000
+
+    let budget: Budget.Identity
+    /// By their first millisecond.
+    private(set) var days: [Int64: Day] = [:]
+    /// The most in any window that ends in the period.
+    private(set) var peak = WholeUnits.zero
+    /// The budget at its last use; nil if no version of the rules that has it is at hand.
+    private(set) var terms: Budget?
+    private(set) var findings: [Finding] = []
+
+    /// - Parameter versions: the verified rules, by their SHA-256.
+    init(
+        _ budget: Budget.Identity, _ spending: [Governance.Spending], in period: Range<Int64>,
+        versions: [[UInt8]: SigningRules]
+    ) {
+        self.budget = budget
+        // An entry gets its time a little after the ledger has counted it.
+        let window = budget.window - min(budget.slot, 60_000)
+        let all = spending.sorted { $0.time < $1.time }
+        var (sum, oldest) = (WholeUnits.zero, 0)
+        var (excess, lacksLimit): (Finding?, Bool) = (nil, false)
+        for spent in all where spent.time < period.upperBound {
+            sum = sum + spent.amount
+            while all[oldest].time <= spent.time - window {
+                sum = sum.reduced(by: all[oldest].amount)
+                oldest += 1
+            }
+            guard period.contains(spent.time) else { continue }
+            let active = spent.rules.flatMap { versions[$0] }?.budgets.first { $0.identity == budget }
+            record(spent, windowSum: sum, under: active)
+            lacksLimit = lacksLimit || active == nil
+            if let active, sum > active.limit, !spent.amount.isZero, excess == nil {
+                excess = Finding(
+                    .unexplained,
+                    "At \(Moment(milliseconds: spent.time).text), \(budget.text(sum)) was signed within the window of "
+                        + "the budget \(budget.name.quoted), which allows \(active.words). Did members give a new "
+                        + "grant from a cut log?")
+            }
+        }
+        let unknown = "The limit of the budget \(budget.name.quoted) is unknown, because its rules are not at hand."
+        findings = [excess, lacksLimit ? Finding(.uncheckable, unknown) : nil].compactMap(\.self)
+    }
+
+    private mutating func record(_ spent: Governance.Spending, windowSum: WholeUnits, under active: Budget?) {
+        let start = spent.time - spent.time % Self.dayMilliseconds
+        var day = days[start] ?? Day()
+        day.spent = day.spent + spent.amount
+        day.limit = active?.limit ?? day.limit
+        days[start] = day
+        peak = max(peak, windowSum)
+        terms = active ?? terms
+    }
+}

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+package import Networks
+import RuleAnalysis
+package import Rules
+import Session
+package import Signer
+import TextFormats
+
+/// One run of `renclave audit reconcile`.
+///
+/// It notes the finalized blocks first, then takes the logs, and then reads the chains up to those blocks. In that
+/// order, logs that are fetched now have every signature of the blocks that are checked.
+package struct Reconciliation: Sendable {
+    /// What the auditor asks for. Times are in milliseconds since 1970.
+    package struct Terms: Sendable {
+        /// nil for the start of the logs.
+        package var since: Int64?
+        /// nil for the finalized blocks.
+        package var until: Int64?
+        package var firstBlocks: [ChainName: Int64] = [:]
+        package var checkpoint: Checkpoint?
+
+        package init() {}
+    }
+
+    /// Until when the logs have every signature.
+    package enum Reach: Sendable {
+        /// They were fetched after the finalized blocks were noted.
+        case present
+        case lastEntry
+        /// A log could not be read, so any signature may be missing.
+        case unknown
+    }
+
+    private struct Source {
+        let chain: ChainName
+        let reader: any HistoryReader
+        let finalized: Result<BlockMark, ChainReader.Failure>
+    }
+
+    let terms: Terms
+    /// The caller adds each verified entry.
+    package var log = LoggedBooks()
+    /// The verified versions of the rules, by their SHA-256.
+    private(set) var versions: [[UInt8]: SigningRules] = [:]
+    private(set) var chains: [ChainBooks] = []
+    private(set) var budgets: [BudgetUse] = []
+    /// The times of the report, which are those of the entries that it shows.
+    private(set) var period: Range<Int64> = 0..<0
+    private var ownFindings: [Finding] = []
+    private var sources: [Source] = []
+
+    /// Asks each chain for its finalized block.
+    package init(_ terms: Terms, nodes: [ChainReader]) async {
+        self.terms = terms
+        for node in nodes {
+            let chain: ChainName
+            do { chain = try await node.name() } catch {
+                report(Finding(.interrupted, error.sentence))
+                continue
+            }
+            let reader: any HistoryReader =
+                switch chain.network.family {
+                case .solana: SolanaHistory(node: node)
+                case .tron: TronHistory(node: node)
+                default: EVMHistory(node: node)
+                }
+            sources.append(Source(chain: chain, reader: reader, finalized: await Self.attempt(reader.finalized)))
+        }
+    }
+
+    private static func attempt<Value>(_ work: () async throws -> Value) async -> Result<Value, ChainReader.Failure> {
+        do {
+            return .success(try await work())
+        } catch {
+            return .failure(error as? ChainReader.Failure ?? .init("The node sent a response that can't be read."))
+        }
+    }
+
+    /// Those with a node.
+    package var networks: Set<Network> { Set(sources.map(\.chain.network)) }
+
+    /// The most serious first.
+    package var findings: [Finding] {
+        let new = ownFindings.filter { terms.checkpoint?.reported.contains($0.sentence) != true }
+        let all = chains.flatMap(\.findings) + new
+        return all.filter { $0.kind == .unexplained } + all.filter { $0.kind != .unexplained }
+    }
+
+    /// Adds a finding about the logs or the rules.
+    package mutating func report(_ finding: Finding) {
+        if !ownFindings.contains(finding) { ownFindings.append(finding) }
+    }
+
+    /// Adds a version of the rules whose approvals are verified.
+    package mutating func add(_ rules: SigningRules) { versions[rules.hash] = rules }
+
+    /// Checks an address, even if the logs don't have it.
+    package mutating func add(wallet address: String, label: String?, on network: Network) {
+        log.add(wallet: address, label: label, on: network.name)
+    }
+
+    /// Reads the chains, and compares them with the logs.
+    package mutating func run(withLogsUntil reach: Reach) async {
+        guard let span = log.span else { return report(Finding(.interrupted, "The audit log has no entries.")) }
+        let covered: ClosedRange<Int64> =
+            switch reach {
+            case .present: span.lowerBound...Int64.max
+            case .lastEntry: span
+            case .unknown: 0...0
+            }
+        let since = terms.since ?? span.lowerBound
+        for source in sources { chains.append(await books(of: source, since: since, covered: covered)) }
+        let stops = sources.map { terms.checkpoint?.chains[$0.chain.word]?.state.block.time ?? since }
+        let start = stops.min() ?? since
+        period = start..<max(start + 1, terms.until ?? max(Moment.now.milliseconds, span.upperBound + 1))
+        reportChainsWithoutNode()
+        checkGovernance()
+    }
+
+    // MARK: Chains
+
+    private func books(of source: Source, since: Int64, covered: ClosedRange<Int64>) async -> ChainBooks {
+        let (chain, earlier) = (source.chain, terms.checkpoint?.chains[source.chain.word])
+        let (chainLog, units) = (log.log(of: chain), units(on: chain))
+        // A log that was rotated away, or hidden, must not end the watch over its addresses.
+        let remembered = (earlier?.state.balances.keys.map { ($0.address, "") } ?? [])
+        let wallets = (log.wallets[chain.network.name] ?? [:]).merging(remembered) { label, _ in label }
+        var books = ChainBooks(chain, log: chainLog, wallets: wallets, units: units)
+        let moved = chainLog.transactions.lazy.flatMap(\.flows).map(\.asset)
+        let tokens = Set(units.keys).union(moved).union(chainLog.permissions.map(\.flow.asset))
+            .union(earlier?.state.balances.keys.map(\.asset) ?? []).subtracting([Flow.coin, "token"])
+        let stated = terms.firstBlocks[chain].map(ChainScope.Start.block) ?? .time(since)
+        let result = await Self.attempt {
+            let finalized = try source.finalized.get()
+            return try await source.reader.history(
+                of: ChainScope(
+                    chain: chain, addresses: Set(wallets.keys), tokens: tokens, log: chainLog,
+                    start: earlier.map { .after($0.state) } ?? stated, until: terms.until, finalized: finalized))
+        }
+        switch consume result {
+        case .success(let history): books.reconcile(history, covered: covered, used: earlier?.usedAuthorizations ?? [])
+        case .failure(let failure): books.report(.interrupted, failure.sentence)
+        }
+        if let until = terms.until, let finalized = try? source.finalized.get(), finalized.time < until {
+            books.report(
+                .interrupted, "The blocks after \(Moment(milliseconds: finalized.time).text) aren't final yet.")
+        }
+        return books
+    }
+
+    /// By their contracts. Later rules win over earlier ones, and the rules over the log and the tool's own table.
+    private func units(on chain: ChainName) -> [String: Coin] {
+        let (network, number) = (chain.network, UInt64(chain.id))
+        let known = number == nil && chain.id != network.name ? nil : KnownChain.find(network, chainID: number)
+        var units = [
+            Flow.coin: Coin(
+                known?.coin ?? (number == nil ? network.coin.symbol : "coin"), decimals: network.coin.decimals)
+        ]
+        for token in known?.tokens ?? [] { units[token.contract] = Coin(token.symbol, decimals: token.decimals) }
+        units.merge(log.log(of: chain).units) { _, logged in logged }
+        for rules in versions.values.sorted(by: { $0.version < $1.version }) {
+            for asset in rules.names.assets(on: network) where asset.isOn(number.map { .number(Amount($0)) }) {
+                let key = asset.contract.map { chain.address($0.bytes).description } ?? Flow.coin
+                units[key] = Coin(asset.symbol, decimals: asset.decimals)
+            }
+        }
+        return units
+    }
+
+    private mutating func reportChainsWithoutNode() {
+        let served = Set(sources.map { LoggedBooks.key(of: $0.chain) })
+        for (key, time) in log.lastSignatures.sorted(by: { $0.key < $1.key })
+        where !served.contains(key) && time >= period.lowerBound {
+            let sentence =
+                ChainName(key).map { "\($0) has signatures in the log, but no node. Add --node \($0.word)=URL." }
+                ?? "The log has signatures for \(key), the last at \(Moment(milliseconds: time).text). Only EVM chains, "
+                + "Solana and Tron are compared."
+            report(Finding(ChainName(key) == nil ? .uncheckable : .interrupted, sentence))
+        }
+    }
+
+    // MARK: Rules and budgets
+
+    private mutating func checkGovernance() {
+        let governance = log.governance
+        budgets = governance.spending.map { BudgetUse($0.key, $0.value, in: period, versions: versions) }
+            .filter { !$0.days.isEmpty }.sorted { $0.budget.name < $1.budget.name }
+        for finding in budgets.flatMap(\.findings) { report(finding) }
+        if governance.hasUnreadableCharge {
+            report(Finding(.uncheckable, "The log has a charge to a budget that this release can't read."))
+        }
+    }
+
+    /// The versions that the logs name, but that are not at hand. Each is the text of its entry.
+    package var missingRules: [String] {
+        log.governance.rulesLoaded.filter { $0.rules.flatMap { versions[$0] } == nil }.map(\.text)
+    }
+
+    // MARK: The next run
+
+    /// A chain stays where it was while it has a finding that someone must look at, or that a later run may settle.
+    ///
+    /// - Parameter acknowledges: whether a person has looked at what is unexplained.
+    package func checkpoint(acknowledging acknowledges: Bool) -> Checkpoint? {
+        guard var next = terms.checkpoint else { return nil }
+        func isSettled(_ finding: Finding) -> Bool {
+            finding.kind == .uncheckable || finding.kind == .unexplained && acknowledges
+        }
+        next.reported.formUnion(ownFindings.filter(isSettled).map(\.sentence))
+        for books in chains where books.findings.allSatisfy(isSettled) {
+            guard let closing = books.history?.closing else { continue }
+            next.chains[books.chain.word] = Checkpoint.Chain(
+                state: closing, usedAuthorizations: books.usedAuthorizations)
+        }
+        return next
+    }
+}

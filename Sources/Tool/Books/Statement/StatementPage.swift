@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Networks
+import RuleAnalysis
+import Rules
+import Session
+import Signer
+import TextFormats
+
+/// The statement as one HTML page. It has no script, and loads nothing.
+private struct StatementPage {
+    private static let style = """
+        body{font:14px/1.45 system-ui,sans-serif;color:#1a1f2b;max-width:76rem;margin:2rem auto;padding:0 1rem}
+        h1{margin-bottom:0}h2{margin-top:2.2rem;border-bottom:2px solid #1a1f2b}h2,h3{break-after:avoid}
+        h3{margin-bottom:.2rem}p{margin:.3rem 0}.wide{overflow-x:auto}
+        table{border-collapse:collapse;width:100%;font-size:12px}tr,figure{break-inside:avoid}
+        th,td{text-align:left;vertical-align:top;padding:.3rem .45rem;border-bottom:1px solid #d5d9e0}
+        td{overflow-wrap:anywhere;min-width:4.5rem}.n{text-align:right;white-space:nowrap;font-variant-numeric:tabular-nums}
+        td:first-child{min-width:6rem}code{font-size:10px;color:#545b6b;display:block}.muted{color:#545b6b}
+        .result{border-left:6px solid #187a45;background:#f3f5f8;padding:.6rem 1rem;margin:1rem 0;overflow-wrap:anywhere}
+        .not_checked{border-color:#b26a00}.unexplained{border-color:#b3261e}
+        .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(26rem,100%),1fr));gap:1rem 2rem}
+        figure{margin:0}svg{width:100%;font-size:11px}rect{fill:#3b5bdb}.limit{stroke:#b3261e;stroke-width:1.5}
+        .axis{stroke:#545b6b}@page{size:A4 landscape;margin:12mm}
+        @media print{body{margin:0;max-width:none}.wide{overflow:visible}}
+        """
+
+    let result: Reconciliation
+    let file: OutputFile
+
+    func write(quorum: String) throws {
+        let (start, end) = (
+            Moment(milliseconds: result.period.lowerBound), Moment(milliseconds: result.period.upperBound)
+        )
+        try file.write(
+            """
+            <!doctype html><html lang="en"><meta charset="utf-8">
+            <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+            <meta name="viewport" content="width=device-width,initial-scale=1">
+            <title>Statement of \(quorum.html)</title><style>\(Self.style)</style>
+            <h1>Statement of \(quorum.html)</h1><p class="muted">From \(start.text) until \(end.text)</p>
+            <div class="result \(result.verdict.rawValue)"><p><b>\(result.conclusion.html)</b></p>
+            \(result.findings.map { "<p>\($0.line.html)</p>" }.joined(separator: "\n"))</div>
+
+            """)
+        try writeBalances()
+        try writeCharts()
+        try writeRows("Payments", of: [.payment, .unlogged])
+        try writeRows("Transfers between own wallets", of: [.ownTransfer])
+        try writeRows("Money received", of: [.incoming])
+        try writeEvents("Changes of rules", result.log.governance.rulesLoaded)
+        try writeEvents("Freezes", result.log.governance.freezes)
+        try file.write(
+            """
+            <p class="muted" style="margin-top:2rem">This page compares the enclave's signed audit log with what the \
+            named nodes report of finalized blocks. It is evidence, not an audit opinion. Notes and payment IDs are the \
+            callers' own words. Times are in UTC.</p></html>
+
+            """)
+    }
+
+    private func beginTable(_ headings: [String], numbers: ClosedRange<Int>?) throws {
+        let cells = headings.enumerated().map { "<th\(numbers?.contains($0) == true ? " class=\"n\"" : "")>\($1)</th>" }
+        try file.write("<div class=\"wide\"><table><thead><tr>\(cells.joined())</tr></thead>\n")
+    }
+
+    private func party(_ address: String?, _ books: ChainBooks) -> String {
+        "<td>\(books.label(of: address)?.html ?? "")<code>\(address?.html ?? "")</code></td>"
+    }
+
+    private func writeBalances() throws {
+        try file.write("<h2>Balances</h2>\n")
+        for books in result.chains {
+            try file.write("<h3>\(books.chain.description.html)</h3><p class=\"muted\">\(books.extent.html)</p>\n")
+            guard !books.ledger.isEmpty else { continue }
+            try beginTable(["Wallet", "Asset"] + LedgerLine.headings.map(\.1), numbers: 2...9)
+            for line in books.ledger {
+                let figures = books.figures(of: line).map { "<td class=\"n\">\($0?.withThousands ?? "unknown")</td>" }
+                let symbol = books.unit(of: line.holding.asset).symbol.html
+                try file.write("<tr>\(party(line.holding.address, books))<td>\(symbol)</td>\(figures.joined())</tr>\n")
+            }
+            try file.write("</table></div>\n")
+        }
+    }
+
+    private func writeCharts() throws {
+        try file.write("<h2>Daily spending against each limit</h2>\n")
+        guard !result.budgets.isEmpty else { return try file.write("<p>No budget was used.</p>\n") }
+        try file.write(
+            "<p class=\"muted\">Budgets count what was signed, with the highest fee.</p><div class=\"charts\">\n")
+        for use in result.budgets {
+            try file.write(
+                "<figure><h3>\(use.budget.name.html)</h3><p class=\"muted\">A\(String(use.words.dropFirst()).html)</p>"
+                    + "\(SpendingChart(use, over: result.period).svg)</figure>\n")
+        }
+        try file.write("</div>\n")
+    }
+
+    private func writeRows(_ title: String, of kinds: [StatementRow.Kind]) throws {
+        try file.write("<h2>\(title)</h2>\n")
+        var isEmpty = true
+        for books in result.chains {
+            try books.forEachRow(signedIn: result.period) { row in
+                guard kinds.contains(row.kind) else { return }
+                if exchange(&isEmpty, with: false) {
+                    let headings = ["Time", "From", "To", "Amount", "Fee", "Outcome", "Approved by", "Payment"]
+                    try beginTable(headings, numbers: 3...4)
+                }
+                try file.write(html(of: row, books))
+            }
+        }
+        try file.write(isEmpty ? "<p>None.</p>\n" : "</table></div>\n")
+    }
+
+    private func html(of row: StatementRow, _ books: ChainBooks) -> String {
+        let outcome =
+            row.kind == .unlogged ? "<b>NOT IN THE LOG</b>" : row.kind == .incoming ? "received" : row.outcome.words
+        let texts = [row.logged?.paymentID, row.logged?.note].compactMap { $0?.html }.joined(separator: "<br>")
+        let approvers = row.logged.map { $0.approvers.isEmpty ? "not required" : $0.approvers.joined(separator: ", ") }
+        return """
+            <tr><td>\(Moment(milliseconds: row.time).text.dropLast(4))<code>\(books.chain.description.html)</code></td>\
+            \(party(row.flow.from, books))\(party(row.flow.to, books))\
+            <td class="n">\(books.money(row.flow.amount, of: row.flow.asset).html)</td>\
+            <td class="n">\(row.fee.map { books.money($0, of: Flow.coin).html } ?? "")</td><td>\(outcome)</td>\
+            <td>\(approvers?.html ?? "")</td><td>\(texts)<code>\(row.transaction?.html ?? "")</code></td></tr>
+
+            """
+    }
+
+    private func writeEvents(_ title: String, _ events: [Governance.Event]) throws {
+        try file.write("<h2>\(title)</h2>\n")
+        let places = events.indices.filter { result.period.contains(events[$0].time) }
+        guard !places.isEmpty else { return try file.write("<p>None.</p>\n") }
+        try beginTable(["Time", "What the enclave logged"], numbers: nil)
+        for place in places {
+            let event = events[place]
+            let lines = ["The enclave \(event.text)."] + changes(by: event, after: place > 0 ? events[place - 1] : nil)
+            let text = lines.map(\.html).joined(separator: "<br>")
+            try file.write("<tr><td>\(Moment(milliseconds: event.time).text.dropLast(4))</td><td>\(text)</td></tr>\n")
+        }
+        try file.write("</table></div>\n")
+    }
+
+    private func changes(by event: Governance.Event, after earlier: Governance.Event?) -> [String] {
+        guard let hash = event.rules else { return [] }
+        guard let new = result.versions[hash] else { return ["Its text is not at hand."] }
+        guard let old = earlier?.rules.flatMap({ result.versions[$0] }) else { return [] }
+        return new.changes(from: old, quote: \.quoted).map {
+            "\($0.text)\($0.permitsMore ? ", which permits more" : "")."
+        }
+    }
+}
+
+extension Reconciliation {
+    /// Writes the statement as one HTML page.
+    package func writePage(ofQuorum name: String, to file: OutputFile) throws {
+        try StatementPage(result: self, file: file).write(quorum: name)
+    }
+}
+
+extension String {
+    /// As text in HTML. Characters that could hide or reorder it are replaced.
+    var html: String {
+        var escaped = String.UnicodeScalarView()
+        for scalar in TerminalText.printable(self).unicodeScalars {
+            switch scalar {
+            case "&", "<", ">", "\"", "'": escaped += "&#\(scalar.value);".unicodeScalars
+            default: escaped.append(scalar)
+            }
+        }
+        return String(escaped)
+    }
+}

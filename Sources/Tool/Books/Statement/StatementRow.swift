@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Networks
+import Signer
+
+/// One movement of a transaction, or a transaction that moves nothing.
+struct StatementRow: Sendable {
+    /// Where the money went.
+    enum Kind: String, Sendable {
+        case payment
+        case ownTransfer = "own_transfer"
+        case incoming
+        /// It left without a signature in the log.
+        case unlogged
+    }
+
+    /// What became of it by the end of the period.
+    enum Outcome: String, Sendable {
+        case paid
+        /// It is mined, and has cost only its fee.
+        case failed
+        /// Another transaction has used its nonce.
+        case replaced
+        case notMined = "not_mined"
+        case notChecked = "not_checked"
+    }
+
+    /// Of its block. If it has none, of its signature.
+    let time: Int64
+    let kind: Kind
+    let outcome: Outcome
+    let flow: Flow
+    /// Only in the first row of a transaction that the quorum has paid for.
+    let fee: Amount?
+    let transaction: String?
+    let block: Int64?
+    let logged: LoggedTransaction?
+    let entry: String?
+}
+
+extension ChainBooks {
+    /// The mined transactions in the chain's order, then those that were signed in the period and aren't among them.
+    func forEachRow(signedIn period: Range<Int64>, _ take: (StatementRow) throws -> Void) rethrows {
+        var isMined = [Bool](repeating: false, count: log.transactions.count)
+        var usedNonces: [String: Set<Int64>] = [:]
+        for (execution, cause) in zip(history?.executions ?? [], causes) {
+            if case .logged(let place) = cause { isMined[place] = true }
+            if let signer = execution.signer, let nonce = execution.nonce {
+                usedNonces[signer, default: []].insert(nonce)
+            }
+            for row in rows(of: execution, cause) { try take(row) }
+        }
+        for (transaction, isMined) in zip(log.transactions, isMined) where !isMined && period.contains(transaction.time)
+        {
+            let isReplaced = transaction.nonce.map { usedNonces[transaction.payer]?.contains($0) == true } ?? false
+            let outcome: StatementRow.Outcome = history == nil ? .notChecked : isReplaced ? .replaced : .notMined
+            for flow in Self.orNothing(transaction.flows, from: transaction.payer) {
+                try take(
+                    StatementRow(
+                        time: transaction.time, kind: isOwn(flow.to) ? .ownTransfer : .payment, outcome: outcome,
+                        flow: flow, fee: nil, transaction: transaction.id, block: nil, logged: transaction,
+                        entry: transaction.entry))
+            }
+        }
+    }
+
+    private static func orNothing(_ flows: [Flow], from payer: String?) -> [Flow] {
+        flows.isEmpty ? [Flow(asset: Flow.coin, from: payer, to: nil, amount: .zero)] : flows
+    }
+
+    private func rows(of execution: Execution, _ cause: Cause) -> [StatementRow] {
+        var (logged, entry): (LoggedTransaction?, String?) = (nil, nil)
+        switch cause {
+        case .logged(let place): (logged, entry) = (log.transactions[place], log.transactions[place].entry)
+        case .authorized(let name): entry = name
+        // Anyone can name an address in a transaction that moves nothing.
+        case .incoming: if execution.flows.isEmpty { return [] }
+        case .unlogged: break
+        }
+        // A failed payment shows what it was meant to move.
+        let flows = execution.succeeded ? execution.flows : logged?.flows ?? []
+        return Self.orNothing(flows, from: execution.signer).enumerated().map { place, flow in
+            var kind = isOwn(flow.to) ? StatementRow.Kind.ownTransfer : .payment
+            if !isOwn(flow.from) { kind = .incoming } else if cause == .unlogged { kind = .unlogged }
+            return StatementRow(
+                time: execution.time ?? 0, kind: kind, outcome: execution.succeeded ? .paid : .failed, flow: flow,
+                fee: place == 0 && execution.signer != nil ? execution.fee : nil, transaction: execution.id,
+                block: execution.block, logged: logged, entry: entry)
+        }
+    }
+
+    /// The label of one of the quorum's addresses, or a recipient's name in the rules.
+    func label(of address: String?) -> String? {
+        address.flatMap { address in wallets[address].flatMap { $0.isEmpty ? nil : $0 } ?? log.recipients[address] }
+    }
+
+    /// In whole units.
+    func number(_ amount: Amount, of asset: String) -> String { amount.text(decimals: unit(of: asset).decimals) }
+
+    /// The figures of a line in the order of ``LedgerLine/headings``; nil for one that is unknown.
+    func figures(of line: LedgerLine) -> [String?] {
+        let (turnover, asset) = (line.turnover, line.holding.asset)
+        let difference: String? =
+            switch line.difference {
+            case .none: "0"
+            case .missing(let amount): "-" + number(amount, of: asset)
+            case .surplus(let amount): number(amount, of: asset)
+            case .unknown: nil
+            }
+        let amounts = [
+            line.opening, turnover.received, turnover.fromOwnWallets, turnover.paid, turnover.toOwnWallets,
+            turnover.fees,
+            line.closing,
+        ]
+        return amounts.map { $0.map { number($0, of: asset) } } + [difference]
+    }
+}
+
+extension LedgerLine {
+    /// For programs, and for people.
+    static let headings = [
+        ("opening", "Opening"), ("received", "Received"), ("own_in", "From own"), ("paid", "Paid"),
+        ("own_out", "To own"),
+        ("fees", "Fees"), ("closing", "Closing"), ("difference", "Difference"),
+    ]
+}

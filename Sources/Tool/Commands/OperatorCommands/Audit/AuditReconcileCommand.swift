@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import AuditLog
+import Books
+import CommandKit
+import Contract
+import GatewayAccess
+import Members
+import Operations
+import PaymentCommands
+import Quorum
+import Session
+import Signer
+import TextFormats
+
+/// `renclave audit reconcile`
+struct AuditReconcileCommand: ToolCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "reconcile", abstract: "Compare the audit log with the chains, and write a statement.",
+        discussion: """
+            It reports what was paid, and what left your wallets without a signature in the log. Run it away from the \
+            server, with nodes that you trust. Without files, it fetches the logs, the rules and the named wallets.
+            The exit status is 1 if anything is unexplained, and 3 if it could not check everything.
+            """,
+        examples: [
+            "renclave audit reconcile --node base=URL --month 2027-01 --statement january",
+            "renclave audit reconcile --node base=URL --state reconcile.json --notify URL",
+        ])
+
+    private static let noticeVariable = "RENCLAVE_NOTIFY"
+    /// The terminal and a notice name only so many findings. The statement and --json have all.
+    private static let mostFindings = (terminal: 50, notice: 3)
+
+    @OptionGroup var log: AuditOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var scope: ReconcileScopeOptions
+
+    @Option(help: ArgumentHelp("Write the statement to NAME.html and NAME.csv.", valueName: "name"))
+    var statement: String?
+
+    @OptionGroup var spreadsheet: SpreadsheetOptions
+
+    @Option(help: ArgumentHelp("Write the logs, manifests, rules and statement for an auditor.", valueName: "folder"))
+    var evidence: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Unless the result is clean, post it to this chat webhook. (default: \(Self.noticeVariable))",
+            valueName: "url"))
+    var notify: String?
+
+    @Flag(help: "With --state: move on, although something is unexplained. Otherwise each run reports it again.")
+    var acknowledge = false
+
+    @Flag(help: "Print one JSON object: result, findings, and chains with their balances.")
+    var json = false
+
+    func validate() throws {
+        guard !acknowledge || scope.state != nil else { throw ValidationError("--acknowledge needs --state.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let (nodes, manifests) = (try node.readers(in: session), try log.own.manifests(in: session))
+        guard let manifest = manifests.last else { throw QuorumOptions.missing }
+        guard !nodes.isEmpty else { throw CommandFailure.misuse("Add --node CHAIN=URL for each chain.") }
+        let chat = try chat(in: session)
+        let terms = try scope.terms(quorumKey: manifest.quorumKey.fingerprint, in: session)
+        let folder = try evidence.map { try EvidenceFolder($0, manifests: manifests) }
+        var result = await Reconciliation(terms, nodes: nodes)
+        try scope.addAddresses(to: &result)
+        let sources = ReconcileSources(
+            log: log, rulesFiles: scope.rules, manifests: manifests, evidence: folder, session: session)
+        let reach = try await sources.add(to: &result)
+        await result.run(withLogsUntil: reach)
+        try show(result, on: session.output)
+        let isTold = await tell(result, of: manifest, to: chat, on: session.output)
+        for name in [statement, folder?.path(of: "statement")].compactMap(\.self) {
+            try write(result, of: manifest, to: name)
+        }
+        try folder?.finish()
+        if isTold, let next = result.checkpoint(acknowledging: acknowledge) { try scope.save(next) }
+        return switch result.verdict {
+        case .clean: .done
+        case .notChecked: .incomplete
+        case .unexplained: .failed
+        }
+    }
+
+    private func chat(in session: CommandSession) throws(CommandFailure) -> NodeAddress? {
+        guard let url = notify ?? session.environment(Self.noticeVariable), !url.isEmpty else { return nil }
+        guard let address = NodeAddress(url) else { throw .misuse("The URL for notices \(NodeAddress.rule).") }
+        return address
+    }
+
+    private func lines(of result: Reconciliation, most: Int) -> [String] {
+        let findings = result.findings
+        let rest = findings.count > most ? ["There are \(findings.count - most) more findings."] : []
+        return findings.prefix(most).map(\.line) + rest
+    }
+
+    private func show(_ result: Reconciliation, on output: CommandOutput) throws {
+        guard !json else { return try output.json(result.json.line) }
+        for (heading, rows) in result.tables { try output.lines([heading] + rows.inColumns.map { "  \($0)" } + [""]) }
+        try output.lines(result.budgetLines + lines(of: result, most: Self.mostFindings.terminal) + [result.conclusion])
+    }
+
+    /// - Returns: false if a notice was due and wasn't delivered.
+    private func tell(
+        _ result: Reconciliation, of manifest: CheckedManifest, to chat: NodeAddress?, on output: CommandOutput
+    ) async -> Bool {
+        guard let chat, result.verdict != .clean else { return true }
+        let head = "renclave audit reconcile, \(manifest.manifest.namespace.name): \(result.conclusion)"
+        let lines = ([head] + self.lines(of: result, most: Self.mostFindings.notice)).map { $0.cut(toScalars: 500) }
+        // Chats make mentions and links of these, and a caller chooses a deposit's name.
+        let text = lines.map { TerminalText.printable($0).filter { !"<>@[]".contains($0) } }.joined(separator: "\n")
+        let body: JSONValue = [
+            "text": .string(text), "content": .string(text), "result": .string(result.verdict.rawValue),
+        ]
+        guard let cause = await chat.failure(posting: body) else { return true }
+        output.failure(.failed("The notice was not delivered: \(cause)."))
+        return false
+    }
+
+    private func write(_ result: Reconciliation, of manifest: CheckedManifest, to name: String) throws {
+        let (page, table) = try (OutputFile("\(name).html"), OutputFile("\(name).csv"))
+        try result.writePage(ofQuorum: manifest.manifest.namespace.name, to: page)
+        try result.writeCSV(as: spreadsheet.form, to: table)
+        for file in [page, table] { try file.publish() }
+    }
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Books
+import CommandKit
+import Intent
+import Networks
+import Session
+import Signer
+import TextFormats
+
+/// Which blocks, addresses and rules a reconciliation covers.
+struct ReconcileScopeOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Check this month, such as 2027-01, in UTC.", valueName: "month"))
+    var month: String?
+
+    @Option(help: ArgumentHelp("Start at this day or time, in UTC. (default: where the logs begin)", valueName: "time"))
+    var since: Moment?
+
+    @Option(help: ArgumentHelp("End before this day or time. (default: at the finalized block)", valueName: "time"))
+    var until: Moment?
+
+    @Option(help: ArgumentHelp("Start a chain at this block. Repeat it for more.", valueName: "chain=number"))
+    var fromBlock: [String] = []
+
+    @Option(
+        help: ArgumentHelp("Start where the last run with this file stopped, and update it.", valueName: "file"),
+        completion: .file())
+    var state: String?
+
+    @Option(help: ArgumentHelp("Also check this address. Repeat it for more.", valueName: "chain=address"))
+    var address: [String] = []
+
+    @Option(
+        help: ArgumentHelp("A version of the rules, beside its FILE.approvals. Repeat it for more.", valueName: "file"),
+        completion: .file())
+    var rules: [String] = []
+
+    func validate() throws {
+        guard month == nil || since == nil && until == nil else {
+            throw ValidationError("Use either --month, or --since and --until.")
+        }
+        guard state == nil || month == nil && until == nil else {
+            throw ValidationError("A run with --state ends at the finalized block. Leave out --month and --until.")
+        }
+        let (start, end) = try period()
+        guard start ?? .min < end ?? .max else { throw ValidationError("--since must be earlier than --until.") }
+        _ = try firstBlocks()
+        _ = try addresses()
+    }
+
+    private func period() throws -> (since: Int64?, until: Int64?) {
+        guard let month else { return (since?.milliseconds, until?.milliseconds) }
+        // Forty days after its first day, the next month has begun.
+        guard let first = Moment(dayOrTime: "\(month)-01"),
+            let next = Moment(
+                dayOrTime: "\(Moment(milliseconds: first.milliseconds + 40 * 86_400_000).text.prefix(7))-01")
+        else { throw ValidationError("--month must be a year and a month, such as 2027-01.") }
+        return (first.milliseconds, next.milliseconds)
+    }
+
+    private static func pairs<Value>(
+        _ texts: [String], in option: String, like example: String, _ read: (ChainName, String) -> Value?
+    ) throws -> [(chain: ChainName, value: Value)] {
+        try texts.map { text in
+            let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, let chain = ChainName(parts[0]), let value = read(chain, parts[1]) else {
+                throw ValidationError("\(option) must be such as \(example). The chain is \(ChainName.examples).")
+            }
+            return (chain, value)
+        }
+    }
+
+    private func firstBlocks() throws -> [(chain: ChainName, value: Int64)] {
+        try Self.pairs(fromBlock, in: "--from-block", like: "base=25000000") { UInt32($1).map(Int64.init) }
+    }
+
+    private func addresses() throws -> [(chain: ChainName, value: Address)] {
+        try Self.pairs(address, in: "--address", like: "base=ADDRESS") { $0.address(written: $1) }
+    }
+
+    func terms(quorumKey: [UInt8], in session: CommandSession) throws -> Reconciliation.Terms {
+        var terms = Reconciliation.Terms()
+        (terms.since, terms.until) = try period()
+        terms.firstBlocks = Dictionary(try firstBlocks().map { ($0.chain, $0.value) }, uniquingKeysWith: min)
+        guard let state else { return terms }
+        terms.checkpoint = try Checkpoint(file: state, quorumKey: quorumKey)
+        return terms
+    }
+
+    func addAddresses(to result: inout Reconciliation) throws {
+        for (chain, address) in try addresses() {
+            result.add(wallet: address.description, label: nil, on: chain.network)
+        }
+    }
+
+    func save(_ checkpoint: Checkpoint) throws {
+        guard let state else { return }
+        let file = try OutputFile(state)
+        try file.write(bytes: checkpoint.bytes)
+        try file.publish()
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Books
+import CommandKit
+import Contract
+import GatewayAPI
+import GatewayAccess
+import Intent
+import Members
+import Networks
+import Operations
+import Quorum
+import Rules
+import Session
+import Signer
+import TextFormats
+
+/// Gives a reconciliation the logs, the rules and the named wallets. A gateway that withholds them can't make the result
+/// clean, and can't keep it from being reported.
+struct ReconcileSources {
+    /// Far more than a change each day for ten years. It ends a gateway that never stops.
+    private static let mostVersions = 10_000
+
+    let log: AuditOptions
+    let rulesFiles: [String]
+    let manifests: [CheckedManifest]
+    let evidence: EvidenceFolder?
+    let session: CommandSession
+
+    func add(to result: inout Reconciliation) async throws -> Reconciliation.Reach {
+        for path in rulesFiles {
+            let file = try RulesFile(path, in: session)
+            guard try add(ApprovedRules(file.rules, approvals: file.approvals(in: session)), to: &result) else {
+                throw CommandFailure.failed(
+                    "\(path.quoted) lacks the approvals of your members, or is of another quorum.")
+            }
+        }
+        let reach = try await log.files.isEmpty ? addFetched(to: &result) : addEntries(to: &result)
+        for text in result.missingRules where evidence != nil {
+            result.report(
+                Finding(.uncheckable, "The evidence lacks rules: the enclave \(text). Add them with --rules."))
+        }
+        return reach
+    }
+
+    private func addFetched(to result: inout Reconciliation) async throws -> Reconciliation.Reach {
+        var reach = Reconciliation.Reach.unknown
+        do {
+            reach = try await addEntries(to: &result)
+            try await addFromGateway(to: &result)
+        } catch let failure as CommandFailure {
+            result.report(Finding(.interrupted, "The gateway's logs or rules can't be read. \(failure.sentence)"))
+        }
+        return reach
+    }
+
+    private func addEntries(to result: inout Reconciliation) async throws -> Reconciliation.Reach {
+        let (_, gaps) = try await log.read(in: session) { line in
+            if let flaw = line.flaw {
+                let mayBeHarmless = line.hint != nil || line.isOfCopy
+                result.report(Finding(mayBeHarmless ? .uncheckable : .unexplained, flaw.sentence))
+            }
+            guard let entry = line.entry else { return }
+            result.log.add(entry)
+            try evidence?.add(entry)
+        }
+        for sentence in gaps.missing { result.report(Finding(.interrupted, sentence)) }
+        for sentence in gaps.losses + gaps.lateLogs { result.report(Finding(.uncheckable, sentence)) }
+        guard gaps.missing.isEmpty else { return .unknown }
+        return log.files.isEmpty ? .present : .lastEntry
+    }
+
+    /// - Returns: false unless enough members of one manifest have approved them.
+    private func add(_ approved: ApprovedRules, to result: inout Reconciliation) throws -> Bool {
+        guard let manifest = manifests.last(where: approved.isComplete),
+            approved.rules.quorumKey == manifest.quorumKey.fingerprint
+        else { return false }
+        result.add(approved.rules)
+        try evidence?.add(approved.checked(under: manifest))
+        return true
+    }
+
+    private func addFromGateway(to result: inout Reconciliation) async throws {
+        guard let manifest = manifests.last else { return }
+        let release = try ReleaseTrust(of: manifest, log.accepted, in: session)
+        let trust = EnclaveTrust(release.vouchingForCallers(log.accepted), manifest: manifest, confirmed: manifests)
+        try await GatewayClient.withClients(of: [log.gateway.address(in: session)], in: session) { clients in
+            try await addVersions(at: clients[0], to: &result)
+            let rules = try await clients[0].rulesInForce(under: manifest, in: session)
+            result.add(rules)
+            let client = WalletClient(gateway: clients[0], trust: trust, signer: nil)
+            for network in result.networks {
+                for wallet in rules.namedWallets where wallet.hasKeys(for: network) {
+                    let address = try await client.firstAddress(of: wallet, on: network)
+                    result.add(wallet: address, label: wallet.name?.text, on: network)
+                }
+            }
+        }
+    }
+
+    private func addVersions(at client: GatewayClient, to result: inout Reconciliation) async throws {
+        for index in 0..<Self.mostVersions {
+            let answer = try await client.call(AuditCalls.rules, option: true, value: "\(index)")
+            // A gateway of an earlier release has kept none.
+            guard answer.status != 404 else { return }
+            let kept = try answer.read(AuditCalls.rules, from: client.address) { body throws(RequestError) in
+                try body[AuditCalls.version]
+            }
+            guard let kept else { return }
+            // Its file can also have the rules of an earlier quorum.
+            guard let approved = try? ApprovedRules(JSONBody(answer: kept, RulesCalls.held)) else { continue }
+            _ = try add(approved, to: &result)
+        }
+    }
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Operations
+
+/// The form of a CSV file.
+struct SpreadsheetOptions: ParsableArguments {
+    @Flag(help: "Write CSV for a spreadsheet: times become dates, and IDs stay text.")
+    var spreadsheet = false
+
+    @Flag(help: "The same, with semicolons and decimal commas, as in German or French.")
+    var decimalComma = false
+
+    var form: CSVForm { decimalComma ? .decimalComma : spreadsheet ? .spreadsheet : .plain }
+}

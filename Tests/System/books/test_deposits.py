@@ -1,0 +1,155 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Rules that name own wallets, sweeps, and balances."""
+
+import json
+import subprocess
+
+import pytest
+from bookkeeping import PAYOUTS
+from calls import entries
+from evm import DOLLAR
+from instances import wait_until
+from run_length import run_length
+from signer_process import running_signer
+
+DEPOSITS = run_length(short=12, long=1000, variable="RENCLAVE_DEPOSITS")
+
+
+def states(results):
+    return {customer: result["state"] for customer, result in results.items()}
+
+
+def test_a_rule_pays_an_own_wallet_only_if_the_request_names_it_and_it_has_that_address(business, subtests):
+    ledger, deposit = business.ledger, business.members.caller(business.instance, seed_type="deposit", seed_data="1")
+
+    def request(to, **fields):
+        return {"chain": ledger.network, "transaction": ledger.unsigned(business.deposit_address(1), to, DOLLAR)} | fields
+
+    hot, other = {"wallet_name": "hot"}, {"seed_type": "deposit", "seed_data": "2"}
+    for reason, words, fields in (
+            ("not_permitted", "name it in to_wallet", request(business.hot)),
+            ("bad_wallet", "doesn't pay", request(business.ann, to_wallet=hot)),
+            ("not_permitted", "does not name", request(business.deposit_address(2), to_wallet=other)),
+            ("bad_wallet", "to_wallet.wallet_name", request(business.hot, to_wallet={"wallet_name": "cold"})),
+            ("missing_field", "to_wallet", request(business.hot, to_wallet={})),
+            ("unknown_field", "passphrase", request(business.hot, to_wallet=other | {"passphrase": "lost"}))):
+        with subtests.test(words):
+            assert words in deposit.refuses(reason, "/sign", **fields)["error"]
+    shown = deposit.call("/sign", dry_run=True, **request(business.hot, to_wallet=hot))["words"]
+    assert f'Own wallet: {business.hot} is your wallet "hot"' in shown
+    top_up = ledger.unsigned(business.hot, business.deposit_address(2), 1000, is_token=False)
+    business.wallet.call("/sign", chain=ledger.network, transaction=top_up, to_wallet=other)
+    assert entries(business.instance)[-1]["to_wallet"].items() >= (other | {"address": business.deposit_address(2)}).items()
+
+
+def test_a_sweep_tops_up_moves_everything_and_begins_again_only_when_it_is_final(business):
+    ledger, first = business.ledger, business.deposit_address(1)
+    ledger.deposit(business.hot, coins=ledger.float)
+    ledger.deposit(first, dollars=250)
+    ledger.deposit(business.deposit_address(2), dollars=1)
+    results = business.sweep("--data 1 --data 2 --data 3 --min 5")
+    assert states(results) == {"1": "swept", "2": "empty", "3": "empty"} and results["1"]["top_up"]["state"] == "mined"
+    assert [*map(ledger.dollars, (first, business.hot))] == [0, 250 * DOLLAR]
+    ledger.deposit(first, dollars=40)
+    ledger.finalize()
+    assert business.sweep("--data 1")["1"]["payment"]["id"].endswith(f"{first}:2")
+    assert ledger.dollars(business.hot) == 290 * DOLLAR
+    ledger.deposit(first, coins=ledger.float)
+    assert states(business.sweep("--data 1", ledger.coin)) == {"1": "swept"}
+    assert ledger.coins(first) < ledger.float * ledger.unit // 100
+
+
+def test_a_sweep_that_is_killed_after_each_broadcast_pays_each_step_once(business):
+    ledger, deposit = business.ledger, business.deposit_address(1)
+    ledger.deposit(business.hot, coins=ledger.float)
+    ledger.deposit(deposit, dollars=250)
+    before = ledger.count()
+    for step in 1, 2:
+        offered = {*ledger.node.offered}
+        with subprocess.Popen(business.sweep_command("--data 1").split(), cwd=business.trial.home,
+                              env=business.trial.environment(business.instance.url)) as process:
+            try:
+                wait_until("it is broadcast", lambda seen=offered: {
+                    getattr(each, "id", each) for each in ledger.node.offered} - {getattr(each, "id", each) for each in seen})
+            finally:
+                process.kill()
+        ledger.mine()
+        assert ledger.count() == before + step
+        # This must not change the amount of a step that the journal has.
+        ledger.deposit(deposit, dollars=step - 1)
+    ledger.node.mine = ledger.node.pass_blocks = lambda *_: None
+    assert states(business.sweep("--data 1")) == {"1": "swept_before"}
+    assert [*map(ledger.dollars, (deposit, business.hot))] == [DOLLAR, 250 * DOLLAR]
+
+
+@pytest.mark.random
+def test_a_file_of_deposits_is_topped_up_by_the_running_signer_of_the_gas_wallet(on_evm, stack):
+    ledger = on_evm.ledger
+    ledger.deposit(on_evm.hot, coins=5)
+    for customer in range(DEPOSITS):
+        ledger.deposit(on_evm.deposit_address(customer), dollars=customer + 1)
+    on_evm.trial.write("customers.txt", "\ufeff" + "".join(f"{each}\r\n" for each in [*range(DEPOSITS), 0, "", "none"]))
+    signer = stack.enter_context(running_signer(on_evm.trial, on_evm.instance.url, "hot", *on_evm.node.split(),
+                                                *PAYOUTS.split()))
+    before = ledger.count()
+    results = on_evm.sweep(f"--file customers.txt --signer {signer.url}")
+    assert states(results) == {str(each): "swept" for each in range(DEPOSITS)} | {"none": "empty"}
+    assert ledger.dollars(on_evm.hot) == DEPOSITS * (DEPOSITS + 1) // 2 * DOLLAR
+    assert ledger.count() == before + 2 * DEPOSITS
+
+
+def test_a_sweep_that_cannot_begin_names_the_cause_and_pays_nothing(on_evm, subtests):
+    on_evm.ledger.deposit(on_evm.deposit_address(1), dollars=5)
+    on_evm.trial.write("spaced.txt", "1\n2 \n")
+    whole, before = on_evm.sweep_command("--data 1"), on_evm.ledger.count()
+    for command, code, words in (
+            (whole, 1, "fund"), (whole.replace("--gas-from hot", ""), 1, "--gas-from"),
+            (whole.replace("USD", "EUR"), 1, 'no asset "EUR"'), (whole.replace("--to hot", "--to cold"), 1, "no wallet"),
+            (f"{whole} --file spaced.txt", 1, "with a space"), (f"{whole} --min 1,5", 2, "--min"),
+            (f"{whole} --node tron=http://127.0.0.1:1", 2, "--chain")):
+        with subtests.test(words):
+            ran = on_evm.run(command, code)
+            assert words in ran.stdout + ran.stderr
+    assert on_evm.ledger.count() == before and not on_evm.ledger.node.offered
+
+
+def test_balances_show_each_asset_and_what_is_in_flight_and_a_low_one_has_a_metric(business, stack):
+    ledger = business.ledger
+    ledger.deposit(business.hot, dollars=1500, coins=ledger.float)
+    limits = "--low-balance", f"2000 {ledger.token}", "--low-balance", f"0.5 {ledger.coin}", "--low-balance", "1 EUR"
+    signer = stack.enter_context(running_signer(business.trial, business.instance.url, "hot", *business.node.split(),
+                                                *PAYOUTS.split(), *limits))
+    assert signer.ask("payments", {"id": "rent", "to": "Ann", "amount": f"12.5 {ledger.token}"})[0] == 200
+    # Tron's nodes report the state after their pending transactions.
+    coins, dollars = ("1986.9715", "1487.5") if ledger.network == "tron" else (str(ledger.float), "1500")
+    expected = [("hot", business.hot, ledger.coin, coins, "0"), ("hot", business.hot, ledger.token, dollars, "12.5")]
+    for source in business.node, f"--signer {signer.url}":
+        balances = json.loads(business.run(f"renclave balance {source} --json").stdout)["balances"]
+        assert [tuple(map(each.get, ("wallet", "address", "asset", "balance", "in_flight"))) for each in balances] == expected
+    assert f"1,{dollars[1:]} {ledger.token}" in business.run(f"renclave balance {business.node}").stdout
+
+    def low():
+        lines = [line for line in signer.ask("metrics")[1].splitlines() if line.startswith("renclave_signer_balance_low")]
+        return {line.split('asset="')[1].split('"')[0] for line in lines if line.endswith(" 1")}
+
+    wait_until("all are measured", lambda: "EUR" in low())
+    assert low() == {ledger.token, "EUR"}
+    down = business.run(f"renclave balance --node {ledger.name}=http://127.0.0.1:1", 1)
+    assert f"unknown {ledger.token}" in down.stdout and "cannot be reached" in down.stderr
+
+
+def test_exposure_and_changes_understand_own_wallets_and_other_edits_leave_their_rules_alone(on_evm):
+    assert "only to your own wallets" in on_evm.run("renclave rules exposure rules.json").stdout
+
+    def rules():
+        return [each for each in json.loads((on_evm.trial.home / "rules.json").read_text())["rules"]
+                if each["name"].startswith("sweep")]
+
+    before = rules()
+    on_evm.run(f"""renclave rules add receiver Ben 0x{'b2' * 20}
+        renclave rules add wallet --name cold --type cold --data 1 --rule 'daily payments'""")
+    assert rules() == before and len(before) == 3
+    assert "PERMITS MORE" in on_evm.run(
+        f"renclave rules add deposits {on_evm.ledger.terms} --to cold --daily 5 --name second --type other").stdout
+    assert "to_wallets" in on_evm.run("renclave rules remove wallet cold", 1).stderr

@@ -1,0 +1,297 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""`renclave audit reconcile` compares the audit log with the chain."""
+
+import collections
+import datetime
+import json
+import re
+import shutil
+
+from calls import entries
+from eth_abi import encode
+from eth_account import Account
+from eth_utils import keccak
+from evm import DOLLAR, parts, typed
+from evm_chain import CHAIN_ID
+from fleet_faults import log_of
+from geth_pool import Refusal
+from http_double import JSONServer
+from instances import ROOT, Instance, ask, find_executables, wait_until
+from payer import TOKEN, call_data, raising
+
+THIEF = b"\6" * 32
+NOTE = '=1+1 <script>alert("x")</script>'
+DOMAIN = {"name": "Dollar", "chainId": CHAIN_ID, "verifyingContract": TOKEN}
+VERIFY = f"python '{ROOT}/examples/verify_evidence.py'"
+
+
+class Chat(JSONServer):
+    def __init__(self):
+        super().__init__()
+        self.texts, self.status = [], 200
+
+    def answer(self, _method, _path, _headers, body):
+        self.texts.append(json.loads(body)["text"])
+        return self.status, b"ok"
+
+
+def found(result, kind="unexplained"):
+    return [each.get("transaction_id", each["text"]) for each in result["findings"] if each["kind"] == kind]
+
+
+def fund(business, dollars=500):
+    business.ledger.deposit(business.hot, dollars=dollars, coins=business.ledger.float)
+
+
+def play_month(business):
+    """Return the ID of the transaction that failed."""
+    ledger = business.ledger
+    fund(business, 100)
+    for customer in 1, 2:
+        ledger.deposit(business.deposit_address(customer), dollars=100 * customer)
+    business.sweep("--data 1 --data 2")
+    business.trial.write("list.csv", "id,to,amount,note\n" + "".join(
+        f"Jan-2{row},Ann,1.125{row} {ledger.token},rent\n" for row in range(1, 4)))
+    business.send("--file list.csv")
+    business.sign(7, payment_id="replaced")
+    ledger.submit(business.sign(8, payment_id="instead", note=NOTE))
+    ledger.mine()
+    failed = ledger.submit(business.sign(5000, is_approved=True, payment_id="too much"))
+    ledger.mine()
+    business.change_rules()
+    business.run("renclave freeze --as alice --yes")
+    wait_until("the gateway has fetched the entry", lambda: entries(business.instance)[-1]["kind"] == "freeze")
+    return failed
+
+
+def test_the_statement_of_a_month_equals_the_chain_to_the_last_unit(business):
+    ledger = business.ledger
+    assert business.reconcile("--state state.json")["result"] == "clean"
+    failed = play_month(business)
+    result = business.reconcile("--state state.json --statement month")
+    addresses = business.hot, business.deposit_address(1), business.deposit_address(2)
+    on_chain = {(address, symbol): amount for address in addresses
+                for symbol, amount in ((ledger.coin, ledger.coins(address)), (ledger.token, ledger.dollars(address)))}
+    lines = result["chains"][0]["balances"]
+    assert {(each["address"], each["asset"]): business.units(each["closing"], each["asset"]) for each in lines} == on_chain
+    assert {each["difference"] for each in lines} == {"0"}
+    rows, sums = business.statement("month"), collections.Counter()
+    for row in rows:
+        if row["amount"] and row["kind"] != "closing_balance":
+            sums[row["to"], row["asset"]] += business.units(row["amount"], row["asset"])
+            sums[row["from"], row["asset"]] -= business.units(row["amount"], row["asset"])
+        if row["fee"]:
+            assert business.units(row["fee"], ledger.coin) == ledger.fee(row["transaction_id"])
+            sums[row["from"], ledger.coin] -= ledger.fee(row["transaction_id"])
+    assert {holding: sums[holding] for holding in on_chain} == on_chain
+    by_id = {row["payment_id"]: row for row in rows}
+    assert [by_id[name]["outcome"] for name in ("Jan-21", "replaced", "instead", "too much")] == [
+        "paid", "replaced" if ledger.network == "ethereum" else "not_mined", "paid", "failed"]
+    assert (by_id["too much"]["transaction_id"], by_id["too much"]["approved_by"]) == (failed, "alice, bob")
+    assert by_id["instead"]["note"] == f"'{NOTE}" and sum(row["kind"] == "own_transfer" for row in rows) == 4
+    page = (business.trial.home / "month.html").read_text()
+    assert [words for words in ("<script", "<svg", "loaded version", "was frozen", failed) if words not in page] == [
+        "<script"]
+
+
+def test_a_payment_with_an_exported_key_is_reported_with_its_transaction_until_it_is_acknowledged(business, stack):
+    ledger, chat = business.ledger, stack.enter_context(Chat().running())
+    hourly = f"--state state.json --notify {chat.url}/hook"
+    assert business.reconcile(hourly)["result"] == "clean"
+    fund(business)
+    assert business.reconcile(hourly)["result"] == "clean" and not chat.texts
+    stolen = ledger.pay(business.export(), ledger.address_of(THIEF), 3 * DOLLAR)
+    assert stolen in found(business.reconcile(hourly, 1)) and stolen in chat.texts[0]
+    chat.status = 500
+    assert stolen in found(business.reconcile(f"{hourly} --acknowledge", 1))
+    chat.status = 200
+    assert stolen in found(business.reconcile(f"{hourly} --acknowledge", 1))
+    assert business.reconcile(hourly)["result"] == "clean"
+
+
+def test_a_theft_of_coins_shows_in_its_transaction_and_on_tron_in_the_balance(business):
+    ledger = business.ledger
+    fund(business)
+    business.reconcile("--state state.json")
+    stolen = ledger.pay(business.export(), ledger.address_of(THIEF), ledger.unit // 4, is_token=False)
+    finding, = found(business.reconcile("--state state.json", 1))
+    assert "TRX less than" in finding if ledger.coin == "TRX" else finding == stolen
+
+
+def test_a_payment_that_is_cut_from_the_end_of_a_run_is_reported(business):
+    ledger, instance = business.ledger, business.instance
+    fund(business)
+    before = log_of(instance).read_bytes()
+    hidden = ledger.submit(business.sign(9))
+    ledger.mine()
+    instance.kill(*instance.processes)
+    log_of(instance).write_bytes(before)
+    instance.start()
+    instance.wait()
+    business.trial.unlock(instance)
+    business.members.load_file(instance)
+    business.run("renclave audit verify")
+    assert hidden in found(business.reconcile(code=1))
+
+
+def test_a_node_that_prunes_is_down_or_is_on_another_chain_gives_not_checked(business):
+    ledger = business.ledger
+    fund(business)
+    ledger.submit(business.sign(9))
+    business.reconcile()
+    ledger.finalize()
+    for node in f"{ledger.name}=http://127.0.0.1:1", f"base={ledger.node.url}":
+        said = business.run(f"renclave audit reconcile --node {node}", 3).stdout
+        assert "NOT CHECKED" in said and "UNEXPLAINED" not in said
+    ledger.prune()
+    result = business.reconcile("--state state.json --statement month", 3)
+    assert not result["chains"][0]["checked"] and not json.loads((business.trial.home / "state.json").read_text())["chains"]
+    assert [row["outcome"] for row in business.statement("month")] == ["not_checked"]
+
+
+def relay(business, method, fields, signature):
+    """The customer sends a signed message to the token. Return the transaction's ID."""
+    ledger, types = business.ledger, [*fields.split(","), "uint8", "bytes32", "bytes32"]
+    data = keccak(text=f"{method[0]}({','.join(types)})")[:4] + encode(types, [*method[1:], *parts(signature)])
+    return customer_calls(ledger, data)
+
+
+def customer_calls(ledger, data, token=TOKEN):
+    name = ledger.submit(ledger.signed(ledger.CUSTOMER, ledger.call(ledger.address_of(ledger.CUSTOMER), token, data)))
+    ledger.mine()
+    assert ledger.node.chain.receipts[name].succeeded
+    return name
+
+
+def signature_of(secret, data):
+    return Account.sign_typed_data(secret, data["domain"], data["types"], data["message"]).signature.hex()
+
+
+def transfer_from(owner, to, amount):
+    return call_data("transferFrom(address,address,uint256)", owner, int(to, 16), amount)
+
+
+def test_a_permit_by_an_exported_key_is_reported_and_an_authorization_of_the_enclave_pays_only_once(on_evm):
+    ledger, hot, spender = on_evm.ledger, on_evm.hot, on_evm.ledger.address_of(on_evm.ledger.CUSTOMER)
+    on_evm.change_rules({"name": "x402", "wallets": ["hot"], "chain": "ethereum", "chain_ids": [CHAIN_ID],
+                         "allows": ["typed_data"], "primary_type": "TransferWithAuthorization", "contract": "USD",
+                         "max_amount": "5 USD"})
+    fund(on_evm)
+    secret = on_evm.export()
+
+    def authorize(nonce, sign):
+        message = {"from": hot, "to": on_evm.ann, "value": DOLLAR, "validAfter": 0, "validBefore": 2**40,
+                   "nonce": f"0x{nonce:064x}"}
+        data = typed("TransferWithAuthorization", "address from,address to,uint256 value,uint256 validAfter,"
+                     "uint256 validBefore,bytes32 nonce", DOMAIN, **message)
+        return relay(on_evm, ("transferWithAuthorization", *[*message.values()][:-1], nonce.to_bytes(32)),
+                     "address,address,uint256,uint256,uint256,bytes32", sign(data))
+
+    authorize(1, lambda data: on_evm.wallet.call("/sign", chain="ethereum", typed_data=data)["signature"])
+    assert on_evm.reconcile("--state state.json")["result"] == "clean"
+    again = authorize(2, lambda data: signature_of(secret, data))
+    permit = typed("Permit", "address owner,address spender,uint256 value,uint256 nonce,uint256 deadline", DOMAIN,
+                   owner=hot, spender=spender, value=50 * DOLLAR, nonce=0, deadline=2**40)
+    relay(on_evm, ("permit", hot, spender, 50 * DOLLAR, 2**40), "address,address,uint256,uint256",
+          signature_of(secret, permit))
+    stolen = customer_calls(ledger, transfer_from(hot, spender, 50 * DOLLAR))
+    assert found(on_evm.reconcile("--state state.json", 1)) == [again, stolen] and ledger.node.chain.nonce(hot) == 0
+
+
+def test_spam_transfers_of_nothing_and_a_limit_on_ranges_raise_no_alarm(on_evm):
+    ledger, spam = on_evm.ledger, "0x" + "5a" * 20
+    fund(on_evm)
+    ledger.add_token(spam)
+    customer_calls(ledger, call_data("transfer(address,uint256)", on_evm.hot, 10**9), spam)
+    for token in TOKEN, spam:
+        customer_calls(ledger, transfer_from(on_evm.hot, ledger.address_of(THIEF), 0), token)
+    ledger.node.pass_blocks(100)
+    ledger.node.most_log_blocks = 10
+    assert [each["asset"] for each in on_evm.reconcile()["chains"][0]["balances"]] == ["ETH", "USD"]
+    ledger.node.most_log_blocks = 2
+    assert "block range" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    ledger.node.faults["eth_getLogs"] = lambda _: []
+    assert "more than its transactions explain" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    ledger.node.faults["eth_getBalance"] = raising(Refusal("historical state is not available"))
+    assert "historical state" in found(on_evm.reconcile(code=3), "not_checked")[0]
+
+
+def test_the_check_starts_at_a_stated_block_and_says_where_logs_and_finality_end(on_evm):
+    ledger = on_evm.ledger
+    fund(on_evm)
+    ledger.node.pass_blocks()
+    secret = on_evm.export()
+    early = ledger.pay(secret, on_evm.ann, DOLLAR)
+    start = f"--from-block {ledger.name}={ledger.node.chain.head.number + 1}"
+    assert found(on_evm.reconcile(code=1)) == [early] and on_evm.reconcile(start)["result"] == "clean"
+    ledger.submit(on_evm.sign(2))
+    ledger.mine()
+    late = ledger.pay(secret, on_evm.ann, DOLLAR)
+    ledger.node.chain.head.time = entries(on_evm.instance)[-1]["time_ms"] // 1000 + 1
+    assert found(on_evm.reconcile(f"{start} {log_of(on_evm.instance)} --rules rules.json", 3), "not_checked") == [late]
+    month = f"{datetime.datetime.now(datetime.UTC):%Y-%m}"
+    assert "aren't final yet" in found(on_evm.reconcile(f"--month {month}", 1), "not_checked")[0]
+    with ledger.node.chain.edited() as state:
+        state.set_code(bytes.fromhex(on_evm.hot[2:]), b"\xef\1\0" + b"\x11" * 20)
+    assert any("EIP-7702" in each for each in found(on_evm.reconcile(start, 1)))
+
+
+def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change(on_evm, subtests):
+    fund(on_evm)
+    on_evm.ledger.submit(on_evm.sign(9))
+    on_evm.run(f"renclave rules add receiver Ben 0x{'b2' * 20} --no-rule")
+    proposed = on_evm.run("renclave rules propose rules.json --as carol 2>&1").stdout
+    for name in "alice", "bob":
+        on_evm.run(f"{re.search('renclave inbox approve [0-9a-f]+', proposed)[0]} --as {name} --yes")
+    on_evm.instance.restart("gateway")
+    on_evm.reconcile("--evidence audit")
+    said, home = on_evm.run(f"{VERIFY} audit").stdout, on_evm.trial.home
+    assert said.count('approved by ["alice", "bob"]') == 2 and "with 1 signatures" in said
+    assert (home / "audit/statement.html").exists()
+    assert "already has evidence" in on_evm.run(f"renclave audit reconcile {on_evm.node} --evidence audit", 1).stderr
+
+    def without_line(text):
+        lines = text.splitlines(keepends=True)
+        return "".join(lines[:2] + lines[3:])
+
+    for words, pattern, change in (
+            ("was changed", "audit.jsonl", lambda text: text.replace('"amount":"9000000"', '"amount":"1"')),
+            ("lacks entries", "audit.jsonl", without_line),
+            ("lacks the approvals", "rules/*", lambda text: text.replace("1000 USD", "9000 USD")),
+            ("another manifest", "manifests/*", lambda text: text.replace('"nonce":"', '"nonce":"9')),
+            ("lacks rules", "rules/*", None)):
+        with subtests.test(words):
+            shutil.rmtree(home / "changed", ignore_errors=True)
+            for file in shutil.copytree(home / "audit", home / "changed").glob(pattern):
+                file.write_text(change(file.read_text())) if change else file.unlink()
+            assert words in on_evm.run(f"{VERIFY} changed", 1).stderr
+
+
+def test_a_csv_for_a_spreadsheet_has_dates_protected_ids_and_decimal_commas(on_evm):
+    fund(on_evm)
+    on_evm.send("1.1250 USD --to Ann --id Jan-27 --note '=1+1'")
+    on_evm.reconcile("--statement month --decimal-comma")
+    shown = on_evm.run("renclave audit show --payments --csv --decimal-comma").stdout
+    for text in shown, (on_evm.trial.home / "month.csv").read_text():
+        assert text.startswith("\ufefftime;") and " UTC" not in text
+        assert all(cell in text for cell in (";1,125;", ';"=""Jan-27""";', ";'=1+1;"))
+    assert ",Jan-27,'=1+1," in on_evm.run("renclave audit show --payments --csv").stdout
+    on_evm.trial.write("state.json", "{")
+    assert "is damaged" in on_evm.run(f"renclave audit reconcile {on_evm.node} --state state.json", 1).stderr
+
+
+def test_the_files_of_version_21_open_whole(trial, folder, stack):
+    old = shutil.copytree(ROOT / "Tests/Vectors/files/21", trial.home / "old")
+    listed = trial.run("", "renclave payments list --state old/signer --json").stdout
+    assert json.loads(listed) == json.loads((old / "signer/payments.json").read_text())
+    kept = json.loads((old / "state.json").read_text())
+    said = trial.run("", "renclave audit reconcile old/audit.jsonl --quorum old/trial.quorum --rules old/rules.json "
+                         f"--state old/state.json --node {CHAIN_ID}=http://127.0.0.1:1", 3).stdout
+    assert "cannot be reached" in said and json.loads((old / "state.json").read_text())["chains"] == kept["chains"]
+    shutil.copy(old / "audit.jsonl.rules", folder / "own.jsonl.rules")
+    instance = Instance("one", folder, find_executables(), {"AUDIT_FILE": str(folder / "own.jsonl")})
+    stack.enter_context(instance.running())
+    for index, line in enumerate((old / "audit.jsonl.rules").read_text().splitlines()):
+        assert json.loads(ask(instance.port, "GET", f"/audit/rules?index={index}")[2]) == {
+            "count": 2, "rules": json.loads(line)}
