@@ -7,7 +7,8 @@
 It needs `cryptography` and `cbor2`, and shares no code with renclave. docs/internals/formats.md has the formulas.
 
 Everything is checked against the manifests in the folder. So have the members confirm the manifests' hashes, which the
-script prints. It can't tell whether the end of a log was cut off: only a comparison with the chains shows that.
+script prints. It can't tell whether the end of a log was cut off, or whether an instance's whole log was left out.
+Only a comparison with the chains shows that.
 """
 
 import base64
@@ -93,10 +94,10 @@ def read_rules(folder: pathlib.Path, manifests: dict[bytes, dict]) -> dict[str, 
     """Each version by its hash, once enough members of one manifest have approved it."""
     versions = {}
     for file in sorted(folder.glob("rules/*.json")):
-        held = json.loads(file.read_bytes())
-        digest, rules = hashlib.sha256(held["document"].encode()).digest(), json.loads(held["document"])
+        digest, rules = hashlib.sha256(file.read_bytes()).digest(), json.loads(file.read_bytes())
+        approvals = [*map(json.loads, pathlib.Path(f"{file}.approvals").read_bytes().splitlines())]
         enough = [names for each in manifests.values() if len(
-            names := approvers(digest, held["approvals"], each)) >= int(each["manifestSet"]["threshold"])]
+            names := approvers(digest, approvals, each)) >= int(each["manifestSet"]["threshold"])]
         require(enough, f"{file.name} lacks the approvals of enough members.")
         quorum_key = bytes.fromhex(next(iter(manifests.values()))["namespace"]["quorumKey"])
         require(rules["quorum_key"].lower() == hashlib.sha256(quorum_key).hexdigest(), f"{file.name} is of another key.")
@@ -138,10 +139,11 @@ def attested_key(encoded: str, manifests: dict[bytes, dict]) -> bytes:
 def read_runs(folder: pathlib.Path) -> dict[str, list[dict]]:
     """The entries of each run of an enclave, in their order. Each has the hash of its own line."""
     runs = defaultdict(list)
-    with (folder / "audit.jsonl").open("rb") as file:
-        for number, line in enumerate(file, 1):
-            parts, entry = LINE.fullmatch(line.rstrip(b"\n")), json.loads(line)
-            require(parts and hashlib.sha256(parts[1] + b"}").hexdigest() == entry["hash"], f"Line {number} was changed.")
+    for file in sorted(folder.glob("logs/*.jsonl")):
+        for number, line in enumerate(file.read_bytes().splitlines(), 1):
+            parts, entry = LINE.fullmatch(line), json.loads(line)
+            require(parts and hashlib.sha256(parts[1] + b"}").hexdigest() == entry["hash"],
+                    f"Line {number} of {file.name} was changed.")
             runs[entry["run"]].append(entry)
     require(runs, "The audit log is empty.")
     return {run: sorted(entries, key=lambda entry: entry["number"]) for run, entries in runs.items()}
@@ -185,9 +187,13 @@ def verify(folder: pathlib.Path) -> None:
         check_run(run, entries, manifests)
         check_decisions(run, entries, versions)
         require(entries[0]["previous"] in ends, f"Entries are missing before the run {run}.")
+        first, last = (datetime.datetime.fromtimestamp(entries[end]["time_ms"] // 1000, datetime.timezone.utc)
+                       for end in (0, -1))
+        print(f"Run {run}: from {first} until {last}")
     signatures = sum(entry["kind"] == "signature" for entries in runs.values() for entry in entries)
     print(f"Verified: {sum(map(len, runs.values()))} entries of {len(runs)} runs, with {signatures} signatures.")
     print("Have the members confirm the hashes of the manifests. Everything else rests on them.")
+    print("Only a comparison with the chains shows whether the end of a log, or a whole instance, is missing.")
 
 
 if __name__ == "__main__":

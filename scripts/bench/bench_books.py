@@ -15,6 +15,7 @@ from instances import Failure
 
 ENTRIES, PER_BLOCK, GAS_PRICE, OPENING = 100_000, 10, 10**9, 10**30
 NONCE_START = 2 * (len("ethereum") + 3 + 20)  # in a replacement key, after the chain and the address
+CONSTANTS = {"eth_chainId": "0x1", "eth_getCode": "0x", "eth_getLogs": [], "eth_call": "0x" + "00" * 32}
 # A child of this process would inherit its peak of memory.
 WITH_MEMORY = ("python -c 'import resource as r, subprocess as s, sys; s.run(sys.argv[1:], check=True); "
                "print(r.getrusage(r.RUSAGE_CHILDREN).ru_maxrss, file=sys.stderr)'")
@@ -39,13 +40,12 @@ class MinedLog(JSONServer):
                     "effectiveGasPrice": hex(GAS_PRICE), "logs": []}
         if method == "eth_getBlockByNumber":
             block = len(self.transfers) // PER_BLOCK + 1 if parameters[0] == "finalized" else int(parameters[0], 16)
-            return {"number": hex(block), "timestamp": hex(self.start - (block == 0))}
-        if method == "eth_chainId":
-            return "0x1"
+            return {"number": hex(block), "timestamp": hex(self.start - (block == 0)), "transactions": []}
+        if method in CONSTANTS:
+            return CONSTANTS[method]
         mined = min(len(self.transfers), PER_BLOCK * int(parameters[1], 16))
         cost = int(TRANSACTION["value"]) + TRANSACTION["gas"] * GAS_PRICE
-        return {"eth_getTransactionCount": hex(mined + 1), "eth_getBalance": hex(OPENING - mined * cost),
-                "eth_getCode": "0x"}[method]
+        return {"eth_getTransactionCount": hex(mined + 1), "eth_getBalance": hex(OPENING - mined * cost)}[method]
 
     def answer(self, _method: str, _path: str, _headers: object, body: bytes) -> tuple[int, bytes]:
         call = json.loads(body)
@@ -57,8 +57,8 @@ def reconcile(payouts: Payouts) -> tuple[float, float]:
     """Seconds and megabytes, with the log from the gateway and with both statements."""
     with MinedLog(pathlib.Path(payouts.instance.settings["AUDIT_FILE"])).running() as node:
         began = time.perf_counter()
-        ran = payouts.trial.run(payouts.instance.url,
-                                f"{WITH_MEMORY} renclave audit reconcile --node 1={node.url} --statement month")
+        command = f"renclave audit reconcile --node 1={node.url} --from-block 1=1 --statement month"
+        ran = payouts.trial.run(payouts.instance.url, f"{WITH_MEMORY} {command}")
         seconds = time.perf_counter() - began
     if (payouts.trial.home / "month.csv").read_text().count(",paid,") != payouts.transfers:
         raise Failure("the statement lacks payments")

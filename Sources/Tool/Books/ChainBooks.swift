@@ -64,9 +64,27 @@ struct ChainBooks: Sendable {
             if cause == .unlogged { report(unlogged: execution, covered: covered, &doubts) }
             causes.append(cause)
         }
-        for finding in history.findings { report(finding.kind, finding.sentence) }
-        addLedger(of: history, isCovered: covered.upperBound >= history.closing.block.time)
+        let isCovered = covered.upperBound >= history.closing.block.time
+        for finding in history.findings {
+            report(finding.kind == .unexplained && !isCovered ? .interrupted : finding.kind, finding.sentence)
+        }
+        addLedger(of: history, isCovered: isCovered && !history.hasLaterBalances)
         self.history = history
+    }
+
+    /// Reports the addresses that sent transactions before their check began, if the log has none with those nonces.
+    ///
+    /// - Parameter known: the addresses that an earlier run has checked.
+    mutating func reportEarlierNonces(besides known: Set<String>) {
+        let earlier = (history?.opening.nonces ?? [:]).filter { $0.value > 0 && !known.contains($0.key) }
+        for (address, count) in earlier.sorted(by: { $0.key < $1.key }) {
+            let lacking = log.countOfLacking(0..<count, of: address)
+            guard lacking > 0 else { continue }
+            report(
+                .doubtful,
+                "Before the check begins, \(name(of: address)) used \(lacking) nonces that the log lacks. For an "
+                    + "imported key, say where to start with --since.")
+        }
     }
 
     // MARK: Transactions
@@ -131,13 +149,15 @@ struct ChainBooks: Sendable {
     ) -> (Finding.Kind, String) {
         let time = execution.time ?? 0
         if time > covered.upperBound { return (.interrupted, "The logs at hand may not reach that time.") }
-        if time < covered.lowerBound - covered.lowerBound % 1000 { return (.uncheckable, "The logs begin later.") }
+        if time < covered.lowerBound - covered.lowerBound % 1000 {
+            return (.doubtful, "The logs don't go back far enough. Unless you have archived a file, they were erased.")
+        }
         if let signer = execution.signer {
             guard execution.fee == .zero, doubts.unnamed[signer, default: 0] > 0 else {
                 return (.unexplained, "The log doesn't have it: the key was used elsewhere, or the log was cut.")
             }
             doubts.unnamed[signer, default: 0] -= 1
-            return (.uncheckable, "The log has a transaction whose fee another key pays, but not its ID.")
+            return (.doubtful, "The log has a transaction whose fee another key pays, but not its ID.")
         }
         var allowances = doubts.allowances
         for flow in flows {
@@ -151,7 +171,7 @@ struct ChainBooks: Sendable {
             allowances[holding] = left.reduced(by: flow.amount)
         }
         doubts.allowances = allowances
-        return (.uncheckable, "The log has an allowance that is large enough, but the event doesn't name its spender.")
+        return (.doubtful, "The log has an allowance that is large enough, but the event doesn't name its spender.")
     }
 
     // MARK: Balances

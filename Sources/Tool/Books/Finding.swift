@@ -10,6 +10,8 @@ package struct Finding: Equatable, Sendable {
         case unexplained
         /// It wasn't checked, and a later run may succeed.
         case interrupted
+        /// Money may have left without a signature, and only a person can tell.
+        case doubtful
         /// It wasn't checked, and no later run can do better.
         case uncheckable
     }
@@ -26,6 +28,9 @@ package struct Finding: Equatable, Sendable {
         self.chain = chain
         self.transaction = transaction
     }
+
+    /// Whether the next run may leave it behind.
+    func isSettled(acknowledged: Bool) -> Bool { kind == .uncheckable || kind != .interrupted && acknowledged }
 
     /// For people.
     package var line: String { "\(kind == .unexplained ? "UNEXPLAINED" : "NOT CHECKED"): \(sentence)" }

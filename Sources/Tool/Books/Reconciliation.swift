@@ -23,6 +23,8 @@ package struct Reconciliation: Sendable {
         package var until: Int64?
         package var firstBlocks: [ChainName: Int64] = [:]
         package var checkpoint: Checkpoint?
+        /// Whether to report again what earlier runs have found in the logs.
+        package var repeatsFindings = false
 
         package init() {}
     }
@@ -42,7 +44,14 @@ package struct Reconciliation: Sendable {
         let finalized: Result<BlockMark, ChainReader.Failure>
     }
 
+    /// Chains such as Ethereum and its usual rollups finalize in less than half an hour.
+    private static let longestFinality: Int64 = 2 * 3_600_000
+    /// How long a transaction from a missing file is expected to wait for its block.
+    private static let longestPending: Int64 = 3_600_000
+
     let terms: Terms
+    /// Whether a log begins in the middle, because its earlier file is missing.
+    package var lacksEarlierFile = false
     /// The caller adds each verified entry.
     package var log = LoggedBooks()
     /// The verified versions of the rules, by their SHA-256.
@@ -86,9 +95,12 @@ package struct Reconciliation: Sendable {
 
     /// The most serious first.
     package var findings: [Finding] {
-        let new = ownFindings.filter { terms.checkpoint?.reported.contains($0.sentence) != true }
-        let all = chains.flatMap(\.findings) + new
+        let all = chains.flatMap(\.findings) + (terms.repeatsFindings ? ownFindings : newFindings)
         return all.filter { $0.kind == .unexplained } + all.filter { $0.kind != .unexplained }
+    }
+
+    private var newFindings: [Finding] {
+        ownFindings.filter { terms.checkpoint?.reported.contains($0.sentence) != true }
     }
 
     /// Adds a finding about the logs or the rules.
@@ -107,10 +119,11 @@ package struct Reconciliation: Sendable {
     /// Reads the chains, and compares them with the logs.
     package mutating func run(withLogsUntil reach: Reach) async {
         guard let span = log.span else { return report(Finding(.interrupted, "The audit log has no entries.")) }
+        let first = span.lowerBound + (lacksEarlierFile ? Self.longestPending : 0)
         let covered: ClosedRange<Int64> =
             switch reach {
-            case .present: span.lowerBound...Int64.max
-            case .lastEntry: span
+            case .present: first...Int64.max
+            case .lastEntry: min(first, span.upperBound)...span.upperBound
             case .unknown: 0...0
             }
         let since = terms.since ?? span.lowerBound
@@ -146,11 +159,27 @@ package struct Reconciliation: Sendable {
         case .success(let history): books.reconcile(history, covered: covered, used: earlier?.usedAuthorizations ?? [])
         case .failure(let failure): books.report(.interrupted, failure.sentence)
         }
-        if let until = terms.until, let finalized = try? source.finalized.get(), finalized.time < until {
-            books.report(
-                .interrupted, "The blocks after \(Moment(milliseconds: finalized.time).text) aren't final yet.")
+        if earlier != nil || terms.since == nil && terms.firstBlocks[chain] == nil {
+            books.reportEarlierNonces(besides: Set(remembered.map(\.0)))
+        }
+        if let finalized = try? source.finalized.get() {
+            reportReach(of: finalized, in: &books, isFirst: earlier == nil)
         }
         return books
+    }
+
+    /// A period without blocks, or a node that has stopped, must not look clean.
+    private func reportReach(of finalized: BlockMark, in books: inout ChainBooks, isFirst: Bool) {
+        let sentence = "The blocks after \(Moment(milliseconds: finalized.time).text) aren't final yet."
+        let startsLater =
+            terms.firstBlocks[books.chain].map { $0 > finalized.number } ?? (terms.since ?? 0 > finalized.time)
+        if isFirst && startsLater {
+            books.report(.interrupted, "The stated start is after the last finalized block, \(finalized.number).")
+        } else if terms.until ?? 0 > finalized.time {
+            books.report(.interrupted, sentence)
+        } else if terms.until == nil, Moment.now.milliseconds - finalized.time > Self.longestFinality {
+            books.report(.uncheckable, "\(sentence) Check whether the node has stopped.")
+        }
     }
 
     /// By their contracts. Later rules win over earlier ones, and the rules over the log and the tool's own table.
@@ -172,15 +201,18 @@ package struct Reconciliation: Sendable {
         return units
     }
 
+    /// A key can be used elsewhere at any time, so a chain needs a node however old its last signature is.
     private mutating func reportChainsWithoutNode() {
         let served = Set(sources.map { LoggedBooks.key(of: $0.chain) })
-        for (key, time) in log.lastSignatures.sorted(by: { $0.key < $1.key })
-        where !served.contains(key) && time >= period.lowerBound {
-            let sentence =
-                ChainName(key).map { "\($0) has signatures in the log, but no node. Add --node \($0.word)=URL." }
-                ?? "The log has signatures for \(key), the last at \(Moment(milliseconds: time).text). Only EVM chains, "
-                + "Solana and Tron are compared."
-            report(Finding(ChainName(key) == nil ? .uncheckable : .interrupted, sentence))
+        let watched = (terms.checkpoint?.chains ?? [:]).keys.compactMap { ChainName($0).map(LoggedBooks.key) }
+        for key in Set(log.lastSignatures.keys).union(watched).subtracting(served).sorted() {
+            if let chain = ChainName(key) {
+                let sentence = "Your wallets were used on \(chain), which has no node. Add --node \(chain.word)=URL."
+                report(Finding(.doubtful, sentence, chain: chain.word))
+            } else if let time = log.lastSignatures[key], time >= period.lowerBound {
+                let fact = "The log has signatures for \(key), the last at \(Moment(milliseconds: time).text)."
+                report(Finding(.uncheckable, "\(fact) Only EVM chains, Solana and Tron are compared."))
+            }
         }
     }
 
@@ -205,13 +237,13 @@ package struct Reconciliation: Sendable {
 
     /// A chain stays where it was while it has a finding that someone must look at, or that a later run may settle.
     ///
-    /// - Parameter acknowledges: whether a person has looked at what is unexplained.
+    /// - Parameter acknowledges: whether a person has looked at what is unexplained or doubtful.
     package func checkpoint(acknowledging acknowledges: Bool) -> Checkpoint? {
         guard var next = terms.checkpoint else { return nil }
-        func isSettled(_ finding: Finding) -> Bool {
-            finding.kind == .uncheckable || finding.kind == .unexplained && acknowledges
-        }
+        func isSettled(_ finding: Finding) -> Bool { finding.isSettled(acknowledged: acknowledges) }
         next.reported.formUnion(ownFindings.filter(isSettled).map(\.sentence))
+        // Without all logs and rules, addresses can be missing on every chain.
+        guard newFindings.allSatisfy({ isSettled($0) || $0.chain != nil }) else { return next }
         for books in chains where books.findings.allSatisfy(isSettled) {
             guard let closing = books.history?.closing else { continue }
             next.chains[books.chain.word] = Checkpoint.Chain(

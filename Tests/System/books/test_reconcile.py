@@ -8,16 +8,18 @@ import json
 import re
 import shutil
 
-from calls import entries
+from bookkeeping import Business
+from calls import entries, payment
 from eth_abi import encode
 from eth_account import Account
 from eth_utils import keccak
 from evm import DOLLAR, parts, typed
 from evm_chain import CHAIN_ID
-from fleet_faults import log_of
+from fleet_faults import BudgetFleet, log_of, lose_disk
 from geth_pool import Refusal
 from http_double import JSONServer
 from instances import ROOT, Instance, ask, find_executables, wait_until
+from ledgers import EVM, Solana, Tron
 from payer import TOKEN, call_data, raising
 
 THIEF = b"\6" * 32
@@ -150,6 +152,101 @@ def test_a_node_that_prunes_is_down_or_is_on_another_chain_gives_not_checked(bus
     assert [row["outcome"] for row in business.statement("month")] == ["not_checked"]
 
 
+def test_a_theft_before_an_erased_log_is_reported_until_it_is_acknowledged(on_evm):
+    ledger, instance, hourly = on_evm.ledger, on_evm.instance, "--state state.json"
+    fund(on_evm)
+    on_evm.reconcile(hourly)
+    stolen = ledger.pay(on_evm.export(), ledger.address_of(THIEF), DOLLAR)
+    for block in ledger.node.chain.blocks:
+        block.time -= 60
+    lose_disk(instance)
+    instance.start()
+    instance.wait()
+    on_evm.trial.unlock(instance)
+    on_evm.members.load_file(instance)
+    assert "used 1 nonces that the log lacks" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    for more in "", "--acknowledge":
+        assert found(on_evm.reconcile(f"{hourly} {more}", 3), "not_checked") == [stolen]
+    on_evm.reconcile(hourly)
+
+
+def test_hourly_runs_skip_no_blocks_while_wallets_or_nodes_are_missing(on_evm, stack):
+    ledger, instance, hourly = on_evm.ledger, on_evm.instance, "--state state.json"
+    fund(on_evm)
+    stolen = ledger.pay(on_evm.export(), ledger.address_of(THIEF), DOLLAR)
+    instance.kill(*instance.processes)
+    instance.start()
+    instance.wait()
+    on_evm.reconcile(hourly, 3)
+    on_evm.trial.unlock(instance)
+    on_evm.members.load_file(instance)
+    assert found(on_evm.reconcile(f"{hourly} --acknowledge", 1)) == [stolen]
+    other = Solana(stack).node.url
+    for _ in range(2):
+        assert "has no node" in on_evm.run(f"renclave audit reconcile --node solana={other} {hourly}", 3).stdout
+    late = on_evm.reconcile(f"{hourly} --address {ledger.name}={ledger.address_of(ledger.CUSTOMER)}", 3)
+    assert "used 2 nonces that the log lacks" in found(late, "not_checked")[0]
+
+
+def test_a_stopped_node_a_start_in_the_future_and_silently_pruned_events_are_not_clean(on_evm):
+    ledger = on_evm.ledger
+    ledger.deposit(on_evm.ann, dollars=1)
+    for start in "--since 2099-01-01", f"--from-block {ledger.name}=250000000":
+        assert "stated start is after" in found(on_evm.reconcile(start, 3), "not_checked")[0]
+    ledger.prune()
+    assert "receipts of block 1" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    for block in ledger.node.chain.blocks:
+        block.time -= 86400
+    assert "whether the node has stopped" in on_evm.run(f"renclave audit reconcile {on_evm.node}", 3).stdout
+
+
+def test_a_node_without_old_states_still_shows_a_theft(on_evm):
+    ledger, node = on_evm.ledger, on_evm.ledger.node
+    fund(on_evm)
+    on_evm.reconcile("--state state.json")
+    ledger.pay(on_evm.export(), ledger.address_of(THIEF), 1, is_token=False)
+    node.pass_blocks(300)
+
+    def recent(parameters):
+        if int(parameters[1], 16) < node.chain.head.number - 128:
+            raise Refusal("historical state is not available")
+        return node.honest("eth_getTransactionCount", parameters)
+
+    node.faults["eth_getTransactionCount"] = recent
+    assert "used 1 nonces that the log lacks" in found(on_evm.reconcile("--state state.json", 1))[0]
+
+
+def test_lamports_that_a_stranger_sends_to_a_token_account_change_nothing(trial, instance, stack):
+    business = Business(trial, instance, ledger := Solana(stack))
+    fund(business)
+    ledger.pay(ledger.CUSTOMER, str(ledger.chain.token_account(business.hot)), 1, is_token=False)
+    assert business.reconcile()["result"] == "clean"
+
+
+def test_a_payment_on_tron_during_the_check_is_no_theft(trial, instance, stack):
+    business, path = Business(trial, instance, ledger := Tron(stack)), "walletsolidity/getaccount"
+    fund(business)
+    business.run(f"renclave audit reconcile {business.node} --state state.json || true")
+    business.reconcile("--state state.json")
+
+    def after_a_payment(request):
+        del ledger.node.faults[path]
+        ledger.submit(business.sign(2))
+        ledger.finalize()
+        return ledger.node.honest(path, request)
+
+    ledger.node.faults[path] = after_a_payment
+    business.reconcile("--state state.json", 3)
+    assert business.reconcile("--state state.json")["result"] == "clean"
+
+
+def test_the_evidence_of_a_fleet_can_be_read_again(trial, stack):
+    fleet, node = BudgetFleet(trial, stack, 2), EVM(stack).node.url
+    fleet.members.caller(fleet.instances[0]).call("/sign", **payment())
+    trial.run(fleet.instances[0].url, f"renclave audit reconcile --node {CHAIN_ID}={node} --evidence audit || true")
+    assert "of 2 runs" in trial.run("", f"{VERIFY} audit && renclave audit verify audit/logs/*").stdout
+
+
 def relay(business, method, fields, signature):
     """The customer sends a signed message to the token. Return the transaction's ID."""
     ledger, types = business.ledger, [*fields.split(","), "uint8", "bytes32", "bytes32"]
@@ -249,6 +346,7 @@ def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change
     said, home = on_evm.run(f"{VERIFY} audit").stdout, on_evm.trial.home
     assert said.count('approved by ["alice", "bob"]') == 2 and "with 1 signatures" in said
     assert (home / "audit/statement.html").exists()
+    on_evm.reconcile(f"audit/logs/* --rules audit/rules/*.json --manifest audit/manifests/* --from-block {CHAIN_ID}=1")
     assert "already has evidence" in on_evm.run(f"renclave audit reconcile {on_evm.node} --evidence audit", 1).stderr
 
     def without_line(text):
@@ -256,8 +354,8 @@ def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change
         return "".join(lines[:2] + lines[3:])
 
     for words, pattern, change in (
-            ("was changed", "audit.jsonl", lambda text: text.replace('"amount":"9000000"', '"amount":"1"')),
-            ("lacks entries", "audit.jsonl", without_line),
+            ("was changed", "logs/*", lambda text: text.replace('"amount":"9000000"', '"amount":"1"')),
+            ("lacks entries", "logs/*", without_line),
             ("lacks the approvals", "rules/*", lambda text: text.replace("1000 USD", "9000 USD")),
             ("another manifest", "manifests/*", lambda text: text.replace('"nonce":"', '"nonce":"9')),
             ("lacks rules", "rules/*", None)):

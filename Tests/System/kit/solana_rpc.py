@@ -217,8 +217,10 @@ class View:
             "loadedAddresses": {"writable": [], "readonly": []}}
         for prefix, accounts in ("pre", mined.before), ("post", mined.after):
             meta[f"{prefix}Balances"] = [each.lamports if each else 0 for each in accounts]
-            meta[f"{prefix}TokenBalances"] = [self._token_balance(each) | {"accountIndex": index}
-                                              for index, each in enumerate(accounts) if is_token_account(each)]
+            # Agave records them only if a token program is among the keys.
+            meta[f"{prefix}TokenBalances"] = [
+                self._token_balance(each) | {"accountIndex": index} for index, each in enumerate(accounts)
+                if is_token_account(each) and each.owner in mined.transaction.message.account_keys]
         return {"slot": mined.block.slot, "blockTime": int(mined.block.time), "meta": meta,
                 "transaction": encoded(bytes(mined.transaction))} | ({"version": version} if knows_versions else {})
 

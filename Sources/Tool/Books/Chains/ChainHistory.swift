@@ -124,6 +124,8 @@ struct ChainHistory: Sendable {
     var executions: [Execution] = []
     /// Whether nodes can't list the coins that arrive, so that only the balances tell their sum.
     var derivesIncomingCoins = true
+    /// Whether its balances come from blocks that can have payments which were signed after the check began.
+    var hasLaterBalances = false
     var findings: [Finding] = []
 }
 

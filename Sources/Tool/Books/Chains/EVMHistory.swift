@@ -10,6 +10,8 @@ import TextFormats
 struct EVMHistory: HistoryReader {
     /// Finding the transaction of a nonce takes a bisection. The others of an address are only counted.
     private static let mostSearches = 20
+    /// How many blocks may be empty before the first receipt.
+    private static let mostProbes: Int64 = 32
 
     let node: ChainReader
 
@@ -18,13 +20,23 @@ struct EVMHistory: HistoryReader {
     func history(of scope: ChainScope) async throws -> ChainHistory {
         let (before, last) = try await scope.blocks(at: block)
         var history = try await ChainHistory(
-            opening: state(at: before, of: scope, known: scope.earlier), closing: state(at: last, of: scope, known: nil)
-        )
+            opening: openingState(at: before, of: scope), closing: state(at: last, of: scope, known: nil))
         let events = TransferEvents(scope: scope) { try await node.call("eth_getLogs", $0) }
         var executions = try await loggedExecutions(in: history, events)
         let usedNonces = Dictionary(grouping: executions, by: \.signer).mapValues { Set($0.compactMap(\.nonce)) }
         for address in scope.addresses.sorted() {
-            executions += try await unlogged(of: address, besides: usedNonces[address] ?? [], &history, events)
+            do {
+                executions += try await unlogged(of: address, besides: usedNonces[address] ?? [], &history, events)
+            } catch {
+                // The search needs old states, but the nonces alone are proof.
+                let lacking = scope.log.countOfLacking(try nonces(of: address, in: history), of: address)
+                guard lacking > 0, !scope.log.delegators.contains(address) else { throw error }
+                history.findings.append(
+                    Finding(
+                        .unexplained,
+                        "\(address) has used \(lacking) nonces that the log lacks. An archive node can name their "
+                            + "transactions."))
+            }
         }
         history.findings += try await delegations(of: scope, at: Set([before.number, last.number]))
         var merger = EventMerger(consume executions)
@@ -32,6 +44,7 @@ struct EVMHistory: HistoryReader {
             merger.add($0, id: "0x" + Hex.encode($0.transaction))
         }
         try merger.requireAllEvents()
+        try await requireReceipts(after: before.number, through: last.number)
         history.executions = (consume merger).executions
         try await history.addTimes(block)
         return history
@@ -58,6 +71,28 @@ struct EVMHistory: HistoryReader {
 
     private func nonce(of address: String, at block: Int64) async throws -> Int64 {
         try await required("eth_getTransactionCount", address, at: block).whole()
+    }
+
+    /// A node can leave out the events of pruned blocks without an error. So it must have the period's first receipt.
+    private func requireReceipts(after first: Int64, through last: Int64) async throws {
+        for number in stride(from: first + 1, through: min(last, first + Self.mostProbes), by: 1) {
+            let missing = ChainReader.Failure.lacks("the transactions and receipts of block \(number)")
+            guard let block = try await node.call("eth_getBlockByNumber", .quantity(number), false) else {
+                throw missing
+            }
+            guard let id = try block.object().required("transactions").list().first?.string() else { continue }
+            guard try await node.call("eth_getTransactionReceipt", .string(id)) != nil else { throw missing }
+            return
+        }
+    }
+
+    private func openingState(at block: BlockMark, of scope: ChainScope) async throws -> ChainState {
+        do {
+            return try await state(at: block, of: scope, known: scope.earlier)
+        } catch let failure as ChainReader.Failure {
+            throw ChainReader.Failure(
+                "\(failure.sentence) The balances of block \(block.number) may need an archive node.")
+        }
     }
 
     /// - Parameter known: spares the node old states, which only an archive has.
@@ -154,7 +189,7 @@ struct EVMHistory: HistoryReader {
             let isLogged = events.scope.log.delegators.contains(address)
             history.findings.append(
                 Finding(
-                    isLogged ? .uncheckable : .unexplained,
+                    isLogged ? .doubtful : .unexplained,
                     "In block \(block), an EIP-7702 authorization used the nonce \(nonce) of \(address). The log has "
                         + (isLogged ? "one, but not its nonce." : "none.")))
         }

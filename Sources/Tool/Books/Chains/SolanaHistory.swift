@@ -94,11 +94,12 @@ struct SolanaHistory: HistoryReader {
     ) throws -> (opening: Amount, closing: Amount) {
         var (balance, closing) = (present, present)
         for record in records {
-            guard let record, let change = record.changes.first(where: { $0.key == key }), change.after == balance
+            guard let record, let change = record.changes.first(where: { $0.key == key }),
+                change.after == balance || !change.isReported
             else {
                 throw ChainReader.Failure.lacks("all transactions of \(key)")
             }
-            balance = change.before
+            if change.isReported { balance = change.before }
             if period.endsBefore(record.execution) { closing = balance }
         }
         return (balance, closing)

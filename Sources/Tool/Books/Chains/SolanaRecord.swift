@@ -13,6 +13,8 @@ struct SolanaRecord: Sendable {
         let key: String
         var before = Amount.zero
         var after = Amount.zero
+        /// False for a token account in a transaction without a token program, whose balance nodes leave out.
+        var isReported = true
     }
 
     /// A change with the one whom it concerns.
@@ -37,7 +39,7 @@ struct SolanaRecord: Sendable {
         changes = coins.compactMap { posting in
             guard let holding = holdings[posting.party] else { return nil }
             return holding.asset == Flow.coin
-                ? posting.change : tokenChanges[posting.party] ?? Change(key: posting.party)
+                ? posting.change : tokenChanges[posting.party] ?? Change(key: posting.party, isReported: false)
         }
         var fee = try meta.required("fee").amount()
         let paysFee = scope.addresses.contains(keys[0])

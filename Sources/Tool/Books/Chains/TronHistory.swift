@@ -11,6 +11,8 @@ struct TronHistory: HistoryReader {
     /// A transaction refers to one of the last 65,536 blocks, so it can't be mined later than this after it is signed.
     private static let longestLife: Int64 = 3 * 86_400_000
     private static let mostReadings = 8
+    /// The newest block is at least this far ahead of the solidified one.
+    private static let solidDistance: Int64 = 18
 
     /// What an address holds after a solidified block.
     private struct Reading {
@@ -37,6 +39,7 @@ struct TronHistory: HistoryReader {
         let all = (consume merger).executions
         var history = ChainHistory(
             opening: scope.earlier ?? ChainState(block: before), closing: ChainState(block: last))
+        history.hasLaterBalances = newest > scope.finalized.number + Self.solidDistance
         let byAddress = Self.executionsByAddress(all)
         for (address, reading) in zip(addresses, readings) {
             let own = byAddress[address, default: []].map { all[$0] }.filter { $0.block <= reading.block }

@@ -87,7 +87,7 @@ struct BudgetUse: Sendable {
         let window = budget.window - min(budget.slot, 60_000)
         let all = spending.sorted { $0.time < $1.time }
         var (sum, oldest) = (WholeUnits.zero, 0)
-        var (excess, lacksLimit): (Finding?, Bool) = (nil, false)
+        var (excess, lastWithoutLimit): (Finding?, Int64?) = (nil, nil)
         for spent in all where spent.time < period.upperBound {
             sum = sum + spent.amount
             while all[oldest].time <= spent.time - window {
@@ -97,7 +97,7 @@ struct BudgetUse: Sendable {
             guard period.contains(spent.time) else { continue }
             let active = spent.rules.flatMap { versions[$0] }?.budgets.first { $0.identity == budget }
             record(spent, windowSum: sum, under: active)
-            lacksLimit = lacksLimit || active == nil
+            if active == nil { lastWithoutLimit = spent.time }
             if let active, sum > active.limit, !spent.amount.isZero, excess == nil {
                 excess = Finding(
                     .unexplained,
@@ -106,8 +106,13 @@ struct BudgetUse: Sendable {
                         + "grant from a cut log?")
             }
         }
-        let unknown = "The limit of the budget \(budget.name.quoted) is unknown, because its rules are not at hand."
-        findings = [excess, lacksLimit ? Finding(.uncheckable, unknown) : nil].compactMap(\.self)
+        let unknown = lastWithoutLimit.map {
+            Finding(
+                .uncheckable,
+                "The limit of the budget \(budget.name.quoted) at \(Moment(milliseconds: $0).text) is unknown, because "
+                    + "the logs lack the entry that loaded its rules, or those aren't at hand.")
+        }
+        findings = [excess, unknown].compactMap(\.self)
     }
 
     private mutating func record(_ spent: Governance.Spending, windowSum: WholeUnits, under active: Budget?) {

@@ -55,6 +55,12 @@ struct ChainLog: Sendable {
     /// The names of recipients and the units of tokens, by their addresses.
     var recipients: [String: String] = [:]
     var units: [String: Coin] = [:]
+
+    /// How many of these nonces no logged transaction has.
+    func countOfLacking(_ nonces: Range<Int64>, of address: String) -> Int {
+        let logged = transactions.lazy.filter { $0.payer == address }.compactMap(\.nonce).filter(nonces.contains)
+        return nonces.count - Set(logged).count
+    }
 }
 
 /// What a reconciliation needs of audit logs. It keeps little of each entry, because there can be millions.
@@ -104,7 +110,9 @@ package struct LoggedBooks: Sendable {
         guard kind != .message else { return }
         let movements = (earlierMovements + entry.movements).filter { $0.action != "fee" }
         let chain = shared(network == Network.ethereum.name ? entry.chainID ?? "0" : network)
-        if kind == .transaction { lastSignatures[chain] = max(lastSignatures[chain] ?? 0, event.time) }
+        if kind == .transaction || !movements.isEmpty && chain != "0" {
+            lastSignatures[chain] = max(lastSignatures[chain] ?? 0, event.time)
+        }
         guard Network(named: network)?.family.paysOwnWallets == true, let from = intent.text("from") else { return }
         let payer = shared(from)
         // A Safe has its own owners, and its own books.

@@ -80,7 +80,11 @@ extension ChainBooks {
         case .unlogged: break
         }
         // A failed payment shows what it was meant to move.
-        let flows = execution.succeeded ? execution.flows : logged?.flows ?? []
+        var flows = execution.succeeded ? execution.flows : logged?.flows ?? []
+        // The fee goes with the first row, which must be from its payer.
+        if execution.fee != .zero, flows.first?.from != execution.signer {
+            flows = Self.orNothing([], from: execution.signer) + flows
+        }
         return Self.orNothing(flows, from: execution.signer).enumerated().map { place, flow in
             var kind = isOwn(flow.to) ? StatementRow.Kind.ownTransfer : .payment
             if !isOwn(flow.from) { kind = .incoming } else if cause == .unlogged { kind = .unlogged }

@@ -67,7 +67,12 @@ extension AuditLogReader {
             let first = check.hasUnstartedRun ? nil : start.last?.entry
             guard first.map(entries.hasCopy(before:)) != true else { continue }
             let isOfCopy = first.map { entries.hasCopy(ofRun: $0.receipt.run) } ?? false
-            for line in start { try take(AuditLine(entry: nil, flaw: line.flaw, hint: line.hint, isOfCopy: isOfCopy)) }
+            for line in start {
+                try take(
+                    AuditLine(
+                        entry: nil, flaw: line.flaw, hint: line.hint, isOfCopy: isOfCopy,
+                        lacksEarlierFile: line.lacksEarlierFile))
+            }
         }
         let missing = logs.missing.map(\.sentence)
         return LogGaps(missing: missing, losses: entries.gaps, lateLogs: Self.lateLogs(beginnings))

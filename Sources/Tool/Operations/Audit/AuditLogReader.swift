@@ -88,7 +88,7 @@ package struct AuditLine {
     /// Whether its flaw is in a gateway's copy of a peer's log, or is that such a copy ends too early.
     package var isOfCopy = false
     /// Whether its flaw would vanish if an earlier file were read first.
-    var lacksEarlierFile = false
+    package var lacksEarlierFile = false
 }
 
 extension GatewayClient {

@@ -51,7 +51,7 @@ struct AuditReconcileCommand: ToolCommand {
             valueName: "url"))
     var notify: String?
 
-    @Flag(help: "With --state: move on, although something is unexplained. Otherwise each run reports it again.")
+    @Flag(help: "With --state: accept what this run finds, and move on. Otherwise each run reports it again.")
     var acknowledge = false
 
     @Flag(help: "Print one JSON object: result, findings, and chains with their balances.")
@@ -66,7 +66,8 @@ struct AuditReconcileCommand: ToolCommand {
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         guard !nodes.isEmpty else { throw CommandFailure.misuse("Add --node CHAIN=URL for each chain.") }
         let chat = try chat(in: session)
-        let terms = try scope.terms(quorumKey: manifest.quorumKey.fingerprint, in: session)
+        var terms = try scope.terms(quorumKey: manifest.quorumKey.fingerprint, in: session)
+        terms.repeatsFindings = evidence != nil
         let folder = try evidence.map { try EvidenceFolder($0, manifests: manifests) }
         var result = await Reconciliation(terms, nodes: nodes)
         try scope.addAddresses(to: &result)

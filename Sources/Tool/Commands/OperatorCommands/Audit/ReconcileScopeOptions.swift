@@ -33,7 +33,8 @@ struct ReconcileScopeOptions: ParsableArguments {
     var address: [String] = []
 
     @Option(
-        help: ArgumentHelp("A version of the rules, beside its FILE.approvals. Repeat it for more.", valueName: "file"),
+        parsing: .upToNextOption,
+        help: ArgumentHelp("Versions of the rules, each beside its FILE.approvals.", valueName: "file"),
         completion: .file())
     var rules: [String] = []
 

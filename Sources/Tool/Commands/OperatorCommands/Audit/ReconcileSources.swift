@@ -59,6 +59,7 @@ struct ReconcileSources {
     private func addEntries(to result: inout Reconciliation) async throws -> Reconciliation.Reach {
         let (_, gaps) = try await log.read(in: session) { line in
             if let flaw = line.flaw {
+                if line.lacksEarlierFile { result.lacksEarlierFile = true }
                 let mayBeHarmless = line.hint != nil || line.isOfCopy
                 result.report(Finding(mayBeHarmless ? .uncheckable : .unexplained, flaw.sentence))
             }
