@@ -9,6 +9,7 @@ import pytest
 from bookkeeping import PAYOUTS
 from calls import entries
 from evm import DOLLAR
+from geth_pool import NO_FUNDS, Refusal
 from instances import wait_until
 from run_length import run_length
 from signer_process import running_signer
@@ -38,6 +39,8 @@ def test_a_rule_pays_an_own_wallet_only_if_the_request_names_it_and_it_has_that_
             assert words in deposit.refuses(reason, "/sign", **fields)["error"]
     shown = deposit.call("/sign", dry_run=True, **request(business.hot, to_wallet=hot))["words"]
     assert f'Own wallet: {business.hot} is your wallet "hot"' in shown
+    business.trial.write("request.json", deposit.source | request(business.hot, to_wallet=hot))
+    business.run("renclave rules check rules.json request.json --caller payouts")
     top_up = ledger.unsigned(business.hot, business.deposit_address(2), 1000, is_token=False)
     business.wallet.call("/sign", chain=ledger.network, transaction=top_up, to_wallet=other)
     assert entries(business.instance)[-1]["to_wallet"].items() >= (other | {"address": business.deposit_address(2)}).items()
@@ -81,6 +84,32 @@ def test_a_sweep_that_is_killed_after_each_broadcast_pays_each_step_once(busines
     ledger.node.mine = ledger.node.pass_blocks = lambda *_: None
     assert states(business.sweep("--data 1")) == {"1": "swept_before"}
     assert [*map(ledger.dollars, (deposit, business.hot))] == [DOLLAR, 250 * DOLLAR]
+
+
+def test_a_sweep_to_the_wrong_wallet_is_named_and_can_be_cancelled(on_evm):
+    ledger, deposit = on_evm.ledger, on_evm.deposit_address(1)
+    on_evm.run("renclave rules add wallet --name cold --type cold --data 1 --rule 'daily payments'")
+    on_evm.change_rules()
+    ledger.deposit(deposit, dollars=250, coins=1)
+    on_evm.run(on_evm.sweep_command("--data 1").replace("--to hot", "--to cold"), 1)
+    hint = on_evm.sweep("--data 1", code=1)["1"]["error"].partition("cancel it with: ")[2]
+    on_evm.run(f"{hint.replace('URL', ledger.node.url)} {PAYOUTS} --yes")
+    assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and ledger.dollars(on_evm.hot) == 250 * DOLLAR
+
+
+def test_a_move_that_the_node_refuses_for_a_data_fee_is_topped_up_by_the_next_run(on_evm):
+    ledger, pool = on_evm.ledger, on_evm.ledger.node.pool
+    ledger.deposit(on_evm.hot, coins=1)
+    ledger.deposit(on_evm.deposit_address(1), dollars=250)
+
+    def with_data_fee(transaction):
+        if pool.chain.balance(transaction.sender) < transaction.cost + 70 * 10**12:
+            raise Refusal(NO_FUNDS)
+
+    pool._require_funds = with_data_fee
+    assert "Run the command again" in on_evm.sweep("--data 1", code=1)["1"]["error"]
+    result = on_evm.sweep("--data 1")["1"]
+    assert result["top_up"]["id"].endswith(":gas2") and ledger.dollars(on_evm.hot) == 250 * DOLLAR
 
 
 @pytest.mark.random

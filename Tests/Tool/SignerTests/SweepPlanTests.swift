@@ -46,6 +46,16 @@ struct SweepPlanTests {
                 == .stop(.topUpNotPaid))
     }
 
+    @Test("a recorded move that lacks its fee gets one more top-up, and a coin's stops")
+    func lacking() {
+        let (move, first) = (recorded(.lacksCoins), recorded(.mined, isFinal: true))
+        #expect(step(coins: 40) { ($0.move, $0.topUp) = (move, first) } == .topUp(Amount(85), isNew: true))
+        #expect(step(coins: 125) { ($0.move, $0.topUp) = (move, first) } == .topUp(Amount(125), isNew: true))
+        #expect(step(coins: 40) { ($0.move, $0.topUp) = (move, recorded(.mined)) } == .wait)
+        #expect(step(coins: 250) { ($0.move, $0.topUp, $0.hasToppedUpForMove) = (move, first, true) } == .wait)
+        #expect(step(isCoin: true, coins: 100) { $0.move = move } == .stop(.moveNotPaid))
+    }
+
     @Test("no second top-up is paid before the first is final, nor in the same run")
     func secondTopUp() {
         for stage in [SweepPlan.Recorded.Stage.underWay, .mined, .ended] {

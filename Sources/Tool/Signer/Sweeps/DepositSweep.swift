@@ -56,7 +56,7 @@ struct DepositSweep: Sendable {
                 }
             }
         } catch let refusal as SignerRefusal {
-            fail(refusal.sentence, hint: refusal.hint, needsConfirmation: refusal.needsConfirmation)
+            fail(refusal.sentence, hint: hint(for: refusal), needsConfirmation: refusal.needsConfirmation)
         } catch let failure as CommandFailure {
             fail(failure.sentence, hint: nil, needsConfirmation: false)
         } catch {
@@ -78,8 +78,12 @@ struct DepositSweep: Sendable {
     private mutating func readJournal() async throws {
         if number == nil { number = try await currentNumber() }
         result.move = try await route.mover.find(moveID)
+        if let to = result.move?.json.text("to"), route.names.chain.address(written: to) != route.destination {
+            throw CommandFailure.failed(
+                "An earlier sweep of it, to \(to.quoted), isn't final. Repeat that one.\(wayToCancel)")
+        }
         plan.move = try result.move.map { try Self.recorded($0, in: route.asset) }
-        guard !plan.isCoin, plan.move.map({ $0.stage == .needsRequest }) ?? true else { return }
+        guard !plan.isCoin, plan.move.map({ [.needsRequest, .lacksCoins].contains($0.stage) }) ?? true else { return }
         while try await route.funder.find(topUpID(topUpCount + 1)) != nil { topUpCount += 1 }
         result.topUp = topUpCount == 0 ? nil : try await route.funder.find(topUpID(topUpCount))
         plan.topUp = try result.topUp.map { try Self.recorded($0, in: route.names.coin) }
@@ -98,23 +102,29 @@ struct DepositSweep: Sendable {
         for _ in 0..<Self.mostSurveys where try await route.mover.show(moveID(known)).isFinal == false {
             guard try await route.chain.survey(payer) == .surveyed(isUpToDate: false) else { break }
         }
-        return try await route.mover.show(moveID(known)).isFinal ? known + 1 : known
+        return try await Self.isOver(route.mover.show(moveID(known))) ? known + 1 : known
     }
+
+    /// A payment that was cancelled before its signature becomes final only when the next one takes its nonce.
+    private static func isOver(_ payment: ReportedPayment) -> Bool { payment.isFinal || payment.state == .cancelled }
 
     private static func recorded(_ payment: ReportedPayment, in asset: Currency) throws -> SweepPlan.Recorded {
         let words = payment.json.text("amount")?.split(separator: " ") ?? []
         guard words.count == 2, words[1] == asset.symbol,
             let amount = Amount(String(words[0]), decimals: asset.decimals)
         else { throw CommandFailure.failed("The journal has another payment with the id of this sweep.") }
+        let lacksFunds = payment.json.text("explanation").flatMap(NodeRejection.init(message:)) == .insufficientFunds
         let stage: SweepPlan.Recorded.Stage =
             switch payment.state {
             case .mined: .mined
+            case .waiting where payment.goesOn && lacksFunds, .stuck where lacksFunds && !payment.hasExpiredTooOften:
+                .lacksCoins
             case .waiting: payment.goesOn ? .underWay : .needsRequest
             case .sent, .stuck: payment.hasExpiredTooOften ? .needsRequest : .underWay
             case .rejected: .needsRequest
             case .failed, .replaced, .cancelled, .outcomeUnknown: .ended
             }
-        return SweepPlan.Recorded(stage: stage, amount: amount, isFinal: payment.isFinal)
+        return SweepPlan.Recorded(stage: stage, amount: amount, isFinal: isOver(payment))
     }
 
     // MARK: The steps
@@ -141,6 +151,7 @@ struct DepositSweep: Sendable {
             throw CommandFailure.failed("It has too few coins for the fee. Name a wallet that pays them in --gas-from.")
         }
         plan.hasRequestedTopUp = true
+        plan.hasToppedUpForMove = plan.move != nil
         _ = try await route.funder.pay(
             topUpID(isNew ? topUpCount + 1 : topUpCount), route.names.coin.text(amount), to: result.address,
             of: .derived(type: route.order.seedType, data: result.data), from: source, on: route.names.chain)
@@ -163,6 +174,23 @@ struct DepositSweep: Sendable {
             case .moveNotPaid, .topUpNotPaid, .feeRose: .failed
             }
         if outcome == .feeRose { result.problem = "The fee has risen above the top-up. Run the command again." }
+        if outcome == .moveNotPaid, plan.move?.stage == .lacksCoins {
+            result.problem =
+                "Its recorded amount no longer leaves enough for the fee. Run the command again when fees "
+                + "are lower.\(wayToCancel)"
+        }
+    }
+
+    private var wayToCancel: String {
+        " Or cancel it with: renclave payments cancel \(moveID.shellWord) --type \(route.order.seedType.shellWord) "
+            + "--data \(result.data.shellWord) --node \(route.names.chain.word)=URL"
+    }
+
+    /// The signer advises to pay in parts, which a sweep can't do.
+    private func hint(for refusal: SignerRefusal) -> String? {
+        let neverFits = refusal.reason == "over_budget" && refusal.json.integer("retry_after_ms") == nil
+        return neverFits
+            ? "a deposit moves in full, so members must raise the limit with renclave rules budget" : refusal.hint
     }
 
     private mutating func fail(_ sentence: String, hint: String?, needsConfirmation: Bool) {

@@ -13,6 +13,8 @@ struct SweepPlan {
         enum Stage {
             /// It continues by itself.
             case underWay
+            /// It would continue by itself, but its wallet has too few coins for the fee.
+            case lacksCoins
             /// It is neither paid nor under way, but its id can be requested again.
             case needsRequest
             case mined
@@ -53,18 +55,23 @@ struct SweepPlan {
     /// A run requests each step once, so that it can't keep paying, or keep being refused.
     var hasRequestedMove = false
     var hasRequestedTopUp = false
+    /// Whether that top-up came after the move was in the journal.
+    var hasToppedUpForMove = false
 
     /// The step, if the journal alone decides it.
     var stepWithoutBalances: Step? {
         switch move?.stage {
         case .underWay: return .wait
+        case .lacksCoins: return isCoin ? .stop(.moveNotPaid) : isToppingUp ? .wait : nil
         case .mined: return .stop(.swept)
         case .ended: return .stop(.moveNotPaid)
         case .needsRequest, nil: break
         }
         if hasRequestedMove { return .stop(.moveNotPaid) }
-        return topUp?.stage == .underWay ? .wait : nil
+        return isToppingUp ? .wait : nil
     }
+
+    private var isToppingUp: Bool { topUp?.stage == .underWay || topUp?.stage == .lacksCoins }
 
     func isWorthSweeping(_ deposit: Amount) -> Bool { move != nil || deposit > .zero && deposit >= minimum }
 
@@ -81,7 +88,10 @@ struct SweepPlan {
             if let move { return .move(move.amount) }
             return deposit > withMargin ? .move(deposit.reduced(by: withMargin)) : .stop(.nothingToSweep)
         }
-        return coins >= reserve ? .move(move?.amount ?? deposit) : step(toAdd: withMargin.reduced(by: coins))
+        guard coins >= reserve else { return step(toAdd: withMargin.reduced(by: coins)) }
+        guard move?.stage == .lacksCoins else { return .move(move?.amount ?? deposit) }
+        // The node wants more than the estimate, such as a rollup's data fee. A top-up of this run may have cured that.
+        return hasToppedUpForMove ? .wait : step(toAdd: withMargin)
     }
 
     private func step(toAdd missing: Amount) -> Step {

@@ -64,6 +64,11 @@ struct RulesCheckCommand: ToolCommand {
         if let passphrase = try node.object()[WalletCalls.source.passphrase.name] {
             use.hasPassphrase = try CommandFailure.explaining { try !passphrase.utf8().isEmpty }
         }
+        if let named = try node.object()[WalletCalls.request.toWallet.name] {
+            use.ownRecipient = try file.rules.assumedRecipient(named, of: use)
+            session.output.remark(
+                "Note: This assumes that to_wallet has the first recipient's address. The enclave checks that.")
+        }
         var (rows, isPermitted) = (file.rules.screen(of: use, isWhole: true), false)
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
             let deciding = file.rules.rule(for: use, by: name)
@@ -87,6 +92,22 @@ struct RulesCheckCommand: ToolCommand {
         }
         try session.output.lines(LabelledLines(screen: rows).lines)
         return isPermitted ? .done : .failed
+    }
+}
+
+extension SigningRules {
+    /// The wallet of `to_wallet` as the first recipient, because only the enclave can derive its address.
+    fileprivate func assumedRecipient(_ named: JSONNode, of use: WalletUse) throws -> OwnRecipient? {
+        let wallet = try JSONNode(file: resolvingWallet(in: named.written), "to_wallet")
+        let (origin, identifier) = try CommandFailure.explaining {
+            let fields = try wallet.object()
+            let identifier = try fields["wallet_id"]?.hex()
+            guard identifier == nil else { return (WalletOrigin?.none, identifier) }
+            let (type, data) = try (fields.required("seed_type").string(), fields.required("seed_data").string())
+            return (WalletOrigin(type: type, data: data, strength: 256), nil)
+        }
+        guard let intent = use.intent, let paid = intent.transfers.first(where: { !$0.isFee }) else { return nil }
+        return OwnRecipient(origin: origin, walletID: identifier ?? [], address: paid.receiver.address, paidBy: intent)
     }
 }
 
