@@ -4,7 +4,8 @@
 
     python3 verify_evidence.py FOLDER
 
-It needs `cryptography` and `cbor2`, and shares no code with renclave. docs/internals/formats.md has the formulas.
+It needs Python 3.11, `cryptography` and `cbor2`, and shares no code with renclave.
+docs/internals/formats.md has the formulas.
 
 Everything is checked against the manifests in the folder. So have the members confirm the manifests' hashes, which the
 script prints. It can't tell whether the end of a log was cut off, or whether an instance's whole log was left out.
@@ -43,7 +44,7 @@ def require(condition: object, flaw: str) -> None:
 def is_signed(key: ec.EllipticCurvePublicKey, signature: bytes, message: bytes, digest: hashes.HashAlgorithm) -> bool:
     """The signature is r and s, side by side."""
     half = len(signature) // 2
-    encoded = utils.encode_dss_signature(int.from_bytes(signature[:half], "big"), int.from_bytes(signature[half:], "big"))
+    encoded = utils.encode_dss_signature(int.from_bytes(signature[:half]), int.from_bytes(signature[half:]))
     try:
         key.verify(encoded, message, ec.ECDSA(digest))
     except InvalidSignature:
@@ -100,7 +101,8 @@ def read_rules(folder: pathlib.Path, manifests: dict[bytes, dict]) -> dict[str, 
             names := approvers(digest, approvals, each)) >= int(each["manifestSet"]["threshold"])]
         require(enough, f"{file.name} lacks the approvals of enough members.")
         quorum_key = bytes.fromhex(next(iter(manifests.values()))["namespace"]["quorumKey"])
-        require(rules["quorum_key"].lower() == hashlib.sha256(quorum_key).hexdigest(), f"{file.name} is of another key.")
+        require(rules["quorum_key"].lower() == hashlib.sha256(quorum_key).hexdigest(),
+                f"{file.name} is of another key.")
         versions[digest.hex()] = rules
         print(f"Rules, version {rules['version']}: approved by {json.dumps(sorted(enough[0]))}")
     return versions
@@ -110,11 +112,12 @@ def check_certificates(document: dict, roots: bytes) -> x509.Certificate:
     """The chain leads from one of the manifest's roots to the document's own certificate, which is returned."""
     chain = [*map(x509.load_der_x509_certificate, [*document["cabundle"], document["certificate"]])]
     require(document["cabundle"] and document["cabundle"][0] in roots, "its root isn't in the manifest")
-    moment = datetime.datetime.fromtimestamp(document["timestamp"] // 1000, datetime.timezone.utc)
+    moment = datetime.datetime.fromtimestamp(document["timestamp"] // 1000, datetime.UTC)
     for issuer, certificate in zip(chain, chain[1:]):
         require(issuer.extensions.get_extension_for_class(x509.BasicConstraints).value.ca, "an issuer is no authority")
         certificate.verify_directly_issued_by(issuer)
-        require(certificate.not_valid_before_utc <= moment <= certificate.not_valid_after_utc, "a certificate was invalid")
+        require(certificate.not_valid_before_utc <= moment <= certificate.not_valid_after_utc,
+                "a certificate was invalid")
     return chain[-1]
 
 
@@ -160,7 +163,8 @@ def check_run(run: str, entries: list[dict], manifests: dict[bytes, dict]) -> No
         raise Flaw(f"The attestation of the run {run} fails: {flaw}.") from None
     require(hashlib.sha256(key).hexdigest().startswith(run), f"The run {run} has the attestation of another one.")
     last = entries[-1]
-    message = b"renclave/audit/v1\0" + bytes.fromhex(run) + struct.pack("<Q", last["number"]) + bytes.fromhex(last["hash"])
+    number = struct.pack("<Q", last["number"])
+    message = b"renclave/audit/v1\0" + bytes.fromhex(run) + number + bytes.fromhex(last["hash"])
     require(is_signed(signing_key(key), bytes.fromhex(last.get("signature", "")), message, hashes.SHA256()),
             f"The enclave hasn't signed the run {run}.")
 
@@ -187,7 +191,7 @@ def verify(folder: pathlib.Path) -> None:
         check_run(run, entries, manifests)
         check_decisions(run, entries, versions)
         require(entries[0]["previous"] in ends, f"Entries are missing before the run {run}.")
-        first, last = (datetime.datetime.fromtimestamp(entries[end]["time_ms"] // 1000, datetime.timezone.utc)
+        first, last = (datetime.datetime.fromtimestamp(entries[end]["time_ms"] // 1000, datetime.UTC)
                        for end in (0, -1))
         print(f"Run {run}: from {first} until {last}")
     signatures = sum(entry["kind"] == "signature" for entries in runs.values() for entry in entries)

@@ -25,6 +25,7 @@ package struct OwnRecipient: Sendable {
         accounts = Set(own.map(\.address))
     }
 
+    /// Whether a recipient in the transaction is this wallet.
     package func receives(at recipient: Address) -> Bool { accounts.contains(recipient) }
 
     /// The same intent, with this wallet as the owner of its token accounts.

@@ -25,7 +25,8 @@ def test_a_rule_pays_an_own_wallet_only_if_the_request_names_it_and_it_has_that_
     ledger, deposit = business.ledger, business.members.caller(business.instance, seed_type="deposit", seed_data="1")
 
     def request(to, **fields):
-        return {"chain": ledger.network, "transaction": ledger.unsigned(business.deposit_address(1), to, DOLLAR)} | fields
+        transaction = ledger.unsigned(business.deposit_address(1), to, DOLLAR)
+        return {"chain": ledger.network, "transaction": transaction} | fields
 
     hot, other = {"wallet_name": "hot"}, {"seed_type": "deposit", "seed_data": "2"}
     for reason, words, fields in (
@@ -43,7 +44,8 @@ def test_a_rule_pays_an_own_wallet_only_if_the_request_names_it_and_it_has_that_
     business.run("renclave rules check rules.json request.json --caller payouts")
     top_up = ledger.unsigned(business.hot, business.deposit_address(2), 1000, is_token=False)
     business.wallet.call("/sign", chain=ledger.network, transaction=top_up, to_wallet=other)
-    assert entries(business.instance)[-1]["to_wallet"].items() >= (other | {"address": business.deposit_address(2)}).items()
+    logged = entries(business.instance)[-1]["to_wallet"]
+    assert logged.items() >= (other | {"address": business.deposit_address(2)}).items()
 
 
 def test_a_sweep_tops_up_moves_everything_and_begins_again_only_when_it_is_final(business):
@@ -68,13 +70,16 @@ def test_a_sweep_that_is_killed_after_each_broadcast_pays_each_step_once(busines
     ledger.deposit(business.hot, coins=ledger.float)
     ledger.deposit(deposit, dollars=250)
     before = ledger.count()
+
+    def offered():
+        return {getattr(each, "id", each) for each in ledger.node.offered}
+
     for step in 1, 2:
-        offered = {*ledger.node.offered}
+        earlier = offered()
         with subprocess.Popen(business.sweep_command("--data 1").split(), cwd=business.trial.home,
                               env=business.trial.environment(business.instance.url)) as process:
             try:
-                wait_until("it is broadcast", lambda seen=offered: {
-                    getattr(each, "id", each) for each in ledger.node.offered} - {getattr(each, "id", each) for each in seen})
+                wait_until("it is broadcast", lambda seen=earlier: offered() - seen)
             finally:
                 process.kill()
         ledger.mine()
@@ -134,7 +139,8 @@ def test_a_sweep_that_cannot_begin_names_the_cause_and_pays_nothing(on_evm, subt
     whole, before = on_evm.sweep_command("--data 1"), on_evm.ledger.count()
     for command, code, words in (
             (whole, 1, "fund"), (whole.replace("--gas-from hot", ""), 1, "--gas-from"),
-            (whole.replace("USD", "EUR"), 1, 'no asset "EUR"'), (whole.replace("--to hot", "--to cold"), 1, "no wallet"),
+            (whole.replace("USD", "EUR"), 1, 'no asset "EUR"'),
+            (whole.replace("--to hot", "--to cold"), 1, "no wallet"),
             (f"{whole} --file spaced.txt", 1, "with a space"), (f"{whole} --min 1,5", 2, "--min"),
             (f"{whole} --node tron=http://127.0.0.1:1", 2, "--chain")):
         with subtests.test(words):
@@ -155,11 +161,13 @@ def test_balances_show_each_asset_and_what_is_in_flight_and_a_low_one_has_a_metr
     expected = [("hot", business.hot, ledger.coin, coins, "0"), ("hot", business.hot, ledger.token, dollars, "12.5")]
     for source in business.node, f"--signer {signer.url}":
         balances = json.loads(business.run(f"renclave balance {source} --json").stdout)["balances"]
-        assert [tuple(map(each.get, ("wallet", "address", "asset", "balance", "in_flight"))) for each in balances] == expected
+        fields = "wallet", "address", "asset", "balance", "in_flight"
+        assert [tuple(map(each.get, fields)) for each in balances] == expected
     assert f"1,{dollars[1:]} {ledger.token}" in business.run(f"renclave balance {business.node}").stdout
 
     def low():
-        lines = [line for line in signer.ask("metrics")[1].splitlines() if line.startswith("renclave_signer_balance_low")]
+        lines = [line for line in signer.ask("metrics")[1].splitlines()
+                 if line.startswith("renclave_signer_balance_low")]
         return {line.split('asset="')[1].split('"')[0] for line in lines if line.endswith(" 1")}
 
     wait_until("all are measured", lambda: "EUR" in low())

@@ -76,7 +76,8 @@ def test_the_statement_of_a_month_equals_the_chain_to_the_last_unit(business):
     on_chain = {(address, symbol): amount for address in addresses
                 for symbol, amount in ((ledger.coin, ledger.coins(address)), (ledger.token, ledger.dollars(address)))}
     lines = result["chains"][0]["balances"]
-    assert {(each["address"], each["asset"]): business.units(each["closing"], each["asset"]) for each in lines} == on_chain
+    assert {(each["address"], each["asset"]): business.units(each["closing"], each["asset"])
+            for each in lines} == on_chain
     assert {each["difference"] for each in lines} == {"0"}
     rows, sums = business.statement("month"), collections.Counter()
     for row in rows:
@@ -148,7 +149,8 @@ def test_a_node_that_prunes_is_down_or_is_on_another_chain_gives_not_checked(bus
         assert "NOT CHECKED" in said and "UNEXPLAINED" not in said
     ledger.prune()
     result = business.reconcile("--state state.json --statement month", 3)
-    assert not result["chains"][0]["checked"] and not json.loads((business.trial.home / "state.json").read_text())["chains"]
+    assert not result["chains"][0]["checked"]
+    assert not json.loads((business.trial.home / "state.json").read_text())["chains"]
     assert [row["outcome"] for row in business.statement("month")] == ["not_checked"]
 
 

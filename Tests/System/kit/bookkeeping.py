@@ -68,8 +68,9 @@ class Business:
     def export(self):
         """The secret key of `hot`, as Alice gets it."""
         request = {"recipient": self.trial.public_key("alice")}
-        request |= self.members.approvals(self.wallet.refuses("approval_required", "/wallets/export", **request),
-                                          f"--recipient {hashlib.sha256(bytes.fromhex(request['recipient'])).hexdigest()}")
+        refusal = self.wallet.refuses("approval_required", "/wallets/export", **request)
+        fingerprint = hashlib.sha256(bytes.fromhex(request["recipient"])).hexdigest()
+        request |= self.members.approvals(refusal, f"--recipient {fingerprint}")
         self.trial.write("answer.json", self.wallet.call("/wallets/export", **request))
         (self.trial.home / "request.json").write_text(json.dumps(self.wallet.source | request))
         opened = self.run(f"renclave wallet open answer.json --key {self.trial.secret_key('alice')} "

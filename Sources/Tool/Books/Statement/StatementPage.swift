@@ -17,10 +17,11 @@ private struct StatementPage {
         h3{margin-bottom:.2rem}p{margin:.3rem 0}.wide{overflow-x:auto}
         table{border-collapse:collapse;width:100%;font-size:12px}tr,figure{break-inside:avoid}
         th,td{text-align:left;vertical-align:top;padding:.3rem .45rem;border-bottom:1px solid #d5d9e0}
-        td{overflow-wrap:anywhere;min-width:4.5rem}.n{text-align:right;white-space:nowrap;font-variant-numeric:tabular-nums}
+        td{overflow-wrap:anywhere;min-width:4.5rem}
+        .n{text-align:right;white-space:nowrap;font-variant-numeric:tabular-nums}
         td:first-child{min-width:6rem}code{font-size:10px;color:#545b6b;display:block}.muted{color:#545b6b}
-        .result{border-left:6px solid #187a45;background:#f3f5f8;padding:.6rem 1rem;margin:1rem 0;overflow-wrap:anywhere}
-        .not_checked{border-color:#b26a00}.unexplained{border-color:#b3261e}
+        .result{border-left:6px solid #187a45;background:#f3f5f8;padding:.6rem 1rem;margin:1rem 0}
+        .result{overflow-wrap:anywhere}.not_checked{border-color:#b26a00}.unexplained{border-color:#b3261e}
         .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(26rem,100%),1fr));gap:1rem 2rem}
         figure{margin:0}svg{width:100%;font-size:11px}rect{fill:#3b5bdb}.limit{stroke:#b3261e;stroke-width:1.5}
         .axis{stroke:#545b6b}@page{size:A4 landscape;margin:12mm}
@@ -55,8 +56,8 @@ private struct StatementPage {
         try file.write(
             """
             <p class="muted" style="margin-top:2rem">This page compares the enclave's signed audit log with what the \
-            named nodes report of finalized blocks. It is evidence, not an audit opinion. Notes and payment IDs are the \
-            callers' own words. Times are in UTC.</p></html>
+            named nodes report of finalized blocks. It is evidence, not an audit opinion. Notes and payment IDs are \
+            the callers' own words. Times are in UTC.</p></html>
 
             """)
     }

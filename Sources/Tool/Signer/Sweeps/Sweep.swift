@@ -46,7 +46,9 @@ package struct SweepResult: Sendable {
     package let data: String
     package let address: String
     package internal(set) var state = State.pending
+    /// The last payment of coins for its fee.
     package internal(set) var topUp: ReportedPayment?
+    /// The payment of the deposit itself.
     package internal(set) var move: ReportedPayment?
     /// Why it has failed, unless one of its payments tells that.
     package internal(set) var problem: String?

@@ -20,7 +20,8 @@ struct LoggedFiguresTests {
         case .copied: (figures.missing, figures.cutCopies) = (["Silent."], ["Cut."])
         case .uncopied: (figures.missing, figures.gapsBesideCopies) = (["Gone."], ["Gone."])
         case .copiedBesideUncopied:
-            (figures.missing, figures.cutCopies, figures.gapsBesideCopies) = (["Silent.", "Gone."], ["Cut."], ["Gone."])
+            (figures.missing, figures.cutCopies) = (["Silent.", "Gone."], ["Cut."])
+            figures.gapsBesideCopies = ["Gone."]
         case .forgedCopyBesideOriginal: figures.unusableCopies = ["Forged."]
         case .damaged: figures.flaws = ["Damaged."]
         }

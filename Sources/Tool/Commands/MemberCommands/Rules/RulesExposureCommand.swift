@@ -97,7 +97,8 @@ struct RulesExposureCommand: ToolCommand {
         for exposure in exposures where shown.insert(exposure.rule).inserted {
             let none =
                 exposure.staysInOwnWallets
-                ? "none is shown, because only the enclave knows these addresses; a thief can still spend up to these amounts on fees"
+                ? "none is shown, because only the enclave knows these addresses; "
+                    + "a thief can still spend up to these amounts on fees"
                 : "none was found, so the amounts are only upper bounds"
             let request = exposure.request?.line ?? none
             rows.append(("  Rule", exposure.rule.quoted))

@@ -17,8 +17,8 @@ import Session
 import Signer
 import TextFormats
 
-/// Gives a reconciliation the logs, the rules and the named wallets. A gateway that withholds them can't make the result
-/// clean, and can't keep it from being reported.
+/// Gives a reconciliation the logs, the rules and the named wallets. A gateway that withholds them can't make the
+/// result clean, and can't keep it from being reported.
 struct ReconcileSources {
     /// Far more than a change each day for ten years. It ends a gateway that never stops.
     private static let mostVersions = 10_000

@@ -38,6 +38,7 @@ package struct NodeOptions: ParsableArguments {
 
     package init() {}
 
+    /// Refuses values that can't work.
     package func validate() throws {
         guard chainId != 0, nodeTimeout != 0 else {
             throw ValidationError("--chain-id and --node-timeout must be at least 1.")
