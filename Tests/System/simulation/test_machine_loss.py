@@ -2,23 +2,33 @@
 # Copyright (c) the renclave authors
 """Three instances and two signers on PostgreSQL pay a list, while each part in turn dies, hangs or loses its disk."""
 
+import itertools
 import re
 import signal
+from decimal import Decimal
 
 import pytest
 from approvers import Office
 from budget_trial import left, start_fleet
-from calls import information
+from calls import entries, information
 from evm import ETHER
-from fleet_faults import custody, lose_disk, stalled
+from evm_chain import CHAIN_ID
+from fleet_faults import copies_at, custody, lose_disk, stalled
 from instances import wait_until
-from payer import NAMES, SUBJECTS, Payer
+from payer import BEN, NAMES, SUBJECTS, Payer
 from postgres import running_postgres
 from run_length import run_length
 
 PAYMENTS = run_length(short=40, long=300, variable="RENCLAVE_PAYMENTS")
-UNIT, LIMIT = ETHER // 10_000, 10 * ETHER
+UNIT = ETHER // 1000
+# It leaves room for the fees, and for the payments that a new grant counts again when they're signed again.
+LIMIT = (PAYMENTS * (PAYMENTS + 1) // 2 + PAYMENTS * PAYMENTS // 3) * UNIT
 GRANT = "renclave budget grant --yes --machines-gone"
+SIGNATURE = r'"kind":"signature".*'
+
+
+def invoices(text):
+    return {*map(int, re.findall(r"invoice-(\d+)", text))}
 
 
 class Installation:
@@ -27,7 +37,7 @@ class Installation:
     def __init__(self, trial, folder, stack):
         self.instances, self.balancer, members = start_fleet(trial, stack)
         members.load_with_grant(self.instances[0], SUBJECTS | {"name": "ether", "budgets": ["daily"]}, **NAMES,
-                                budgets=[{"name": "daily", "limit": "10 ETH", "window": "24h"}])
+                                budgets=[{"name": "daily", "limit": f"{LIMIT / ETHER} ETH", "window": "24h"}])
         wait_until("all have the rules", lambda: all(
             information(each)["rules"]["version"] == members.version for each in self.instances))
         office = Office(members, self.balancer)
@@ -36,7 +46,8 @@ class Installation:
         self.payer = Payer(office, folder, stack, self.database.new_database()).start()
         self.signers, self.count, self.paid, self.chose_copy = [self.payer.signer], 0, set(), False
         self.signers.append(self.payer.another_signer())
-        self.paused, self.seen = None, set()
+        self.paused, self.seen, self.members, self.nonces = None, set(), members, itertools.count()
+        self.uncopied = set()
 
     @property
     def holder(self):
@@ -48,7 +59,7 @@ class Installation:
         return ready
 
     def send(self, number):
-        return self.payer.order(f"invoice-{number}", f"0.{number:04} ETH") or {}
+        return self.payer.order(f"invoice-{number}", f"0.{number:03} ETH") or {}
 
     def begin(self, count):
         """Some of these are still open when the next fault comes."""
@@ -80,7 +91,8 @@ class Installation:
         if "payments recover" in hint:
             said = self.trial.run(self.balancer.url, f"renclave payments recover --signer {self.payer.signer.url} "
                                                      "2>&1 || true").stdout
-            if "The journal is complete" not in said:
+            # A standby that reconnects later, and notices the restore too, ends the sender's term once more.
+            if "The journal is complete" not in said and "a running signer reconnects by itself" not in said:
                 assert "exists only as a copy" in said and "renclave payments confirm" in said, said
                 self.payer.tool("confirm --yes")
             return True
@@ -93,6 +105,16 @@ class Installation:
             self.chose_copy = True
             return True
         return False
+
+    def steal(self, amount):
+        """A thief with the caller's key asks the holder of the grant. Return the reason of its refusal, if any."""
+        return self.members.caller(self.holder).ask("/sign", {"chain": "ethereum", "transaction": {
+            "chainId": CHAIN_ID, "nonce": next(self.nonces), "to": BEN, "value": str(amount), "gas": 21000,
+            "gasPrice": 0}})[1].get("reason")
+
+    def check_budget(self):
+        """Only the payments that no copy has can have been forgotten."""
+        assert self.steal(LIMIT - sum(self.paid - self.uncopied) * UNIT + 1) == "over_budget"
 
     def revive(self, instance):
         instance.start(*instance.commands.keys() - instance.processes.keys())
@@ -142,8 +164,12 @@ class Installation:
             wait_until("HAProxy has noticed", lambda: not self.balancer.uses(holder), 0.2)
 
     def lose_disk_of_holder(self):
-        assert not self.chose_copy and float(left(self.holder)[0].split()[0]) * ETHER <= LIMIT - self.total + 1e4
-        lose_disk(holder := self.holder)
+        assert not self.chose_copy
+        (holder := self.holder).kill(*holder.processes)
+        copies = "".join(file.read_text() for each in self.instances for file in copies_at(each, holder))
+        signed = {entry["payment_id"] for entry in entries(holder) if entry["kind"] == "signature"}
+        self.uncopied = invoices(" ".join(signed)) - invoices("\n".join(re.findall(SIGNATURE, copies)))
+        lose_disk(holder)
         self.revive(holder)
         self.begin(1)
 
@@ -153,13 +179,9 @@ class Installation:
         self.database.start_from_copy()
         self.payer.until("it has noticed", lambda: "the database was restored" in self.payer.log())
 
-    @property
-    def total(self):
-        return sum(self.paid) * UNIT
-
 
 @pytest.mark.random
-def test_each_id_is_mined_once_and_the_report_is_complete_or_names_its_gap(trial, folder, stack):
+def test_each_id_is_mined_once_the_limit_holds_and_the_report_names_its_gap(trial, folder, stack):
     site = Installation(trial, folder, stack)
     faults = [site.kill_signer, site.pause_signer, site.restart_database, site.pause_database, site.kill_other_instance,
               site.kill_gateway_of_holder, site.pause_holder, site.lose_disk_of_holder, site.lose_disk_of_database]
@@ -168,10 +190,13 @@ def test_each_id_is_mined_once_and_the_report_is_complete_or_names_its_gap(trial
         site.begin((PAYMENTS - 4) // len(faults))
         fault()
         site.finish()
+        site.check_budget()
     site.begin(PAYMENTS - site.count)
     site.finish()
     assert sorted(value for value in site.payer.paid() if value) == [n * UNIT for n in range(1, PAYMENTS + 1)]
-    assert site.chose_copy and site.total <= LIMIT
+    site.check_budget()
+    rest = Decimal(left(site.holder)[0].split()[0])
+    assert site.chose_copy and [site.steal(int(rest * ETHER)), site.steal(UNIT)] == [None, "over_budget"]
     report = trial.run(site.balancer.url, "renclave audit show --payments --csv")
-    assert len({*re.findall(r"invoice-\d+", report.stdout)}) > PAYMENTS * 3 // 4
+    assert invoices(report.stdout) >= site.paid - site.uncopied
     assert "INCOMPLETE: A log of" in report.stderr
