@@ -67,6 +67,9 @@ class Guest:
         self._devices += ["-netdev", f"user,id=net,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:{PORT}-:{PORT}",
                           "-device", "virtio-net-pci,netdev=net,romfile="]
 
+    def add_devices(self, *options: str) -> None:
+        self._devices += options
+
     def boot_with(self, files: dict[str, pathlib.Path]) -> None:
         """Boot with the checkout in /srv/work/renclave, and these files and folders beside it."""
         names = subprocess.check_output(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard",
