@@ -31,7 +31,7 @@ export PATH := $(CURDIR)/.build/system-python:$(PATH)
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart
 .PHONY: test-long test-swift test-system test-documents test-openapi
 .PHONY: test-platforms test-debian-12 test-debian-13 test-dockerfile test-deb test-docker test-server test-machine
-.PHONY: test-nitro test-upgrade fuzz fmt lint clippy bench clean
+.PHONY: test-kubelet test-nitro test-upgrade fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
 	@sed -n 's/^\([a-z0-9-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
@@ -193,7 +193,7 @@ test-release: setup-guests ## Install the packages of "make release" on Debian 1
 test-reproducible: setup-to-build ## Build the enclaves in two folders, and compare their bytes
 	@scripts/package/reproduce.sh
 
-test-platforms: ## Run the next eight targets, which need root and hours (PARTS='deb docker': only these)
+test-platforms: ## Run the next nine targets, which need root and hours (PARTS='deb docker': only these)
 	@scripts/platforms/run.sh $(PARTS)
 
 test-debian-12: setup-guests ## Run "make run" and "make test" in a Debian 12 that has only make and Swift
@@ -210,6 +210,11 @@ test-deb: setup-guests deb ## Test the Debian packages on Debian 12 and 13, with
 
 test-docker: setup-guests build ## Test the image, compose and the members' wrapper on Docker in QEMU
 	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no Tests/System/platforms/test_docker.py
+
+test-kubelet: setup-guests build ## Test the Helm chart's pods under a kubelet in QEMU (needs micromamba)
+	@scripts/setup.sh --quiet --node
+	@RENCLAVE_REQUIRE_TOOLS=1 RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no \
+		Tests/System/platforms/test_kubelet.py
 
 test-server: setup-guests build ## Test docs/start/production.md in QEMU with a software TPM: power cuts, an upgrade
 	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no Tests/System/production

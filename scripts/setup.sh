@@ -14,6 +14,7 @@
 #   scripts/setup.sh --image      installs the additional tools for enclave images
 #   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc and Python
 #   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
+#   scripts/setup.sh --node       installs Kubernetes and CoreDNS, to run the chart's pods, with micromamba
 #   scripts/setup.sh --packages   installs the additional tools to build the Debian packages
 #   scripts/setup.sh --release    installs the tools for a release; those from PyPI go into .build/release-tools
 #   scripts/setup.sh --server     installs the additional tools to test on a fresh Debian, also in a virtual machine
@@ -259,6 +260,8 @@ has_helm() { command -v helm >/dev/null || [[ -x $tools/helm/bin/helm ]] || lack
 
 has_kubernetes() { [[ -x $tools/kubernetes/bin/kube-apiserver ]] || lacks_conda; }
 
+has_coredns() { [[ -x $tools/coredns/bin/coredns ]] || lacks_conda; }
+
 has_actionlint() { command -v actionlint >/dev/null || [[ -x $tools/actionlint/bin/actionlint ]] || lacks_conda; }
 
 has_vault() { command -v vault >/dev/null || [[ -x $tools/vault/bin/vault ]] || lacks_conda; }
@@ -282,6 +285,7 @@ for option in "$@"; do
         --image) wanted=$for_image parts=() ;;
         --nitro) wanted=$for_machine$for_nitro parts=(python_tools machine glibc) ;;
         --machine) wanted=$for_machine parts=(machine) ;;
+        --node) wanted='' parts=(helm kubernetes coredns) ;;
         --packages) wanted=$for_packages parts=() ;;
         --release) wanted=$for_building$for_packages$for_image$for_release parts=(release_tools) ;;
         --server) wanted=$for_packages$for_server parts=(python_tools qemu compose) ;;
@@ -290,7 +294,7 @@ for option in "$@"; do
         *)
             say "usage: scripts/setup.sh [--check] [--debian-only] [--quiet]"
             say "       [--bench | --cluster | --image | --nitro | --machine | --packages | --release | --server |"
-            say "        --build-only]"
+            say "        --node | --build-only]"
             exit 2
             ;;
     esac
@@ -345,6 +349,7 @@ for part in "${missing_parts[@]}"; do
             from_conda kubernetes etcd=3.4.16 kubernetes-{server,client}=1.34.3 ||
                 say "The Helm chart cannot be tested on a control plane here."
             ;;
+        coredns) from_conda coredns coredns=1.8.4 || say "The chart cannot be tested under a kubelet here." ;;
         compose) from_conda compose docker-compose=5.5 || say "Compose 5 cannot be tested here." ;;
     esac
 done

@@ -12,7 +12,7 @@
 set -uo pipefail
 
 cd "$(dirname "$0")/../.." || exit 1
-known=(debian-12 debian-13 dockerfile deb docker server machine nitro)
+known=(debian-12 debian-13 dockerfile deb docker kubelet server machine nitro)
 records=.build/platforms/results
 
 # Prints nothing if the checkout differs from its commit.

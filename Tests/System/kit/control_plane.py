@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Kubernetes' control plane on loopback: etcd, the API server and the controllers. It has no node, so no pod runs."""
+"""Kubernetes' control plane on loopback: etcd, the API server and the controllers. It brings no node."""
 
 import contextlib
 import http.client
@@ -16,6 +16,7 @@ from needs import find_tool, lacks_tool
 
 PROGRAMS = ROOT / ".build/tools/kubernetes/bin"
 CONTROLLERS = "statefulset,deployment,replicaset,serviceaccount,garbagecollector,disruption,namespace"
+NODE_CONTROLLERS = "endpointslice,persistentvolume-binder,pvc-protection,pv-protection"
 READY = {"phase": "Running",
          "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": "2020-01-01T00:00:00Z"}]}
 
@@ -23,7 +24,7 @@ READY = {"phase": "Running",
 class ControlPlane:
     """It runs until the stack ends. Its kubectl and helm know no other cluster, and none of the user's settings."""
 
-    def __init__(self, folder: pathlib.Path, stack: contextlib.ExitStack) -> None:
+    def __init__(self, folder: pathlib.Path, stack: contextlib.ExitStack, expects_node: bool = False) -> None:
         if not ((PROGRAMS / "kube-apiserver").exists() and (helm := find_tool("helm"))):
             lacks_tool('Kubernetes is missing; install micromamba, and run "scripts/setup.sh --cluster"')
         self.folder, self._token = folder, secrets.token_hex(16)
@@ -32,12 +33,15 @@ class ControlPlane:
         make_certificate(folder / "api")
         self._trust = ssl.create_default_context(cafile=folder / "api.crt")
         self._server = Server("kubernetes", folder, {}, self.environment)
+        self.port = self._server.port
         self._write_credentials()
         self._server.commands = self._commands()
+        if expects_node:
+            self._prepare_for_node()
         stack.callback(lambda: self._server.kill(*self._server.processes))
         self._server.start("etcd", "api")
         self._server.wait(lambda: self.call("GET", "/readyz")[0] == 200, 0.5)
-        self._server.start("controllers")
+        self._server.start("controllers", *["scheduler"] * expects_node)
 
     def _write_credentials(self) -> None:
         (self.folder / "tokens.csv").write_text(f"{self._token},admin,1,system:masters\n")
@@ -66,6 +70,16 @@ class ControlPlane:
                     "--service-cluster-ip-range=10.96.0.0/16"],
             "controllers": [PROGRAMS / "kube-controller-manager", f"--kubeconfig={self.folder}/config",
                             "--leader-elect=false", "--secure-port=0", f"--controllers={CONTROLLERS}"]}
+
+    def _prepare_for_node(self) -> None:
+        """No controller watches the node's health, because an emulated node can be silent for a long time."""
+        commands = self._server.commands
+        commands["api"] += [f"--kubelet-client-certificate={self.folder}/api.crt",
+                            f"--kubelet-client-key={self.folder}/api.key",
+                            "--disable-admission-plugins=TaintNodesByCondition"]
+        commands["controllers"].append(f"--controllers={NODE_CONTROLLERS}")
+        commands["scheduler"] = [PROGRAMS / "kube-scheduler", f"--kubeconfig={self.folder}/config",
+                                 "--leader-elect=false", "--secure-port=0"]
 
     def call(self, method: str, path: str, body: dict | None = None) -> tuple[int, dict]:
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
