@@ -68,7 +68,8 @@ struct ChainBooks: Sendable {
         for finding in history.findings {
             report(finding.kind == .unexplained && !isCovered ? .interrupted : finding.kind, finding.sentence)
         }
-        addLedger(of: history, isCovered: isCovered && !history.hasLaterBalances)
+        addLedger(
+            of: history, lossOfTRX: !isCovered ? .interrupted : history.hasLaterBalances ? .doubtful : .unexplained)
         self.history = history
     }
 
@@ -83,7 +84,7 @@ struct ChainBooks: Sendable {
             report(
                 .doubtful,
                 "Before the check begins, \(name(of: address)) used \(lacking) nonces that the log lacks. For an "
-                    + "imported key, say where to start with --since.")
+                    + "imported key, say where to start with --since, or use --acknowledge with --state.")
         }
     }
 
@@ -176,7 +177,8 @@ struct ChainBooks: Sendable {
 
     // MARK: Balances
 
-    private mutating func addLedger(of history: ChainHistory, isCovered: Bool) {
+    /// - Parameter lossOfTRX: how to report it. It is all that shows of a payment on Tron after the logs end.
+    private mutating func addLedger(of history: ChainHistory, lossOfTRX: Finding.Kind) {
         let turnovers = Turnover.all(in: history.executions, of: Set(wallets.keys))
         let coins = wallets.keys.map { Holding(address: $0, asset: Flow.coin) }
         let holdings = Set(history.closing.balances.keys).union(turnovers.keys).union(coins)
@@ -187,7 +189,7 @@ struct ChainBooks: Sendable {
                 derivesIncoming: holding.asset == Flow.coin && history.derivesIncomingCoins)
         }.filter { !$0.isEmpty }
         ledger = ledger.map { (key: sortKey(of: $0.holding), line: $0) }.sorted { $0.key < $1.key }.map(\.line)
-        for line in ledger { report(line, isCovered: isCovered) }
+        for line in ledger { report(line, lossOfTRX: lossOfTRX) }
         let unknown = Dictionary(grouping: ledger.filter { $0.difference == .unknown }, by: \.holding.asset)
         for (asset, lines) in unknown.sorted(by: { $0.key < $1.key }) {
             let who = lines.count == 1 ? name(of: lines[0].holding.address) : "\(lines.count) addresses"
@@ -203,17 +205,14 @@ struct ChainBooks: Sendable {
         "\(wallets[holding.address] ?? "")\0\(holding.address)\0\(unit(of: holding.asset).symbol)"
     }
 
-    private mutating func report(_ line: LedgerLine, isCovered: Bool) {
+    private mutating func report(_ line: LedgerLine, lossOfTRX: Finding.Kind) {
         let (wallet, asset) = (name(of: line.holding.address), line.holding.asset)
         switch line.difference {
         case .none, .unknown: break
         case .missing(let amount):
             let sentence = "\(wallet) has \(money(amount, of: asset)) less than its transactions explain."
-            // On Tron, this is all that shows of a payment of TRX after the logs end.
-            let mayBeLater = !isCovered && asset == Flow.coin && chain.network.name == "tron"
-            report(
-                mayBeLater ? .interrupted : .unexplained,
-                sentence + (mayBeLater ? " The logs at hand may end too early." : ""))
+            let kind = asset == Flow.coin && chain.network.name == "tron" ? lossOfTRX : .unexplained
+            report(kind, sentence + (kind == .unexplained ? "" : " The logs at hand may end too early."))
         case .surplus(let amount):
             report(
                 .uncheckable,

@@ -207,7 +207,12 @@ package struct Reconciliation: Sendable {
         let watched = (terms.checkpoint?.chains ?? [:]).keys.compactMap { ChainName($0).map(LoggedBooks.key) }
         for key in Set(log.lastSignatures.keys).union(watched).subtracting(served).sorted() {
             if let chain = ChainName(key) {
-                let sentence = "Your wallets were used on \(chain), which has no node. Add --node \(chain.word)=URL."
+                // With the time, an acknowledgment lasts only until the next signature.
+                let last = log.lastSignatures[key].map {
+                    " Its last signature is from \(Moment(milliseconds: $0).text)."
+                }
+                let sentence =
+                    "Your wallets were used on \(chain), which has no node.\(last ?? "") Add --node \(chain.word)=URL."
                 report(Finding(.doubtful, sentence, chain: chain.word))
             } else if let time = log.lastSignatures[key], time >= period.lowerBound {
                 let fact = "The log has signatures for \(key), the last at \(Moment(milliseconds: time).text)."

@@ -97,7 +97,7 @@ def test_a_sweep_to_the_wrong_wallet_is_named_and_can_be_cancelled(on_evm):
     on_evm.change_rules()
     ledger.deposit(deposit, dollars=250, coins=1)
     on_evm.run(on_evm.sweep_command("--data 1").replace("--to hot", "--to cold"), 1)
-    hint = on_evm.sweep("--data 1", code=1)["1"]["error"].partition("cancel it with: ")[2]
+    hint = on_evm.sweep("--data 1", code=1)["1"]["error"].partition("--caller and --state: ")[2]
     on_evm.run(f"{hint.replace('URL', ledger.node.url)} {PAYOUTS} --yes")
     assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and ledger.dollars(on_evm.hot) == 250 * DOLLAR
 

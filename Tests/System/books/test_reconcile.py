@@ -186,6 +186,10 @@ def test_hourly_runs_skip_no_blocks_while_wallets_or_nodes_are_missing(on_evm, s
     other = Solana(stack).node.url
     for _ in range(2):
         assert "has no node" in on_evm.run(f"renclave audit reconcile --node solana={other} {hourly}", 3).stdout
+    without = f"renclave audit reconcile --node solana={other} {hourly}"
+    on_evm.run(f"{without} --acknowledge", 3)
+    ledger.submit(on_evm.sign(1))
+    assert "last signature" in on_evm.run(without, 3).stdout
     late = on_evm.reconcile(f"{hourly} --address {ledger.name}={ledger.address_of(ledger.CUSTOMER)}", 3)
     assert "used 2 nonces that the log lacks" in found(late, "not_checked")[0]
 

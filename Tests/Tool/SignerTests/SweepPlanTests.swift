@@ -46,14 +46,18 @@ struct SweepPlanTests {
                 == .stop(.topUpNotPaid))
     }
 
-    @Test("a recorded move that lacks its fee gets one more top-up, and a coin's stops")
+    @Test("a recorded move that lacks its fee gets a limited top-up, and only if coins can help")
     func lacking() {
         let (move, first) = (recorded(.lacksCoins), recorded(.mined, isFinal: true))
         #expect(step(coins: 40) { ($0.move, $0.topUp) = (move, first) } == .topUp(Amount(85), isNew: true))
         #expect(step(coins: 125) { ($0.move, $0.topUp) = (move, first) } == .topUp(Amount(125), isNew: true))
         #expect(step(coins: 40) { ($0.move, $0.topUp) = (move, recorded(.mined)) } == .wait)
         #expect(step(coins: 250) { ($0.move, $0.topUp, $0.hasToppedUpForMove) = (move, first, true) } == .wait)
-        #expect(step(isCoin: true, coins: 100) { $0.move = move } == .stop(.moveNotPaid))
+        #expect(step(coins: 500) { ($0.move, $0.topUp) = (move, first) } == .wait)
+        #expect(step(isCoin: true, coins: 176) { $0.move = move } == .stop(.moveNotPaid))
+        #expect(step(isCoin: true, coins: 177) { $0.move = move } == .wait)
+        let tooLarge = SweepPlan.Recorded(stage: .lacksCoins, amount: Amount(501), isFinal: false)
+        #expect(step(coins: 0) { $0.move = tooLarge } == .stop(.moveNotPaid))
     }
 
     @Test("no second top-up is paid before the first is final, nor in the same run")

@@ -129,10 +129,15 @@ struct DepositSweep: Sendable {
 
     // MARK: The steps
 
-    private func nextStep() async throws -> SweepPlan.Step {
+    private mutating func nextStep() async throws -> SweepPlan.Step {
         if let step = plan.stepWithoutBalances { return step }
         let nodes = route.chain.context.nodes
         let deposit = try await nodes.requireBalance(of: route.asset, heldBy: payer.address)
+        if let move = plan.move, move.stage == .lacksCoins, deposit < move.amount {
+            // The signer retries by itself, so the move may have just been mined.
+            try await readJournal()
+            if let step = plan.stepWithoutBalances { return step }
+        }
         guard plan.isWorthSweeping(deposit) else { return .stop(.nothingToSweep) }
         if route.order.confirmsJournal { _ = try await route.chain.confirm(payer, .byOperator(lacking: nil)) }
         // No coins go to a deposit from which this signer may not send.
@@ -176,13 +181,14 @@ struct DepositSweep: Sendable {
         if outcome == .feeRose { result.problem = "The fee has risen above the top-up. Run the command again." }
         if outcome == .moveNotPaid, plan.move?.stage == .lacksCoins {
             result.problem =
-                "Its recorded amount no longer leaves enough for the fee. Run the command again when fees "
+                "It has too little for the recorded amount and the fee. Run the command again when fees "
                 + "are lower.\(wayToCancel)"
         }
     }
 
     private var wayToCancel: String {
-        " Or cancel it with: renclave payments cancel \(moveID.shellWord) --type \(route.order.seedType.shellWord) "
+        " Or cancel it, with the same --caller and --state: "
+            + "renclave payments cancel \(moveID.shellWord) --type \(route.order.seedType.shellWord) "
             + "--data \(result.data.shellWord) --node \(route.names.chain.word)=URL"
     }
 

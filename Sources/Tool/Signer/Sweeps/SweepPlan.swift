@@ -46,6 +46,9 @@ struct SweepPlan {
         case feeRose
     }
 
+    /// A deposit with this many times its fee gets no more coins, whatever a node says.
+    private static let mostReserves: UInt64 = 4
+
     let isCoin: Bool
     /// A smaller deposit stays where it is.
     let minimum: Amount
@@ -62,7 +65,7 @@ struct SweepPlan {
     var stepWithoutBalances: Step? {
         switch move?.stage {
         case .underWay: return .wait
-        case .lacksCoins: return isCoin ? .stop(.moveNotPaid) : isToppingUp ? .wait : nil
+        case .lacksCoins: return isToppingUp ? .wait : nil
         case .mined: return .stop(.swept)
         case .ended: return .stop(.moveNotPaid)
         case .needsRequest, nil: break
@@ -84,6 +87,11 @@ struct SweepPlan {
         guard isWorthSweeping(deposit) else { return .stop(.nothingToSweep) }
         // Fees can rise before the move is signed.
         let withMargin = reserve + reserve.divided(by: 4).quotient
+        if let move, move.stage == .lacksCoins {
+            // The refusal can be from an earlier run, and no top-up replaces a missing part of the deposit.
+            guard deposit >= move.amount + (isCoin ? reserve : .zero) else { return .stop(.moveNotPaid) }
+            if isCoin { return .wait }
+        }
         guard !isCoin else {
             if let move { return .move(move.amount) }
             return deposit > withMargin ? .move(deposit.reduced(by: withMargin)) : .stop(.nothingToSweep)
@@ -91,7 +99,8 @@ struct SweepPlan {
         guard coins >= reserve else { return step(toAdd: withMargin.reduced(by: coins)) }
         guard move?.stage == .lacksCoins else { return .move(move?.amount ?? deposit) }
         // The node wants more than the estimate, such as a rollup's data fee. A top-up of this run may have cured that.
-        return hasToppedUpForMove ? .wait : step(toAdd: withMargin)
+        if hasToppedUpForMove, topUp?.stage == .mined { return .wait }
+        return coins < withMargin.times(Self.mostReserves) ? step(toAdd: withMargin) : .wait
     }
 
     private func step(toAdd missing: Amount) -> Step {
