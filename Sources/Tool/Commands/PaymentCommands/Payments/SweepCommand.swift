@@ -22,8 +22,8 @@ struct SweepCommand: ToolCommand {
             The rules for it come from renclave rules add deposits.
             """,
         examples: [
-            "renclave sweep USDC --type deposit --data 42 --to hot --gas-from hot --node base=URL",
-            "renclave sweep USDT --file customers.txt --to hot --gas-from hot --min 50 --node tron=URL",
+            "renclave sweep USDC --data 42 --to hot --gas-from hot --node base=URL",
+            "renclave sweep USDT --file list.txt --to hot --gas-from hot --node tron=URL",
         ])
 
     @Argument(help: "The asset, by its symbol in the rules.")
