@@ -249,6 +249,8 @@ def test_a_payment_on_tron_during_the_check_is_no_theft(trial, instance, stack):
 def test_the_evidence_of_a_fleet_can_be_read_again(trial, stack):
     fleet, node = BudgetFleet(trial, stack, 2), EVM(stack).node.url
     fleet.members.caller(fleet.instances[0]).call("/sign", **payment())
+    second = log_of(fleet.instances[1])
+    wait_until("the second gateway has fetched its entries", lambda: b'"kind":"rules"' in second.read_bytes())
     trial.run(fleet.instances[0].url, f"renclave audit reconcile --node {CHAIN_ID}={node} --evidence audit || true")
     assert "of 2 runs" in trial.run("", f"{VERIFY} audit && renclave audit verify audit/logs/*").stdout
 
