@@ -88,6 +88,22 @@ def test_without_receipts_the_blocks_show_what_is_mined_and_nothing_is_paid_agai
     assert payer.is_final("token")["state"] == "mined" and len(payer.gateway.signed) == 2
 
 
+def test_blocks_that_arrive_between_two_calls_of_a_survey_are_not_overlooked(payer, tron):
+    node = tron.node
+    node.has_history = False
+    payer.order("coins", "1 TRX")
+
+    def before_new_blocks(request):
+        del node.faults["walletsolidity/getblock"]
+        solid = node.honest("walletsolidity/getblock", request)
+        tron.mine()
+        tron.expire()
+        return solid
+
+    node.faults["walletsolidity/getblock"] = before_new_blocks
+    assert payer.is_final("coins")["state"] == "mined"
+
+
 def test_a_reorg_makes_a_payment_sent_again_and_it_is_paid_once(payer, tron):
     payer.order("invoice", "1 USDT")
     tron.mine()

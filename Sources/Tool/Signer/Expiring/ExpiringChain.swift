@@ -115,6 +115,8 @@ struct ExpiringSurveyRequest<Chain: ExpiringChain>: Sendable {
     let wantsTime: Bool
     /// If the chain still ends here, there is nothing new to find.
     let unchangedHead: Int64?
+    /// The finalized block of that survey. It is read before the head, so it can be older than that.
+    var lastFinalBlock: Int64?
 }
 
 /// The response to an ``ExpiringSurveyRequest``.

@@ -33,6 +33,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     private var finalMark: Int64 = 0
     /// Of the last survey, if that has left nothing to do.
     private var lastHead: Int64?
+    private var lastFinalBlock: Int64?
     private var lastLookups: [Slot: Moment] = [:]
     private var searchedBlocks: [Slot: Int64] = [:]
     private var failedProofs: [Slot: Moment] = [:]
@@ -133,7 +134,8 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         let slots = Array(open.prefix(Self.mostLookups)) + mined.prefix(Self.mostLookups).map(\.key)
         return ExpiringSurveyRequest(
             lookups: slots.compactMap { lookup(of: $0, in: book) }, wantsTime: earlierExpiry == nil,
-            unchangedHead: failedProofs.values.contains(where: now.hasReached) ? nil : lastHead)
+            unchangedHead: failedProofs.values.contains(where: now.hasReached) ? nil : lastHead,
+            lastFinalBlock: lastFinalBlock)
     }
 
     private func lookup(of slot: Slot, in book: Book<Self>) -> ExpiringLookup<Chain>? {
@@ -165,6 +167,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         for finding in result.findings where !finding.status.isWatched { forget(finding.slot) }
         let isComplete = !result.isPartial && result.failure == nil && result.findings.isEmpty
         lastHead = isComplete ? survey.head : nil
+        lastFinalBlock = survey.finality?.block
         return result
     }
 

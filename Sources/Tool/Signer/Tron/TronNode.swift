@@ -120,7 +120,7 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
     ) async throws(SignerError) {
         let head = try await calls.newestBlock(solid: false).number
         survey.head = head
-        guard head != request.unchangedHead else { return }
+        guard head != request.unchangedHead || finality.block != request.lastFinalBlock else { return }
         var expired: [Lookup] = []
         for lookup in request.lookups {
             survey.examined.append(lookup.slot)
