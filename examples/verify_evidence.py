@@ -170,12 +170,15 @@ def check_run(run: str, entries: list[dict], manifests: dict[bytes, dict]) -> No
 
 
 def check_decisions(run: str, entries: list[dict], versions: dict[str, dict]) -> None:
-    """Each signature names a rule in rules that its run had loaded."""
+    """Each signature names a rule in rules that its run had loaded, or could have got from a peer."""
     names: set[str] = set()
     for entry in entries:
         if entry["kind"] == "rules":
             require(entry["operation"] in versions, f"The folder lacks rules: the enclave {json.dumps(entry['text'])}.")
             names |= {rule["name"] for rule in versions[entry["operation"]]["rules"]}
+        # A peer sends its rules with the key, and they get no entry of their own.
+        if entry["kind"] == "state" and entry["text"].startswith("injectKey:"):
+            names |= {rule["name"] for rules in versions.values() for rule in rules["rules"]}
         if entry["kind"] == "signature":
             require(entry.get("rule") in names, f"Entry {entry['number']} of the run {run} is under no approved rule.")
 

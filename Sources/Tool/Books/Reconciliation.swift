@@ -225,7 +225,7 @@ package struct Reconciliation: Sendable {
 
     private mutating func checkGovernance() {
         let governance = log.governance
-        budgets = governance.spending.map { BudgetUse($0.key, $0.value, in: period, versions: versions) }
+        budgets = governance.spendingByBudget.map { BudgetUse($0.key, $0.value, in: period, versions: versions) }
             .filter { !$0.days.isEmpty }.sorted { $0.budget.name < $1.budget.name }
         for finding in budgets.flatMap(\.findings) { report(finding) }
         if governance.hasUnreadableCharge {

@@ -5,27 +5,24 @@
 import collections
 import datetime
 import json
-import re
-import shutil
 
-from bookkeeping import Business
-from calls import entries, payment
+from bookkeeping import Business, fund
+from calls import entries
 from eth_abi import encode
 from eth_account import Account
 from eth_utils import keccak
 from evm import DOLLAR, parts, typed
 from evm_chain import CHAIN_ID
-from fleet_faults import BudgetFleet, log_of, lose_disk
+from fleet_faults import log_of, lose_disk
 from geth_pool import Refusal
 from http_double import JSONServer
-from instances import ROOT, Instance, ask, find_executables, wait_until
-from ledgers import EVM, Solana, Tron
+from instances import wait_until
+from ledgers import Solana, Tron
 from payer import TOKEN, call_data, raising
 
 THIEF = b"\6" * 32
 NOTE = '=1+1 <script>alert("x")</script>'
 DOMAIN = {"name": "Dollar", "chainId": CHAIN_ID, "verifyingContract": TOKEN}
-VERIFY = f"python '{ROOT}/examples/verify_evidence.py'"
 
 
 class Chat(JSONServer):
@@ -40,10 +37,6 @@ class Chat(JSONServer):
 
 def found(result, kind="unexplained"):
     return [each.get("transaction_id", each["text"]) for each in result["findings"] if each["kind"] == kind]
-
-
-def fund(business, dollars=500):
-    business.ledger.deposit(business.hot, dollars=dollars, coins=business.ledger.float)
 
 
 def play_month(business):
@@ -188,7 +181,7 @@ def test_hourly_runs_skip_no_blocks_while_wallets_or_nodes_are_missing(on_evm, s
         assert "has no node" in on_evm.run(f"renclave audit reconcile --node solana={other} {hourly}", 3).stdout
     without = f"renclave audit reconcile --node solana={other} {hourly}"
     on_evm.run(f"{without} --acknowledge", 3)
-    ledger.submit(on_evm.sign(1))
+    ledger.submit(on_evm.sign(1, is_approved=True))
     assert "last signature" in on_evm.run(without, 3).stdout
     late = on_evm.reconcile(f"{hourly} --address {ledger.name}={ledger.address_of(ledger.CUSTOMER)}", 3)
     assert "used 2 nonces that the log lacks" in found(late, "not_checked")[0]
@@ -244,15 +237,6 @@ def test_a_payment_on_tron_during_the_check_is_no_theft(trial, instance, stack):
     ledger.node.faults[path] = after_a_payment
     business.reconcile("--state state.json", 3)
     assert business.reconcile("--state state.json")["result"] == "clean"
-
-
-def test_the_evidence_of_a_fleet_can_be_read_again(trial, stack):
-    fleet, node = BudgetFleet(trial, stack, 2), EVM(stack).node.url
-    fleet.members.caller(fleet.instances[0]).call("/sign", **payment())
-    second = log_of(fleet.instances[1])
-    wait_until("the second gateway has fetched its entries", lambda: b'"kind":"rules"' in second.read_bytes())
-    trial.run(fleet.instances[0].url, f"renclave audit reconcile --node {CHAIN_ID}={node} --evidence audit || true")
-    assert "of 2 runs" in trial.run("", f"{VERIFY} audit && renclave audit verify audit/logs/*").stdout
 
 
 def relay(business, method, fields, signature):
@@ -340,64 +324,3 @@ def test_the_check_starts_at_a_stated_block_and_says_where_logs_and_finality_end
     with ledger.node.chain.edited() as state:
         state.set_code(bytes.fromhex(on_evm.hot[2:]), b"\xef\1\0" + b"\x11" * 20)
     assert any("EIP-7702" in each for each in found(on_evm.reconcile(start, 1)))
-
-
-def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change(on_evm, subtests):
-    fund(on_evm)
-    on_evm.ledger.submit(on_evm.sign(9))
-    on_evm.run(f"renclave rules add receiver Ben 0x{'b2' * 20} --no-rule")
-    proposed = on_evm.run("renclave rules propose rules.json --as carol 2>&1").stdout
-    for name in "alice", "bob":
-        on_evm.run(f"{re.search('renclave inbox approve [0-9a-f]+', proposed)[0]} --as {name} --yes")
-    on_evm.instance.restart("gateway")
-    on_evm.reconcile("--evidence audit")
-    said, home = on_evm.run(f"{VERIFY} audit").stdout, on_evm.trial.home
-    assert said.count('approved by ["alice", "bob"]') == 2 and "with 1 signatures" in said
-    assert (home / "audit/statement.html").exists()
-    on_evm.reconcile(f"audit/logs/* --rules audit/rules/*.json --manifest audit/manifests/* --from-block {CHAIN_ID}=1")
-    assert "already has evidence" in on_evm.run(f"renclave audit reconcile {on_evm.node} --evidence audit", 1).stderr
-
-    def without_line(text):
-        lines = text.splitlines(keepends=True)
-        return "".join(lines[:2] + lines[3:])
-
-    for words, pattern, change in (
-            ("was changed", "logs/*", lambda text: text.replace('"amount":"9000000"', '"amount":"1"')),
-            ("lacks entries", "logs/*", without_line),
-            ("lacks the approvals", "rules/*", lambda text: text.replace("1000 USD", "9000 USD")),
-            ("another manifest", "manifests/*", lambda text: text.replace('"nonce":"', '"nonce":"9')),
-            ("lacks rules", "rules/*", None)):
-        with subtests.test(words):
-            shutil.rmtree(home / "changed", ignore_errors=True)
-            for file in shutil.copytree(home / "audit", home / "changed").glob(pattern):
-                file.write_text(change(file.read_text())) if change else file.unlink()
-            assert words in on_evm.run(f"{VERIFY} changed", 1).stderr
-
-
-def test_a_csv_for_a_spreadsheet_has_dates_protected_ids_and_decimal_commas(on_evm):
-    fund(on_evm)
-    on_evm.send("1.1250 USD --to Ann --id Jan-27 --note '=1+1'")
-    on_evm.reconcile("--statement month --decimal-comma")
-    shown = on_evm.run("renclave audit show --payments --csv --decimal-comma").stdout
-    for text in shown, (on_evm.trial.home / "month.csv").read_text():
-        assert text.startswith("\ufefftime;") and " UTC" not in text
-        assert all(cell in text for cell in (";1,125;", ';"=""Jan-27""";', ";'=1+1;"))
-    assert ",Jan-27,'=1+1," in on_evm.run("renclave audit show --payments --csv").stdout
-    on_evm.trial.write("state.json", "{")
-    assert "is damaged" in on_evm.run(f"renclave audit reconcile {on_evm.node} --state state.json", 1).stderr
-
-
-def test_the_files_of_version_21_open_whole(trial, folder, stack):
-    old = shutil.copytree(ROOT / "Tests/Vectors/files/21", trial.home / "old")
-    listed = trial.run("", "renclave payments list --state old/signer --json").stdout
-    assert json.loads(listed) == json.loads((old / "signer/payments.json").read_text())
-    kept = json.loads((old / "state.json").read_text())
-    said = trial.run("", "renclave audit reconcile old/audit.jsonl --quorum old/trial.quorum --rules old/rules.json "
-                         f"--state old/state.json --node {CHAIN_ID}=http://127.0.0.1:1", 3).stdout
-    assert "cannot be reached" in said and json.loads((old / "state.json").read_text())["chains"] == kept["chains"]
-    shutil.copy(old / "audit.jsonl.rules", folder / "own.jsonl.rules")
-    instance = Instance("one", folder, find_executables(), {"AUDIT_FILE": str(folder / "own.jsonl")})
-    stack.enter_context(instance.running())
-    for index, line in enumerate((old / "audit.jsonl.rules").read_text().splitlines()):
-        assert json.loads(ask(instance.port, "GET", f"/audit/rules?index={index}")[2]) == {
-            "count": 2, "rules": json.loads(line)}

@@ -87,3 +87,7 @@ class Business:
 
     def units(self, amount, symbol):
         return int(Decimal(amount).scaleb(6 if symbol == self.ledger.token else len(str(self.ledger.unit)) - 1))
+
+
+def fund(business, dollars=500):
+    business.ledger.deposit(business.hot, dollars=dollars, coins=business.ledger.float)

@@ -24,10 +24,13 @@ struct Governance: Sendable {
         let time: Int64
         let amount: WholeUnits
         /// The SHA-256 of the rules that its run held; nil if the logs begin later than they were loaded.
-        let rules: [UInt8]?
+        var rules: [UInt8]?
+        var isForwarded = false
     }
 
-    private(set) var spending: [Budget.Identity: [Spending]] = [:]
+    private var spending: [Budget.Identity: [Spending]] = [:]
+    /// Runs that got their key from a peer. The rules come with it, and have no entry of their own.
+    private var forwardedRuns: Set<[UInt8]> = []
     private(set) var hasUnreadableCharge = false
     private var loads: [[UInt8]: Event] = [:]
     private var freezesByText: [String: Event] = [:]
@@ -35,6 +38,19 @@ struct Governance: Sendable {
 
     var rulesLoaded: [Event] { loads.values.sorted { $0.time < $1.time } }
     var freezes: [Event] { freezesByText.values.sorted { $0.time < $1.time } }
+
+    /// A run that got its rules from a peer is held to the version that the fleet had loaded last.
+    var spendingByBudget: [Budget.Identity: [Spending]] {
+        let loads = rulesLoaded
+        return spending.mapValues { all in
+            all.map { spent in
+                guard spent.rules == nil, spent.isForwarded else { return spent }
+                var held = spent
+                held.rules = loads.last { $0.time <= spent.time }?.rules
+                return held
+            }
+        }
+    }
 
     mutating func add(_ entry: AuditEntry) {
         let (event, run) = (entry.event, entry.receipt.run)
@@ -44,6 +60,7 @@ struct Governance: Sendable {
                 loads[hash] = Event(time: event.time, text: event.text, rules: hash)
             }
         }
+        if event.kind == .state, event.text.hasPrefix("injectKey:") { forwardedRuns.insert(run) }
         if event.kind == .freeze, event.time < freezesByText[event.text]?.time ?? .max {
             freezesByText[event.text] = Event(time: event.time, text: event.text)
         }
@@ -53,7 +70,9 @@ struct Governance: Sendable {
         }
         for charge in charges {
             spending[charge.budget, default: []].append(
-                Spending(time: event.time, amount: charge.amount, rules: rulesByRun[run]))
+                Spending(
+                    time: event.time, amount: charge.amount, rules: rulesByRun[run],
+                    isForwarded: forwardedRuns.contains(run)))
         }
     }
 }

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The files that `renclave audit reconcile` writes for auditors and spreadsheets."""
+
+import json
+import re
+import shutil
+
+from bookkeeping import fund
+from calls import entries, payment
+from evm_chain import CHAIN_ID
+from fleet_faults import BudgetFleet
+from instances import ROOT, Instance, ask, find_executables
+from ledgers import EVM
+
+VERIFY = f"python '{ROOT}/examples/verify_evidence.py'"
+
+
+def test_the_evidence_of_a_fleet_can_be_read_again(trial, stack):
+    free = {"name": "free", "callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [5],
+            "max_value": "1", "max_fee": "100000"}
+    fleet, node = BudgetFleet(trial, stack, 2, free), EVM(stack).node.url
+    first, forwarded = fleet.instances
+    fleet.members.caller(forwarded).call("/sign", **payment(chainId=5))
+    said = trial.run(first.url, f"renclave audit reconcile --node {CHAIN_ID}={node} --evidence audit", 3).stdout
+    assert "has no node" in said
+    assert {"signature", "rules"} & {entry["kind"] for entry in entries(forwarded)} == {"signature"}
+    assert "of 2 runs" in trial.run("", f"{VERIFY} audit && renclave audit verify audit/logs/*").stdout
+
+
+def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change(on_evm, subtests):
+    fund(on_evm)
+    on_evm.ledger.submit(on_evm.sign(9))
+    on_evm.run(f"renclave rules add receiver Ben 0x{'b2' * 20} --no-rule")
+    proposed = on_evm.run("renclave rules propose rules.json --as carol 2>&1").stdout
+    for name in "alice", "bob":
+        on_evm.run(f"{re.search('renclave inbox approve [0-9a-f]+', proposed)[0]} --as {name} --yes")
+    on_evm.instance.restart("gateway")
+    on_evm.reconcile("--evidence audit")
+    said, home = on_evm.run(f"{VERIFY} audit").stdout, on_evm.trial.home
+    assert said.count('approved by ["alice", "bob"]') == 2 and "with 1 signatures" in said
+    assert (home / "audit/statement.html").exists()
+    on_evm.reconcile(f"audit/logs/* --rules audit/rules/*.json --manifest audit/manifests/* --from-block {CHAIN_ID}=1")
+    assert "already has evidence" in on_evm.run(f"renclave audit reconcile {on_evm.node} --evidence audit", 1).stderr
+
+    def without_line(text):
+        lines = text.splitlines(keepends=True)
+        return "".join(lines[:2] + lines[3:])
+
+    for words, pattern, change in (
+            ("was changed", "logs/*", lambda text: text.replace('"amount":"9000000"', '"amount":"1"')),
+            ("lacks entries", "logs/*", without_line),
+            ("lacks the approvals", "rules/*", lambda text: text.replace("1000 USD", "9000 USD")),
+            ("another manifest", "manifests/*", lambda text: text.replace('"nonce":"', '"nonce":"9')),
+            ("lacks rules", "rules/*", None)):
+        with subtests.test(words):
+            shutil.rmtree(home / "changed", ignore_errors=True)
+            for file in shutil.copytree(home / "audit", home / "changed").glob(pattern):
+                file.write_text(change(file.read_text())) if change else file.unlink()
+            assert words in on_evm.run(f"{VERIFY} changed", 1).stderr
+
+
+def test_a_csv_for_a_spreadsheet_has_dates_protected_ids_and_decimal_commas(on_evm):
+    fund(on_evm)
+    on_evm.send("1.1250 USD --to Ann --id Jan-27 --note '=1+1'")
+    on_evm.reconcile("--statement month --decimal-comma")
+    shown = on_evm.run("renclave audit show --payments --csv --decimal-comma").stdout
+    for text in shown, (on_evm.trial.home / "month.csv").read_text():
+        assert text.startswith("\ufefftime;") and " UTC" not in text
+        assert all(cell in text for cell in (";1,125;", ';"=""Jan-27""";', ";'=1+1;"))
+    assert ",Jan-27,'=1+1," in on_evm.run("renclave audit show --payments --csv").stdout
+    on_evm.trial.write("state.json", "{")
+    assert "is damaged" in on_evm.run(f"renclave audit reconcile {on_evm.node} --state state.json", 1).stderr
+
+
+def test_the_files_of_version_21_open_whole(trial, folder, stack):
+    old = shutil.copytree(ROOT / "Tests/Vectors/files/21", trial.home / "old")
+    listed = trial.run("", "renclave payments list --state old/signer --json").stdout
+    assert json.loads(listed) == json.loads((old / "signer/payments.json").read_text())
+    kept = json.loads((old / "state.json").read_text())
+    said = trial.run("", "renclave audit reconcile old/audit.jsonl --quorum old/trial.quorum --rules old/rules.json "
+                         f"--state old/state.json --node {CHAIN_ID}=http://127.0.0.1:1", 3).stdout
+    assert "cannot be reached" in said and json.loads((old / "state.json").read_text())["chains"] == kept["chains"]
+    shutil.copy(old / "audit.jsonl.rules", folder / "own.jsonl.rules")
+    instance = Instance("one", folder, find_executables(), {"AUDIT_FILE": str(folder / "own.jsonl")})
+    stack.enter_context(instance.running())
+    for index, line in enumerate((old / "audit.jsonl.rules").read_text().splitlines()):
+        assert json.loads(ask(instance.port, "GET", f"/audit/rules?index={index}")[2]) == {
+            "count": 2, "rules": json.loads(line)}
