@@ -5,6 +5,7 @@
 import collections
 import datetime
 import json
+import time
 
 from bookkeeping import Business, fund
 from calls import entries
@@ -63,6 +64,9 @@ def play_month(business):
 def test_the_statement_of_a_month_equals_the_chain_to_the_last_unit(business):
     ledger = business.ledger
     assert business.reconcile("--state state.json")["result"] == "clean"
+    # The Tron mock's blocks are ahead of the clock, and the period begins with the last one that was checked.
+    start = json.loads((business.trial.home / "state.json").read_text())["chains"][0]["time_ms"]
+    wait_until("the period has begun", lambda: time.time() * 1000 > start)
     failed = play_month(business)
     result = business.reconcile("--state state.json --statement month")
     addresses = business.hot, business.deposit_address(1), business.deposit_address(2)
