@@ -6,6 +6,10 @@
 const ES256 = -7;
 const RS256 = -257;
 const NOT_SIGNED = "Nothing was signed. The device needs a passkey that counts here, and must verify you.";
+// Chromium refuses a longer list.
+const MOST_OFFERED_PASSKEYS = 64;
+// The ids of the passkeys that have signed in this browser. They only choose what the page offers.
+const USED_PASSKEYS = "renclave passkeys";
 // The English list of BIP39, which the tool puts in.
 const VOCABULARY = "{{words}}".split(" ");
 
@@ -76,12 +80,39 @@ async function askPasskey(message, ids) {
   };
 }
 
+const usedPasskeys = () => (recall(USED_PASSKEYS) ?? "").split(" ").filter(Boolean);
+const rememberPasskey = (id) =>
+  remember(USED_PASSKEYS, [...new Set([id, ...usedPasskeys()])].slice(0, MOST_OFFERED_PASSKEYS).join(" "), true);
+
+// The lists to offer, one for each attempt. If the passkeys are too many for one, the first has those that this browser
+// has created or used. An empty list lets the device choose. The others find a security key that stores no passkeys.
+function passkeyOffers(ids) {
+  if (ids.length <= MOST_OFFERED_PASSKEYS) return [ids];
+  const known = [ownEntry()?.passkey.id, ...usedPasskeys()];
+  const own = ids.filter((id) => known.includes(id)).slice(0, MOST_OFFERED_PASSKEYS);
+  const parts = Array.from({ length: Math.ceil(ids.length / MOST_OFFERED_PASSKEYS) },
+    (_, part) => ids.slice(part * MOST_OFFERED_PASSKEYS, (part + 1) * MOST_OFFERED_PASSKEYS));
+  return [...(own.length ? [own] : []), [], ...parts];
+}
+
+// Since the last signature.
+let failedAttempts = 0;
+
 // Signs as one of these people: the passkey tells who it is. Returns the fields of the call.
 async function signWithPasskey(message, people) {
-  const { id, ...signed } = await askPasskey(message, people.map((person) => person.passkey));
-  const person = people.find((each) => each.passkey === id);
-  if (!person) throw new Failure(NOT_SIGNED);
-  return { name: person.name, ...signed };
+  const offers = passkeyOffers(people.map((person) => person.passkey));
+  try {
+    const { id, ...signed } = await askPasskey(message, offers[failedAttempts % offers.length]);
+    const person = people.find((each) => each.passkey === id);
+    if (!person) throw new Failure(NOT_SIGNED);
+    failedAttempts = 0;
+    rememberPasskey(id);
+    return { name: person.name, ...signed };
+  } catch (error) {
+    if (offers.length === 1) throw error;
+    failedAttempts += 1;
+    throw new Failure(`${sentence(error)} Try again: the page will look for other passkeys.`);
+  }
 }
 
 // The people of `GET /overview`. `passkey` is empty unless they have one for this page.
