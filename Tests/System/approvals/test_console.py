@@ -204,8 +204,9 @@ def test_other_peoples_texts_stay_text(browser, office, console, gateway):
         browser.text(part, f"{MARKUP}[U+202E][U+200B][U+000A][U+3164]")
     assert "\u202e" not in browser.text("body") and MARKUP not in browser.text(".payment")
     assert not browser.texts("img, .raw strong") and len(browser.text(".warning")) < 600
-    browser.view("rules")
-    assert browser.text("#view", MARKUP) and not browser.texts("img")
+    for view in "people", "rules":
+        browser.view(view)
+        assert browser.text("#view", MARKUP) and not browser.texts("img")
     assert browser.text(".sentence", "payouts may pay up to")
 
 
@@ -235,9 +236,9 @@ def test_bad_answers_do_not_break_the_page(browser, office, console, gateway, ju
     gateway.changes.update(dict.fromkeys(["/inbox", "/overview", "/activity", "/budgets"], spoil))
     browser.open_request(console.url, waiting)
     browser.find(card(waiting))
-    for view in "payments", "settings", "rules":
+    for view in "payments", "settings", "rules", "recipients", "people":
         browser.view(view)
-        assert browser.text(".source", "Reported by the gateway")
+        assert browser.texts("#view .card") and not browser.texts("#view [role=alert]")
     browser.view("freeze")
     browser.text(".freeze", "renclave freeze")
     gateway.changes["/inbox"] = lambda _: junk

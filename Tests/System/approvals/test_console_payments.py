@@ -18,6 +18,7 @@ from fleet_faults import BudgetFleet, custody, lose_disk, wait_for_copies
 from instances import ROOT, wait_until
 from json_servers import HostileGateway
 from selenium.webdriver import Keys
+from selenium.webdriver.support.select import Select
 
 NORTHWIND, USDC, ETHER = "0x" + "11" * 20, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913", 10**18
 NOTES = ['=HYPERLINK("http://x","y")', 'a,b;"c"\r\n=2', "<img src=x onerror=alert(1)>"]
@@ -67,13 +68,23 @@ def show(browser, books, view="payments"):
     browser.view(view)
 
 
-def download(browser, folder):
+def table(browser, *columns):
+    """The texts of these columns, by row."""
+    return [*zip(*(browser.texts(f".payments summary .{column}") for column in columns), strict=True)]
+
+
+def choose(browser, name, label):
+    Select(browser.find(f"#filter-{name}")).select_by_visible_text(label)
+
+
+def download(browser, folder, form="plain", delimiter=","):
     """The file's name, and its rows."""
     browser.command("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
     browser.click(".csv")
+    browser.click(f"[data-form={form}]")
     wait_until("the file is saved", lambda: any(path.stat().st_size for path in folder.glob("*.csv")))
     path, = folder.glob("*.csv")
-    return path.name, [*csv.DictReader(io.StringIO(path.read_text("utf-8-sig")))]
+    return path.name, [*csv.DictReader(io.StringIO(path.read_text("utf-8-sig")), delimiter=delimiter)]
 
 
 def signature(number, *actions, at=None, **entry):
@@ -93,15 +104,64 @@ def report(gateway, *signatures, **page):
 
 def test_a_row_tells_amount_receiver_and_chain_and_opens_to_the_rest(browser, books):
     show(browser, books)
-    assert browser.texts(".payments .first") == [
-        "125,000 USDC to Northwind, on Base", "1 ETH to 0x222222…222222, on Ethereum",
-        *["0.100000000000000001 ETH to Northwind, on Ethereum"] * 3]
+    assert table(browser, "first", "payer", "money", "asset") == [
+        ("Northwind", "hot", "125,000", "USDC on Base"), ("0x222222…222222", "old", "1", "ETH on Ethereum"),
+        *[("Northwind", "hot", "0.100000000000000001", "ETH on Ethereum")] * 3]
     browser.click(".payments summary")
     facts, transaction = browser.find(".payments .opened").text, books.signed["transaction_id"]
     for fact in NORTHWIND, "hot", "payouts", "Rent for the warehouse", "invoice-4711", "dora, erik", transaction:
         assert fact in facts
     assert browser.find(".explorer").get_attribute("href") == f"https://basescan.org/tx/{transaction}"
     assert browser.text(".payments .opened", "old Imported key") and browser.text(".payments .second", NOTES[2])
+
+
+def test_a_wide_screen_has_columns_with_aligned_decimal_points_and_a_phone_has_none(browser, books):
+    show(browser, books)
+    points = browser.script(
+        "return [...document.querySelectorAll('.units')].map((each) => each.getBoundingClientRect().right)")
+    assert len(points) == 5 and max(points) - min(points) < 1 and browser.is_on_screen(".columns")
+    with browser.phone():
+        assert browser.is_on_screen(".money") and not browser.find(".columns").is_displayed()
+        browser.click(".unfold")
+        assert browser.is_on_screen("#filter-asset")
+
+
+def test_filters_narrow_the_rows_and_the_file_and_outlast_a_refresh(browser, books, folder):
+    show(browser, books)
+    choose(browser, "asset", "ETH on Ethereum")
+    assert len(table(browser, "first")) == 4
+    choose(browser, "recipient", "Northwind")
+    browser.view("payments")
+    assert browser.text(".totals", "Totals of the matches0.300000000000000003 ETH")
+    assert len(download(browser, folder)[1]) == 3
+    choose(browser, "wallet", "old")
+    browser.text(".empty", "Nothing matches")
+    choose(browser, "recipient", "All recipients")
+    assert table(browser, "money") == [("1",)]
+
+
+def test_transfers_between_own_wallets_stand_apart_and_stay_out_of_the_totals(browser, books, gateway):
+    hot = books.members.caller(books.instance).call("/derive-address", chain="solana")["address"]
+    report(gateway, signature(1, pay(1, to=hot)), signature(2, pay(2, to="Account", owner=hot)),
+           signature(3, pay(4, to="Deposit"), pay(10), to_wallet={"address": "Deposit"}),
+           signature(4, pay(20, name="hot")), signature(5, pay(40, to=hot.swapcase())),
+           signature(6, pay(80), intent={"from": "To"}))
+    show(browser, books)
+    assert browser.texts(".totals .amount") == ["150 SOL"] and browser.text(".internal .lead") == "7 SOL on Solana"
+    assert sorted(browser.texts(".internal .first")) == ["Deposit", "hot", "hot"]
+    choose(browser, "type", "Outgoing payments")
+    assert not browser.texts(".internal")
+    gateway.refusals["/wallets/address"] = 409, "older_rules"
+    show(browser, books)
+    assert browser.text("#view .notice", "may count as payments") and browser.texts(".totals .amount") == ["153 SOL"]
+
+
+def test_the_csv_menu_closes_with_escape_and_offers_decimal_commas(browser, books, folder):
+    show(browser, books)
+    browser.click(".csv")
+    browser.press(Keys.TAB, Keys.ESCAPE)
+    assert browser.has_focus(".csv") and not browser.texts(".export[open]")
+    assert download(browser, folder, "comma", ";")[1][0]["amount"] == "0,100000000000000001"
 
 
 def test_totals_are_exact_and_count_a_repeat_and_a_replacement_once(browser, books):
@@ -118,14 +178,14 @@ def test_a_search_narrows_the_rows_the_totals_and_the_file(browser, books, folde
     name, (row,) = download(browser, folder)
     assert name.endswith("-search.csv") and (row["amount"], row["approved_by"]) == ("125000", "dora, erik")
     browser.find("#search").send_keys(" nothing", Keys.ENTER)
-    assert browser.text(".empty", "Nothing matches") and not browser.find(".csv").is_enabled()
+    assert browser.text(".empty", "Nothing matches") and browser.texts(".export[inert]")
 
 
 def test_the_file_has_what_the_tool_writes_and_keeps_notes_text(browser, books, folder):
     show(browser, books)
     _, rows = download(browser, folder)
-    table = books.run("", "renclave audit show first.jsonl --payments --csv").stdout
-    for row, verified in zip(rows, csv.DictReader(io.StringIO(table)), strict=True):
+    written = books.run("", "renclave audit show first.jsonl --payments --csv").stdout
+    for row, verified in zip(rows, csv.DictReader(io.StringIO(written)), strict=True):
         assert row | {"note": ""} == {name: verified[name] for name in row} | {"note": ""}
     assert [row["note"] for row in rows[:3]] == ["'" + NOTES[0], 'a,b;"c"[U+000D][U+000A]=2', "'" + NOTES[2]]
 
@@ -160,10 +220,10 @@ def test_each_receiver_has_a_row_and_doubts_are_marked(browser, books, gateway):
            signature(2, pay(3), payment_id="a"), signature(3, pay(3), payment_id="a"),
            signature(4, pay(4), replacement_key="n", intent=own), signature(5, pay(0), replacement_key="n", intent=own))
     show(browser, books)
-    assert sorted(zip(browser.texts(".payments .first"), browser.texts(".payments .second"))) == [
-        ("1 SOL to OwneR, on Solana", ""), ("2 SOL to To, on Solana", ""),
-        ("3 SOL to To, on Solana", "May be paid 2 times · a"),
-        ("4 SOL to To, on EVM chain 5", "May be cancelled"), ("Cancellation, on EVM chain 5", "")]
+    assert sorted(table(browser, "money", "asset", "first", "second")) == [
+        ("", "on EVM chain 5", "Cancellation", ""), ("1", "SOL on Solana", "OwneR", ""),
+        ("2", "SOL on Solana", "To", ""), ("3", "SOL on Solana", "To", "May be paid 2 times · a"),
+        ("4", "SOL on EVM chain 5", "To", "May be cancelled")]
 
 
 @pytest.mark.parametrize("words", ["has entries that could not be read", "is too long"])

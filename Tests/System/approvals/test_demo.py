@@ -131,6 +131,9 @@ def test_a_visitor_approves_in_the_console_with_a_passkey(folder, browser):
         (r'(?s)inbox approve (\w+) --as alice.*choose "Approve"', approve)])[4]
     assert "rules add approver 'Fay Doe'" in large and "You have approved it in the console" in large
     assert large.count("Approved as") == 1
+    browser.poll()
+    assert "You approved125,000 USDC to Northwind" in browser.text(".stopped", "renclave demo")
+    assert "No answer" not in browser.text("main") and not browser.find("#freeze").is_displayed()
 
 
 def test_a_visitor_without_a_passkey_goes_on_with_enter(folder):

@@ -202,7 +202,7 @@ def test_a_name_stays_text_in_the_page_and_in_its_command(phone, site, desk):
     phone.open(f"{site.origin}/#invite={urllib.parse.quote(name)}")
     assert phone.text("h2", "Welcome") == f"Welcome, {name}"
     phone.click("#create")
-    command = phone.text(".command code")
+    command = phone.text(".command code", "add approver")
     assert shlex.split(command)[-1] == name and not phone.texts("img") and fits(phone)
     desk.run(f"{command} --words '{shown_words(phone)}'")
     assert desk.read()["approvers"][0]["name"] == name

@@ -153,7 +153,7 @@ def test_amount_receiver_cause_warning_and_button_fit_a_small_phone(browser, des
     request = dollars(9000, STRANGER) | {"note": "New supplier", "payment_id": "INV-2210"}
     with browser.phone(height=664):
         assert shown(browser, desk, request) == "9,000 USDC to 0x4444…4444, on Base"
-        assert browser.text(".alarm", "Unnamed receiver") and browser.text(".because", "Receiver not listed")
+        assert browser.text(".alarm", "Unnamed recipient") and browser.text(".because", "Recipient not listed")
         assert browser.text(".address") == STRANGER
         assert all(map(browser.is_on_screen, [".sum", ".address", ".because", ".alarm", ".approve", "#freeze"]))
 
@@ -221,7 +221,7 @@ def test_a_proposal_shows_its_changes_its_approvals_and_the_command(browser, des
         fetch = (path, options) => path === "/proposals" ? new Response(answer) : real(path, options)""", answer)
     browser.view("inbox")
     row, = browser.texts("a[href^='#proposal']")
-    assert all(words in row for words in ("Version 2: 2 changes", MARKUP, "1 of 2", "Permits more"))
+    assert all(words in row for words in ("2 changes to the rules", MARKUP, "1 of 2", "Permits more"))
     assert "Ends the freeze" not in row and browser.text("nav .count") == "1" and not browser.texts("img")
     browser.view("proposal", "ab" * 16)
     assert browser.text(".change", MARKUP) and browser.text(".proposal", "bob") and not browser.texts("img")

@@ -44,7 +44,11 @@ const plainCell = (text) => (/^[0-9A-Za-z][\w.:/ -]*$/.test(text) ? text : textC
 const quotedCell = (cell) => (/[,;" ]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell);
 
 // As `renclave audit show --csv` writes it: without a flag, with --spreadsheet, and with --decimal-comma.
-const CSV_FORMS = { plain: "Plain", spreadsheet: "For a spreadsheet", comma: "With decimal commas" };
+const CSV_FORMS = {
+  plain: ["Plain CSV", "For scripts and accounting software"],
+  spreadsheet: ["For a spreadsheet", "Keeps IDs as text, and times as dates"],
+  comma: ["With decimal commas", "For a spreadsheet that writes 1.234,50"],
+};
 
 // A spreadsheet makes a number or a date of `0041` and `Jan-27`. A formula that is only a text stays as it is.
 function protectedCell(text) {
@@ -57,7 +61,7 @@ function csvCells({ payment, movement: given }, form) {
   const guarded = (cell) => (value) => (form !== "plain" && protectedCell(value)) || cell(value);
   const [text, plain] = [guarded(textCell), guarded(plainCell)];
   const movement = given ?? readMovement({});
-  const hasAmount = movement.amount !== null;
+  const isCounted = movement.amount !== null;
   return {
     time: `${new Date(payment.time).toISOString().slice(0, 19).replace("T", " ")}${form === "plain" ? " UTC" : ""}`,
     payment_id: text(payment.id), note: text(payment.note), caller: text(payment.caller),
@@ -66,8 +70,8 @@ function csvCells({ payment, movement: given }, form) {
     action: plain(payment.isCancellation ? "cancel" : movement.action || payment.kind),
     to: plain(movement.to), owner: plain(movement.owner), name: text(movement.name),
     asset: plain(movement.asset), symbol: text(movement.symbol),
-    amount: hasAmount && movement.symbol ? wholeUnitsOf(movement).replace(".", form === "comma" ? "," : ".") : "",
-    smallest_units: hasAmount ? plain(String(movement.amount)) : "", approved_by: text(payment.approvers.join(", ")),
+    amount: isCounted && movement.symbol ? wholeUnitsOf(movement).replace(".", form === "comma" ? "," : ".") : "",
+    smallest_units: isCounted ? plain(String(movement.amount)) : "", approved_by: text(payment.approvers.join(", ")),
     transaction_ids: plain(payment.transactions.join(" ")), warning: payment.warning,
     entry: plain(payment.entry), wallet_name: text(payment.walletName),
     imported: payment.isImported ? "yes" : "", payable_times: String(payment.payableTimes),

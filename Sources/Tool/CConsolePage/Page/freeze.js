@@ -44,7 +44,7 @@ function freezeResults(instances, runs) {
 }
 
 const byMembers = () => [el("p.muted", "Any member can freeze, on their own machine:"),
-  command("renclave freeze --quorum FILE")];
+  command("renclave freeze")];
 
 function showFrozen(results) {
   const frozen = results.filter((result) => result.isFrozen).length;
@@ -61,7 +61,8 @@ function showFrozen(results) {
       el("p", isWhole ? prose(`Tell the members now. ${LIFTING}`)
         : "Tell the members now, and have the other machines stopped."), !isWhole && byMembers()),
     list(results.map(resultRow)),
-    unchecked("Members check it with `renclave status`, and stop the machines that they doubt."),
+    el("p.source", prose("Reported by the gateway. Members check it with `renclave status`, and stop the machines "
+      + "that they doubt.")),
   ];
 }
 

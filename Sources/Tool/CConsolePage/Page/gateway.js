@@ -11,6 +11,7 @@ const SIGN_IN = `renclave sign-in ${GATEWAY}`;
 const SIGN_IN_MS = 12 * 3_600_000;
 const PATIENCE_MS = 30_000;
 const MOST_ANSWER_BYTES = 64 << 20;
+const NO_CONSOLE = "renclave console does not answer. Start it again, and open the URL that it prints.";
 
 // Its message is a sentence for the person.
 class Failure extends Error {
@@ -64,13 +65,14 @@ async function send(path, body) {
       method: body ? "POST" : "GET", headers, body: body && JSON.stringify(body), cache: "no-store",
       credentials: "omit", redirect: "error", signal: AbortSignal.timeout(PATIENCE_MS),
     });
-  } catch {
+  } catch (error) {
+    if (!GATEWAY && error.name !== "TimeoutError") throw new Failure(NO_CONSOLE, 0, STOPPED);
     // A browser does not tell a gateway that is down from one that refuses this origin.
     throw new Failure(GATEWAY
       ? `${GATEWAY} does not answer this page. It may be down. Or its rules have no passkey from ${location.origin}, `
         + "and its CONSOLE_URL is not that address. "
-        + "After a restart, it may be locked: members must run “renclave unlock”."
-      : "renclave console does not answer. Start it again, and open the URL that it prints.");
+        + "After a restart, it may be locked: members must run “renclave unlock”, on a server within one hour."
+      : NO_CONSOLE);
   }
 }
 
@@ -108,6 +110,7 @@ async function signIn() {
   const { id, ...signed } = await askPasskey(`renclave/sign-in/v1\0${hash}\0${until}`, []);
   const body = { passkey_id: id, token_hash: hash, valid_until_ms: until, ...signed };
   await call("/passkeys/sign-in", body);
+  rememberPasskey(id);
   remember(TOKEN, token, true);
   remember(SIGN_IN, JSON.stringify(body), true);
 }
@@ -119,7 +122,7 @@ function signInButton(done) {
 }
 
 function tokenForm(done) {
-  const [input, token] = field("token", "Or a token", "Your operator creates one with the role `approver` or `member`.",
+  const [input, token] = field("token", "Or a token", "Ask your operator for an approver’s or a member’s token.",
     { type: "password", required: "", pattern: "\\s*[!-~]+\\s*" });
   const lasting = el("input", { type: "checkbox" });
   const keep = () => {

@@ -66,7 +66,7 @@ function requestRow(entry) {
     !waits && badge(tone, word),
     waits && (isApprovedHere(entry) ? badge("good", `You approved · ${tally(entry)}`) : badge("plain", tally(entry))),
     (hasAlarm(approval) || entry.warning) && badge("bad", "Warning"),
-    waits && hasUnnamedReceiver(approval) && badge("wait", "Unnamed receiver"),
+    waits && hasUnnamedReceiver(approval) && badge("wait", "Unnamed recipient"),
   ];
   return item({
     href: `#request=${approval.id}`,
@@ -86,10 +86,9 @@ function showInbox(inbox) {
     inbox.people?.length === 0 && el("p.notice", "The rules have no passkey for this page yet. ",
       el("a", { href: "#passkey" }, "Set one up"), " to approve here."),
     waiting.length + inbox.proposals.length === 0
-      && empty("Nothing waits for approval", "A request appears here when a rule demands approvals for it.", "check"),
+      && empty("Nothing waits for approval", "A request appears here when a rule requires approvals for it.", "check"),
     waiting.length > 0 && section("Waiting for approval", list(waiting.map(requestRow))),
     inbox.proposals.length > 0 && section("Proposed rules", list(inbox.proposals.map(proposalRow))),
     decided.length > 0 && section("Decided", list(decided.map(requestRow))),
-    unchecked("Open a request to see what you would sign."),
   ];
 }

@@ -61,6 +61,7 @@ function present(answer) {
 
 // A gateway answers a hosted page only once the rules have a passkey from it, so silence is normal at first.
 function failureOf(error) {
+  if (hasStopped(error)) return stoppedScreen();
   if (needsToken(error)) return tokenForm(() => update("asked"));
   if (!GATEWAY && !recall(TOKEN)) {
     return empty("Welcome", "To sign in, open the whole URL that `renclave console` printed.", "key");
@@ -79,6 +80,10 @@ function presentFailure(error) {
   offer();
   presentBanners();
   fill(area, failureOf(error));
+  if (hasStopped(error)) {
+    freezeLink.hidden = true;
+    showCount(0);
+  }
   area.querySelector("input")?.focus();
 }
 
@@ -102,7 +107,10 @@ async function update(cause) {
   if (cause === "asked") area.setAttribute("aria-busy", "true");
   try {
     const overview = call("/overview");
-    overview.then(() => remember(HAS_CONNECTED, "yes", true), () => {});
+    overview.then((answer) => {
+      remember(HAS_CONNECTED, "yes", true);
+      lastSeen.isTrial = isTrial(answer);
+    }, () => {});
     const noted = overview.then(bannersOf, () => []).then((found) => {
       if (own === turn) banners = found;
     });
@@ -112,7 +120,7 @@ async function update(cause) {
     else presentUnasked(answer, cause);
   } catch (error) {
     if (own !== turn) return;
-    if (cause === "asked") presentFailure(error);
+    if (cause === "asked" || (hasStopped(error) && !area.querySelector(".stopped"))) presentFailure(error);
     else if (shown !== null) offer("No answer", "danger");
   } finally {
     if (own === turn) finish();
@@ -142,6 +150,7 @@ function navigate() {
   fill(title, view.title);
   showTitle();
   document.body.classList.toggle("below", Boolean(view.below));
+  document.body.classList.toggle("roomy", Boolean(view.isWide));
   refresh.hidden = !view.load;
   offerFreeze();
   offer();
@@ -161,6 +170,10 @@ function start() {
     title.focus();
   });
   refresh.addEventListener("click", () => Card.isBusy || update("asked"));
+  document.addEventListener("click", ({ target }) => {
+    const menu = area.querySelector(".export[open]");
+    if (menu && !menu.contains(target)) menu.open = false;
+  });
   area.addEventListener("decided", () => update("decided"));
   document.addEventListener("visibilitychange", () => update("timer"));
   setInterval(() => update("timer"), POLL_MS);

@@ -56,6 +56,7 @@ function readSignature(signature) {
     fee: readMovement(asObject(intent.fee)), nonce: asText(entry.replacement_key),
     caller: asText(entry.caller), rule: asText(entry.rule), note: asText(entry.note), id: asText(entry.payment_id),
     walletID: asText(entry.wallet_id), walletName: asText(entry.wallet_name), isImported: entry.imported === true,
+    toWallet: { address: asText(entry.to_wallet?.address), name: asText(entry.to_wallet?.wallet_name) },
     approvers: asList(entry.approved_by, 255).map(asText), transactions: [asText(entry.transaction_id)].filter(Boolean),
     warning: "",
   };
@@ -207,5 +208,5 @@ async function loadMonth(name, isAsked) {
 }
 
 // Entries of the logs never change, so their number tells whether a month has.
-const monthContent = ({ month, payments, gaps }) => JSON.stringify([month.name, gaps,
+const monthContent = ({ month, payments, gaps, own }) => JSON.stringify([month.name, gaps, own?.size,
   payments.map((payment) => payment.transactions.length + payment.warning.length)]);

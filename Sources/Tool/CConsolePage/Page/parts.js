@@ -44,8 +44,6 @@ const badge = (tone, label) => el(`span.badge.${tone}`, label);
 const button = (name, label, click) => el(`button${name}`, { type: "button", click }, label);
 const row = (label, ...content) => el("div", el("dt", label), el("dd", content));
 const section = (title, ...content) => el("section", el("h2", title), content);
-// Once in a view, at its end.
-const unchecked = (more = "") => el("p.source", prose(`Reported by the gateway. ${more}`));
 
 const empty = (title, words, symbol = "", ...more) =>
   el("div.card.empty", symbol && avatar(symbol), el("h2", title), el("p", prose(words)), more);
@@ -76,6 +74,13 @@ function field(id, label, help, attributes = {}) {
   const input = el("input", { id, "aria-describedby": `${id}-help`, ...plain, ...attributes });
   const below = el("p.muted", { id: `${id}-help` }, prose(help));
   return [input, el("div.field", el("label", { for: id }, label), input, below)];
+}
+
+function searchField(label, text, changed) {
+  const input = el("input", { id: "search", type: "search", placeholder: "Search", autocomplete: "off",
+    "aria-label": label, input: () => changed(input.value) });
+  input.value = text;
+  return el("label.search", icon("search"), input);
 }
 
 function form(submit, ...children) {

@@ -53,10 +53,10 @@ function countOfChanges(changes) {
 }
 
 function proposalRow(proposal) {
-  const { id, version, changes, proposer, note, state } = proposal;
+  const { id, changes, proposer, note, state } = proposal;
   return item({
     href: `#proposal=${id}`, lead: avatar("rules", state === "waiting" ? "accent" : "plain"),
-    first: el("span.headline", `Version ${version}: ${countOfChanges(changes)}`),
+    first: el("span.headline", `${countOfChanges(changes)} ${changes.length ? "to" : "in"} the rules`),
     second: [el("span.line.proposer", foreign(proposer), note && [": “", foreign(note), "”"]),
       proposalBadges(proposal)],
   });
@@ -78,7 +78,7 @@ function showProposal({ proposal }) {
   if (!proposal) return empty("This proposal is not in the inbox", "It may have ended.", "rules");
   const { id, version, proposer, time, note, approvers, changes, state, drop } = proposal;
   return [
-    el("div.card.stack.proposal", el("div", el("h2", `Version ${version} of the rules`), proposalBadges(proposal)),
+    el("div.card.stack.proposal", el("div", el("h2", "Proposed rules"), proposalBadges(proposal)),
       el("dl.facts", row("Proposed by", foreign(proposer), `, ${moment(time)}`),
         note && row("Note", el("p.note", "“", foreign(note), "”")),
         row("Approved by", approvers.length ? listed(approvers) : "no one"),
@@ -87,6 +87,8 @@ function showProposal({ proposal }) {
         el("p.muted", "Members approve on their own machines. The command shows the changes before they sign. The "
           + "last approval loads the rules."), command(`renclave inbox approve ${id}`)]),
     section(countOfChanges(changes), changes.length > 0 && list(changes.map(changeRow))),
-    unchecked("The changes are in the proposer’s words, so rely on those that the command shows."),
+    el("p.source", "This list isn’t verified. Rely on the changes that the command shows."),
+    el("details.details", el("summary", "Details"),
+      el("dl.facts", row("Version", String(version)), row("Proposal ID", el("code", id)))),
   ];
 }

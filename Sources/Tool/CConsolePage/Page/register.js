@@ -17,6 +17,11 @@ const isName = (name) => name !== "" && utf8(name).length <= MOST_NAME_BYTES && 
 const wasInForce = (entry) => recall(SEEN_IN_FORCE) === entry.passkey.id;
 const shellWord = (text) => (/^[\w.][\w.-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
+// A name that begins with a dash must not be taken for an option.
+const addingCommand = (name, options, file) => ["renclave rules add approver",
+  ...(name.startsWith("-") ? [options, "--", shellWord(name), file] : [shellWord(name), file, options])]
+  .filter(Boolean).join(" ");
+
 function isKept(key) {
   try {
     return localStorage.getItem(key) !== null;
@@ -107,8 +112,9 @@ function entryToCopy(entry, isOpen) {
   const block = el("pre.passkey-entry", { id: "entry" });
   // Its line breaks must stay, and the page has made it.
   block.textContent = text;
-  return folded("Send it by hand", isOpen, el("p.muted", "This entry is public. A member saves it as a file, and runs ",
-    el("code", `renclave rules add approver ${shellWord(entry.name)} FILE`), "."),
+  return folded("Send it by hand", isOpen, el("p.muted",
+    "This entry is public. A member saves it as passkey.json beside rules.json, and runs ",
+    el("code", addingCommand(entry.name, "", "passkey.json")), "."),
   copyButton(text, "Copy entry"), block);
 }
 
@@ -132,7 +138,8 @@ function inForceParts(entry, { rules, mayFreeze }) {
 // The words always come from this device, and never from the gateway.
 function waitingParts(entry, { state, problem, isKnown, hasOther }) {
   const head = state === "waiting" ? ["clock", "wait", "Waiting for members"] : ["key", "plain", "Your passkey"];
-  const adding = `renclave rules add approver ${shellWord(entry.name)}${isKnown ? " --new-passkey" : ""}`;
+  const adding = ["renclave rules get --force", addingCommand(entry.name, isKnown && "--new-passkey"),
+    "renclave rules propose"];
   return [
     setupHead(...head, "Members add it as ", el("strong", foreign(entry.name)),
       ". Read these words to each of them, in person or by phone. They are not secret."),
@@ -141,7 +148,7 @@ function waitingParts(entry, { state, problem, isKnown, hasOther }) {
     hasOther && el("p.notice.wait", "The rules have another passkey in your name. If it is not yours, tell members."),
     state === "locked" && el("p.notice.wait", "While the enclave is locked, this page cannot tell whether it counts."),
     problem && el("p.notice.bad", { role: "alert" }, `This page cannot tell whether members have it. ${problem}`),
-    el("div", isKnown !== undefined && folded("What a member runs", false, command(adding)),
+    el("div", isKnown !== undefined && folded("What a member runs", false, adding.map(command)),
       entryToCopy(entry, state === "silent")),
   ];
 }
@@ -236,7 +243,6 @@ function showRegistration() {
   const offer = (name) => creationCard(name, (entry) => show(standing(entry)));
   const standing = (entry) => [
     passkeyCard(entry), button(".link.another", "Create another passkey", () => show(offer(recall(INVITED) ?? ""))),
-    unchecked("Only the words come from this device."),
   ];
   const [entry, invited] = [ownEntry(), recall(INVITED) ?? ""];
   return fill(place, entry && (!invited || invited === entry.name) ? standing(entry) : offer(invited));

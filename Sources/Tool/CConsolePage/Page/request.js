@@ -7,7 +7,7 @@ const MOST_REASON_BYTES = 256;
 // By the reason of the nearest rule, or else by its condition that fails.
 const CAUSES = {
   over_budget: "Over budget", no_grant: "Budgets are paused", max_value: "Over the limit", max_amount: "Over the limit",
-  max_fee: "Fee over the limit", to: "Receiver not listed",
+  max_fee: "Fee over the limit", to: "Recipient not listed",
 };
 
 // An amount in a sentence of the enclave or the tool. The word before it tells it from a chain id or a version.
@@ -20,7 +20,7 @@ const withShortAddresses = (text) => text.replace(/(\w{25,})(?: \("?([^")]+)"?\)
   (whole, address, name) => (/\D/.test(address) ? name ?? shortAddress(address) : whole));
 
 function causeOf({ approval, because }) {
-  if (!because.text) return ["The rule “", foreign(approval.rule), "” demands approvals for it."];
+  if (!because.text) return ["The rule “", foreign(approval.rule), "” requires approvals for it."];
   const cause = lookUp(CAUSES, because.reason) ?? lookUp(CAUSES, because.condition);
   const nearest = /^The nearest rule "([^"]*)" fails: \w+\. (.*)$/.exec(because.text);
   const words = foreign(withShortAddresses(withGroupedAmounts(nearest ? nearest[2] : because.text)));
@@ -137,6 +137,7 @@ class Card {
       const signed = await signWithPasskey(message, signers);
       const answer = await call(path, { request: this.approval.id, ...fields, ...signed });
       remember(OWN_NAME, signed.name, true);
+      lastSeen.decision = { approval: this.approval, isApproval: path === "/inbox/approve" };
       this.show({ approval: this.approval, ...readProgress(answer) });
       const [peers, stored] = [asNumber(answer.peers) ?? 0, asNumber(answer.stored_by_peers) ?? 0];
       this.tell(stored < peers ? "bad" : "good", done, foreign(signed.name), stored < peers

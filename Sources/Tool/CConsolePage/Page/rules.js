@@ -1,65 +1,52 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// The rules in sentences, with their budgets and proposals.
+// The view Rules: budgets, a row for each rule, and proposals.
 
-// Of a budget, the part below which its bar warns.
-const LOW = 0.2;
 const MOST_PAST_PROPOSALS = 5;
-// By the label of a line: the title of its group, and the icon.
-const GROUPS = {
-  Approver: ["Approvers", "person"], Caller: ["Callers", "server"], Wallet: ["Wallets", "wallet"],
-  Address: ["Addresses", "out"], Asset: ["Assets", "payments"], Budget: ["Budgets", "clock"],
-};
+// The enclave writes in capitals what a rule leaves open.
+const WIDE_OPEN = /\b(ANY(?! amount)|UNREAD|WHATEVER|PHRASE|HAND OVER|UNCOUNTED|OTHER CHAINS)\b/;
+
+// `words` are the enclave's description of the rules, and `fields` their document.
+async function loadRulesInForce(comingOverview) {
+  const { rules } = await comingOverview;
+  const words = asObjects(asObject(rules).words, 16_384);
+  const fields = words.length ? (await rulesDocument())?.fields ?? {} : {};
+  return { isLocked: !rules, words, people: asObjects(asObject(rules).people, 512), fields };
+}
 
 // A locked enclave has no budgets to tell, and the rules are of use without the proposals.
 async function loadRules(comingOverview) {
-  const [overview, budgets, proposals] = await Promise.all(
-    [comingOverview, call("/budgets").catch(() => null), loadProposals(comingOverview).catch(() => [])]);
-  return { rules: overview.rules, budgets, proposals };
+  const [inForce, budgets, proposals] = await Promise.all([loadRulesInForce(comingOverview),
+    call("/budgets").catch(() => null), loadProposals(comingOverview).catch(() => [])]);
+  return { ...inForce, budgets, proposals };
 }
 
-function budgetCard(budget) {
-  const [name, limit, left] = [asText(budget.name), asText(budget.limit), asText(budget.left)];
-  const part = Math.min(1, Math.max(0, parseFloat(left) / parseFloat(limit))) || 0;
-  const [tone, word] = !left ? ["plain", "No grant"] : part === 0 ? ["bad", "Spent"]
-    : part <= LOW ? ["wait", "Nearly spent"] : ["good"];
-  const level = el(`div.${tone}`);
-  level.style.width = `${100 * part}%`;
-  const meter = { role: "meter", "aria-label": name, "aria-valuenow": Math.round(100 * part),
-    "aria-valuetext": `${left} of ${limit} left` };
-  const [returning, next, full] = [asText(budget.next_return), budget.next_return_in_ms, budget.full_in_ms];
-  const amount = (text) => foreign(grouped(text));
-  return el("li.card.budget", el("div.head", el("h3", foreign(name)), word && badge(tone, word)),
-    left && el("p", el("strong.amount", amount(left)), " left"), el("div.meter", left ? meter : {}, level),
-    el("p.muted", "At most ", amount(limit), " in any ", foreign(asText(budget.window)), ". ",
-      returning && asNumber(next) !== null && [amount(returning), ` returns in ${duration(next)}`,
-        asNumber(full) > next ? `, and all in ${duration(full)}.` : "."]));
+// null if there are rules to show.
+function missingRules({ isLocked, words }) {
+  if (isLocked) return empty("The enclave is locked", "The rules appear after members run `renclave unlock`.", "lock");
+  return words.length ? null : empty("No rules", "Members write some with `renclave rules new`.", "rules");
 }
 
-function budgetsSection(answer) {
-  if (!answer) return el("p.notice.wait", "The gateway does not tell what is left of the budgets.");
-  const budgets = asObjects(answer.budgets, 256);
-  return budgets.length > 0 && section("Budgets", el("ul.grid", budgets.map(budgetCard)),
-    answer.grant ? el("p.muted", `Their grant lasts until ${moment(answer.grant.valid_until_ms)}.`)
-      : el("p.notice.wait", prose("Without the grant, budgets pay nothing. Members run `renclave budget grant`.")));
-}
-
-// The enclave indents the lines of a rule.
-function readRules(words) {
-  const lines = paragraphs(asObjects(words, 16_384).map((line) =>
-    ({ label: asText(line.label), text: asText(line.text) })));
-  const [rules, groups, head] = [[], new Map(), []];
+// The enclave indents the lines of a rule. `head` has the lines before the first rule.
+function readRules({ words, fields }) {
+  const lines = paragraphs(words.map((line) => ({ label: asText(line.label), text: asText(line.text) })));
+  const written = new Map(asObjects(fields.rules).map((rule) => [rule.name, rule]));
+  const [rules, head] = [[], []];
   for (const { label, texts } of lines) {
-    if (/^Rule \d+$/.test(label)) rules.push({ name: texts.join(" "), sentence: "", fields: [] });
-    else if (rules.length && label.trim() === "in short") rules.at(-1).sentence = texts.join(" ");
-    else if (rules.length) rules.at(-1).fields.push({ label: label.trim(), texts });
-    else if (groups.has(label)) groups.get(label).push(texts);
-    else if (lookUp(GROUPS, label)) groups.set(label, [texts]);
-    else head.push({ label, texts });
+    const text = texts.join(" ");
+    if (/^Rule \d+$/.test(label)) rules.push({ name: text, sentence: "", lines: [], written: written.get(text) ?? {} });
+    else if (rules.length && label.trim() === "in short") rules.at(-1).sentence = text;
+    else (rules.at(-1)?.lines ?? head).push({ label: label.trim(), texts });
   }
-  return { rules, groups, head };
+  return { rules, head };
 }
+
+const conditionOf = (rule, label) => rule.lines.find((line) => line.label === label)?.texts.join(" ") ?? "";
+const isAutomatic = (rule) => !(asNumber(rule.written.approvals) > 0);
+const withoutNames = (sentence) => sentence.replace(/"[^"]*"/g, "");
+const paysAnyone = (rule) => /\bANYONE\b/.test(withoutNames(rule.sentence));
+const isWideOpen = (rule) => WIDE_OPEN.test(withoutNames(rule.sentence));
 
 // The enclave writes the ids of chains.
 function sentenceOf({ sentence }) {
@@ -69,33 +56,48 @@ function sentenceOf({ sentence }) {
     .replace(/^On (\w+)(?: (\d+(?:(?:, | or )\d+)*))?, /, named));
 }
 
-const paragraphsOf = (texts) => texts.map((text) => el("p", addresses(text)));
-const factsOf = (lines) => el("dl.facts.wide", lines.map(({ label, texts }) => row(label, paragraphsOf(texts))));
+const factsOf = (lines) =>
+  el("dl.facts.wide", lines.map(({ label, texts }) => row(label, texts.map((text) => el("p", addresses(text))))));
 
-function showRules({ rules: description, budgets, proposals }) {
-  const { rules, groups, head } = readRules(asObject(description).words);
+// A phone shows this line in place of the sentence, so it must not hide what a rule leaves open without approvals.
+function ruleGist(rule) {
+  if (!isAutomatic(rule)) return `Needs ${counted(rule.written.approvals, "approval")}`;
+  const risks = [paysAnyone(rule) && "any recipient", isWideOpen(rule) && "broad permissions",
+    !asList(rule.written.budgets).length && "no budget"];
+  return ["No approvals", risks.map((risk) => risk && [" · ", el("strong", risk)])];
+}
+
+const ruleRow = (rule, place) => item({
+  lead: el("span.avatar.number", String(place + 1)), first: foreign(rule.name),
+  second: [el("span.gist", ruleGist(rule)), el("span.sentence", addresses(sentenceOf(rule)))],
+  opened: factsOf(rule.lines),
+});
+
+function directoryLinks({ people, fields }) {
+  const link = (href, symbol, label, count) =>
+    el("a.card.item", { href }, icon(symbol), el("span.lines.first", label), el("span.muted", String(count)));
+  return el("div.directory", link("#recipients", "out", "Recipients", readRecipients(fields).length),
+    link("#people", "person", "People", people.length));
+}
+
+function showRules(answer) {
+  const { budgets, proposals, fields } = answer;
+  const { rules, head } = readRules(answer);
   const waiting = proposals.filter(({ state }) => state === "waiting");
   const past = proposals.filter(({ state }) => state !== "waiting").slice(-MOST_PAST_PROPOSALS).reverse();
-  const ruleRow = (rule, place) => item({
-    lead: el("span.avatar.number", String(place + 1)), first: foreign(rule.name),
-    second: el("span.sentence", addresses(sentenceOf(rule))), opened: factsOf(rule.fields),
-  });
-  const groupRow = ([label, all]) => item({
-    lead: avatar(GROUPS[label][1]), first: GROUPS[label][0], end: el("span.muted", String(all.length)),
-    opened: all.map((texts) => el("div.listing", paragraphsOf(texts))),
-  });
-  const documentRow = item({ lead: avatar("document"), first: "Document", second: head[0]?.texts[0],
-    opened: factsOf(head) });
+  const grant = budgets?.grant && { label: "Grant", texts: [`valid until ${moment(budgets.grant.valid_until_ms)}`] };
+  const more = [
+    past.length > 0 && item({ first: "Earlier proposals", end: el("span.muted", String(past.length)),
+      opened: el("ul.rows.inner", past.map(proposalRow)) }),
+    head.length > 0 && item({ first: "Details", opened: [factsOf(grant ? [...head, grant] : head),
+      el("p.muted", prose("Members verify all this with `renclave rules show`."))] }),
+  ].filter(Boolean);
   return [
     waiting.length > 0 && section("Proposed", list(waiting.map(proposalRow))),
-    !description && empty("The enclave is locked", "Its rules appear when members have run `renclave unlock`.", "lock"),
-    description && !head.length && empty("No rules", "Members write some with `renclave rules new`.", "rules"),
-    head.length > 0 && [budgetsSection(budgets),
+    missingRules(answer) ?? [directoryLinks(answer), budgetsSection(budgets, rules, asObjects(fields.assets, 1024)),
       section("What is signed",
-        el("p.muted.lead", "The first rule that fits decides, while its budgets have room. All else is refused."),
-        list(rules.map(ruleRow))),
-      section("People and names", list([[...groups].map(groupRow), documentRow]))],
-    past.length > 0 && section("Earlier proposals", list(past.map(proposalRow))),
-    unchecked("Members check it with `renclave rules show`."),
+        el("p.muted.lead", "The first matching rule with budget left applies. Everything else is refused."),
+        list(rules.map(ruleRow)))],
+    more.length > 0 && list(more),
   ];
 }

@@ -15,21 +15,29 @@ const PHASES = {
 
 const instanceName = (peer) => foreign(asText(peer) || "This instance");
 
-function instanceRow(instance) {
+// The version of the rules matters only if it is older than `newest`.
+function instanceRow(instance, newest) {
   const [tone, word, help] = instance.frozen === true ? ["bad", "Frozen", "It signs nothing until members resume."]
     : lookUp(PHASES, instance.state) ?? ["bad", "No answer", "Its gateway or its enclave does not answer."];
   const [key, version] = [asText(instance.quorum_key_fingerprint), asNumber(instance.rules_version)];
-  const duties = [version === null ? "No rules" : `Rules of version ${version}`,
-    instance.holds_grant === true && " · counts the budgets"];
+  const flaw = version === null ? "No rules" : version < newest && `Outdated rules: version ${version} of ${newest}`;
   return item({
-    lead: avatar("server"), first: instanceName(instance.peer), second: help ? prose(help) : duties,
-    end: badge(tone, word), opened: key && el("dl.facts", row("Quorum key", el("code", key))),
+    lead: avatar("server"), first: instanceName(instance.peer), second: help ? prose(help) : flaw,
+    end: badge(tone, word),
+    opened: key && el("dl.facts", row("Quorum key", el("code", key)),
+      version !== null && row("Rules", `version ${version}`),
+      instance.holds_grant === true && row("Budgets", "This instance holds the grant, and counts them.")),
   });
+}
+
+function instanceList(instances) {
+  const newest = Math.max(0, ...instances.map((instance) => asNumber(instance.rules_version) ?? 0));
+  return list(instances.map((instance) => instanceRow(instance, newest)));
 }
 
 // A person must reach their passkey and their token also while the gateway is down.
 const loadSettings = (overview) => overview.then(({ instances }) => ({ instances }), (error) => {
-  if (needsToken(error)) throw error;
+  if (needsToken(error) || hasStopped(error)) throw error;
   return { problem: sentence(error) };
 });
 
@@ -48,7 +56,9 @@ function showSettings({ instances, problem }) {
         end: GATEWAY && recall(TOKEN) && button(".small.forget", "Forget the token", forget),
       }),
     ]),
-    section("Instances", problem ? el("p.notice.wait", problem) : list(asObjects(instances, 256).map(instanceRow))),
-    !problem && unchecked("Members check it with `renclave status`."),
+    section("Instances", problem ? el("p.notice.wait", problem) : instanceList(asObjects(instances, 256))),
+    section("What you can rely on", el("p.card.trust", prose("The enclave checks your approval against the exact "
+      + "request that you saw. Everything else here is reported by the gateway, and isn’t verified. Members "
+      + "verify it with `renclave status`, `renclave rules show` and `renclave audit show`."))),
   ];
 }

@@ -62,7 +62,7 @@ function warningsOf(approval) {
   const warning = (tone, ...words) => el(`p.notice.${tone}.alarm`, icon("warning"), el("span", words));
   return [
     hasUnnamedReceiver(approval) && !textOf(approval.summary, "LOOK-ALIKE")
-      && warning("wait", "Unnamed receiver. Check the address."),
+      && warning("wait", "Unnamed recipient. Check the address."),
     alarms.map(({ label, texts }) =>
       warning("bad", el("strong", label === "DELEGATE" ? "Delegate: " : "Warning: "), addresses(texts.join(" ")))),
   ];

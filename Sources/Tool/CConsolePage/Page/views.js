@@ -4,6 +4,7 @@
 // The views. The fragment `#NAME` or `#NAME=SUBJECT` opens one.
 //
 // - `icon` gives it a tab. Otherwise `below` names the view that Back leads to.
+// - `isWide` gives it room for a table.
 // - `load(overview, subject, cause)` gets the promise of the overview, which the banners need in every view.
 // - `show(answer, subject)` returns its elements. Without `load`, it has no answer and is never refreshed.
 // - `content(answer)` tells whether an answer has changed, if its JSON does not.
@@ -13,8 +14,7 @@ const VIEWS = {
   proposal: { title: "Proposal", below: "inbox", load: loadProposal, show: showProposal },
 
   payments: {
-    title: "Payments", icon: "payments", load: (_, month, cause) => loadMonth(month, cause !== "timer"),
-    show: showPayments, content: monthContent,
+    title: "Payments", icon: "payments", isWide: true, load: loadPayments, show: showPayments, content: monthContent,
   },
   wallets: { title: "Wallets", icon: "wallet", load: loadWallets, show: showWallets },
 
@@ -23,6 +23,9 @@ const VIEWS = {
     title: "Rules", icon: "rules", load: loadRules, show: showRules,
     content: (answer) => el("div", showRules(answer)).textContent,
   },
+  recipients: { title: "Recipients", below: "rules", load: loadRulesInForce, show: showRecipients },
+  people: { title: "People", below: "rules", load: loadRulesInForce, show: showPeople },
+
   settings: { title: "Settings", icon: "settings", load: loadSettings, show: showSettings },
   freeze: { title: "Freeze", below: "settings", load: loadFreeze, show: showFreeze },
 

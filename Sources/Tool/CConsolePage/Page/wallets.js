@@ -56,29 +56,38 @@ async function loadWallets() {
   return wallets;
 }
 
+// The wallets' names, by the key of each address that this view shows.
+async function ownAddresses() {
+  const wallets = await loadWallets() ?? [];
+  const accounts = wallets.flatMap((wallet) => wallet.accounts.map((account) => ({ ...account, name: wallet.name })));
+  if (accounts.length && !accounts.some(({ address }) => address)) throw new Failure("The gateway gave no address.");
+  return new Map(accounts.map(({ network, address, name }) => [addressKey(network, address), name]));
+}
+
 function walletAccount({ chains, address }) {
   return el("li", el("p.muted", listed(chains)),
     address ? command(address) : el("p.notice.wait", "The gateway did not give this address."));
 }
 
 function namedWalletCard({ name, id, isImported, type, data, accounts, rules }) {
-  const kind = id ? [isImported ? "Imported key" : "Sealed wallet", " · ", el("code", id.slice(0, 16))]
-    : ["Derived from “", foreign(type), "” and “", foreign(data), "”"];
+  const origin = id ? [isImported ? "Imported" : "Sealed", " wallet with the ID ", el("code", id)]
+    : ["Derived wallet of the type “", foreign(type), "”, with the data “", foreign(data), "”"];
   return el("li.card.named",
     el("div.head", avatar(isImported ? "key" : "wallet", isImported ? "wait" : "accent"),
-      el("div", el("h2", foreign(name)), el("p.muted", kind))),
-    isImported && el("p.notice.wait", "Old copies of this key obey no rule."),
+      el("div", el("h2", foreign(name)))),
+    isImported && el("p.notice.wait", "Imported key: anyone with the original key can bypass the rules."),
     accounts.length > 0 && el("ul.accounts", accounts.map(walletAccount)),
     el("p.muted.used", rules.length
       ? [rules.length === 1 ? "Rule" : "Rules", rules.map((rule) => [" ", badge("plain", foreign(rule))])]
-      : "No rule uses it."));
+      : "No rule uses it."),
+    el("details.details", el("summary", "Details"), el("p.muted", origin)));
 }
 
 function showWallets(wallets) {
-  if (!wallets) return [empty("No rules are loaded", "Wallets have their names in the rules.", "wallet"), unchecked()];
+  if (!wallets) return empty("No rules are loaded", "Wallets have their names in the rules.", "wallet");
   if (!wallets.length) {
-    return [empty("No wallet has a name", "Members name one in the rules with `renclave rules add wallet`.", "wallet"),
-      unchecked()];
+    return empty("No wallet has a name", "Members name one in the rules. `renclave rules add wallet --help` shows how.",
+      "wallet");
   }
   return [
     el("p.notice.proof", prose("Addresses are reported by the gateway. Before you send money to one, prove it with "
