@@ -38,6 +38,30 @@ def test_every_view_tells_of_a_trial_and_of_rules_that_end_within_two_weeks(brow
         assert others == ["This is a trial. Do not use it for real money."] * is_trial
 
 
+def test_a_locked_server_names_the_deadline_of_one_hour(browser, own_office, stack):
+    instance = own_office.instance
+    instance.stop()
+    instance.start()
+    instance.wait()
+    gateway = stack.enter_context(HostileGateway(instance).running())
+    console = stack.enter_context(running_console(own_office.trial, gateway.url))
+    browser.open(console.url)
+    assert "hour" not in browser.text("#banners", "locked")
+    gateway.changes["/overview"] = lambda answer: answer | {"attestation": "attestation" in answer and "server"}
+    browser.open(console.url)
+    assert "within one hour" in browser.find("#banners").text and browser.texts("#banners code") == ["renclave unlock"]
+
+
+def test_the_commands_that_renew_the_rules_work_when_pasted(browser, own_office, stack):
+    office = own_office
+    office.load(valid_until=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 86_400)))
+    browser.open(stack.enter_context(running_console(office.trial, office.instance.url)).url)
+    # This home has the keys of all members.
+    office.trial.run(office.instance.url, "; ".join(browser.texts("#banners code")) + " --as alice")
+    browser.view("inbox")
+    browser.text("a[href^='#proposal']", "the rules")
+
+
 def test_after_a_restart_of_the_machine_the_hosted_page_says_locked_and_names_the_command(browser, own_office, stack):
     office, instance = own_office, own_office.instance
     office.trial.run("", f"mkdir site; renclave console --write site/index.html --url http://localhost:{instance.port}")

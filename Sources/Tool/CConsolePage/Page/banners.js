@@ -10,11 +10,14 @@ const ALL_FROZEN = "Signing is frozen";
 
 const isAllFrozen = (instances) => instances.length > 0 && instances.every(({ frozen }) => frozen === true);
 
-function lockBanner(instances) {
+// A server's stored state gives no budgets back once it is an hour old (docs/operating/server-state.md).
+function lockBanner(instances, isServer) {
   if (!LOCKED_PHASES.includes(instances[0]?.state)) return null;
+  const deadline = !isServer ? "" : " Do it within one hour of when the server stopped. After that, members may also "
+    + "have to approve the budgets again.";
   return instances.some(({ state }) => state === "ApplicationReady")
-    ? ["wait", "This instance is locked. If no peer gives it the key, members must run `renclave unlock`."]
-    : ["bad", "The enclave is locked, and signs nothing. Members must run `renclave unlock`."];
+    ? ["wait", `This instance is locked. If no peer gives it the key, members must run \`renclave unlock\`.${deadline}`]
+    : ["bad", `The enclave is locked, and signs nothing. Members must run \`renclave unlock\`.${deadline}`];
 }
 
 // Each author's first freeze. A name must not open a span of code.
@@ -36,7 +39,7 @@ function freezeBanner(instances) {
 
 function rulesBanner(end) {
   if (end === null || end - Date.now() > RULES_WARNING_MS) return null;
-  const renew = "Members raise `version` and `valid_until`, then run `renclave rules propose`.";
+  const renew = "A member runs `renclave rules get --force`, `renclave rules renew` and `renclave rules propose`.";
   return end > Date.now() ? ["wait", `The rules end on ${moment(end)}.`, `After that, nothing is signed. ${renew}`]
     : ["bad", `The rules ended on ${moment(end)}, so nothing is signed.`, renew];
 }
@@ -48,7 +51,8 @@ const isTrial = ({ attestation, attestation_root: root }) =>
 function bannersOf(overview) {
   const instances = asObjects(overview.instances, 256);
   return [
-    lockBanner(instances), freezeBanner(instances), rulesBanner(asNumber(overview.rules_valid_until_ms)),
+    lockBanner(instances, overview.attestation === "server"), freezeBanner(instances),
+    rulesBanner(asNumber(overview.rules_valid_until_ms)),
     isTrial(overview) && ["wait", "This is a trial. Do not use it for real money."],
   ].filter(Boolean);
 }
