@@ -32,7 +32,7 @@ package enum Gateway {
         services += [parts.handover.map(GrantHandover.AfterServing.init)]
 
         // What people approve, and what they are told.
-        services += [parts.inbox, parts.proposals, parts.webhook]
+        services += [parts.inbox, parts.proposals, parts.uploads, parts.webhook]
         // A single instance without an audit log is a trial. There, loading rules updates the console's origins.
         if file != nil || parts.webhook != nil || parts.peers != nil { services += [parts.watch(parts.watcher)] }
         services += [parts.needWatcher.map { parts.watch($0) }]

@@ -42,6 +42,7 @@ struct GatewayParts {
     let webhook: Webhook?
     let inbox: SharedInbox
     let proposals: SharedProposals
+    let uploads: SharedUploads
     let watcher: EnclaveWatcher
 
     init(
@@ -92,6 +93,7 @@ struct GatewayParts {
         inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: inboxes, webhook: webhook, logger: logger)
         proposals = SharedProposals(
             file: file?.proposals, enclave: enclave, freeze: freeze, peers: peers, webhook: webhook, logger: logger)
+        uploads = SharedUploads(file: file?.uploads, lock: lock, peers: peers, logger: logger)
         watcher = EnclaveWatcher(
             enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, sessions: lock.sessions,
             history: file?.rules, hadKey: file?.last != nil, logger: logger)

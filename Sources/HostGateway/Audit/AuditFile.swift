@@ -29,6 +29,7 @@ package final class AuditFile: Sendable {
     let freeze: FreezeFile
     let inbox: InboxFile?
     let proposals: MirroredFile<ProposalList>?
+    let uploads: MirroredFile<UploadList>?
     let rules: RulesHistory?
     /// One for each entry of `PEERS`, unless no copies are kept.
     let copies: [CopyFolder]
@@ -61,6 +62,7 @@ package final class AuditFile: Sendable {
         freeze = try FreezeFile(beside: path)
         inbox = InboxFile(beside: path)
         proposals = MirroredFile(beside: path)
+        uploads = MirroredFile(beside: path)
         rules = RulesHistory(beside: path)
         let quota = settings.lock.copyQuotaBytes
         copies = quota == 0 ? [] : settings.peers.map { CopyFolder(of: $0, beside: path, quota: quota) }

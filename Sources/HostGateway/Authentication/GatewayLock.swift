@@ -18,9 +18,11 @@ final class GatewayLock: ServiceLifecycle.Service {
     /// How a request got in.
     enum Pass: Equatable {
         case open
-        case token(name: String)
+        case token(Invitee)
         /// The enclave must verify a caller's signature.
         case caller
+
+        var client: Invitee? { if case .token(let holder) = self { holder } else { nil } }
     }
 
     private enum Client: Hashable {
@@ -56,6 +58,9 @@ final class GatewayLock: ServiceLifecycle.Service {
     /// nil without a file of tokens.
     var tokenCount: Int? { tokens.withLock { $0?.read.count } }
 
+    /// Empty without a file of tokens.
+    var invitees: [Invitee] { tokens.withLock { $0?.read.invitees } ?? [] }
+
     /// Lets a request in, before its body is read.
     ///
     /// - Parameter route: nil for a wrong method, which any token may learn about.
@@ -79,7 +84,7 @@ final class GatewayLock: ServiceLifecycle.Service {
                 .wrongRole, message: "A token with the role \(holder.role.rawValue) may not make this call.",
                 hint: "it needs the role \(roles.map(\.rawValue).joined(separator: " or "))\(asCaller)")
         }
-        return .token(name: holder.name)
+        return .token(Invitee(name: holder.name, role: holder.role))
     }
 
     private func holder(of token: Substring) -> (name: String, role: Role)? {

@@ -55,6 +55,8 @@ struct Tokens: Sendable {
 
     var count: Int { holders.count }
 
+    var invitees: [Invitee] { holders.map { Invitee(name: $0.name, role: $0.role) } }
+
     /// Compares with every hash, in constant time. All of them have 32 bytes.
     func holder(of token: Substring) -> TokensFile.Holder? {
         var (token, found): (Substring, Int?) = (token, nil)

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import HTTPTypes
 import NIOCore
 import Protocol
@@ -19,6 +20,8 @@ struct Received: Sendable {
     var isPassed = false
     /// The client's `Accept`.
     var accept: String?
+    /// nil without a token.
+    var client: Invitee?
 
     /// A parameter of the query; nil if it has none of this name.
     func option(_ name: String) -> Substring? {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import CTokenHash
+import Contract
 import Glibc
 import ProcessStart
 import Synchronization
@@ -116,5 +117,28 @@ extension [UInt8] {
         // The array has its count, and the hash 32 bytes.
         unsafe renclave_token_hash(self, count, &hash)
         return hash
+    }
+}
+
+/// The first line of a ``MirroredFile``, with the format's version and the hash of the other lines.
+struct HashedHead {
+    private static let hash = Field("sha256", Digits(32), "Of the other lines, without their line feeds.")
+    private let version: Field<Whole<Int>>
+
+    init(mark: String) {
+        version = Field(mark, Whole<Int>(1...1), "The version of the format.")
+    }
+
+    func covers(_ lines: [[UInt8]], in head: [UInt8]) -> Bool {
+        guard let head = try? JSONBody(answer: head, Fields([version, Self.hash])) else { return false }
+        return (try? head[version]) != nil && (try? head[Self.hash]) == lines.flatMap(\.self).sha256
+    }
+
+    /// The head, then the lines.
+    func preceding(_ lines: [[UInt8]]) -> [[UInt8]] {
+        var head = JSONObject()
+        head.write(version, 1)
+        head.write(Self.hash, lines.flatMap(\.self).sha256)
+        return [head.finished()] + lines
     }
 }

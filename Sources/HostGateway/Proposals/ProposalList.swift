@@ -106,11 +106,7 @@ extension RulesProposal {
 // MARK: AUDIT_FILE.proposals
 
 extension ProposalList: StoredLines {
-    private enum Head {
-        static let version = Field("renclave_proposals", Whole<Int>(1...1), "The version of the format.")
-        static let hash = Field("sha256", Digits(32), "Of the other lines, without their line feeds.")
-        static let fields = Fields([version, hash])
-    }
+    private static let head = HashedHead(mark: "renclave_proposals")
 
     static let suffix = ".proposals"
     static let noun = "proposals"
@@ -126,20 +122,12 @@ extension ProposalList: StoredLines {
     }
 
     init?(head: [UInt8], lines: [[UInt8]]) {
-        guard let head = try? JSONBody(answer: head, Head.fields), (try? head[Head.version]) != nil,
-            (try? head[Head.hash]) == lines.flatMap(\.self).sha256
-        else { return nil }
+        guard Self.head.covers(lines, in: head) else { return nil }
         self.init(salvaging: lines)
     }
 
     /// No client has heard of a change that is in only one copy, so either will do.
     func joined(with other: ProposalList) -> ProposalList { self }
 
-    var lines: [[UInt8]] {
-        let lines = all.map(\.json)
-        var head = JSONObject()
-        head.write(Head.version, 1)
-        head.write(Head.hash, lines.flatMap(\.self).sha256)
-        return [head.finished()] + lines
-    }
+    var lines: [[UInt8]] { Self.head.preceding(all.map(\.json)) }
 }

@@ -25,6 +25,7 @@ extension GatewayParts {
                 inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: eventLoopGroup,
                 gateway: identifier),
             ProposalRoutes(proposals: proposals, webhook: webhook),
+            UploadRoutes(uploads: uploads, webhook: webhook),
             ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)),
             PasskeyOfferRoutes(peers: peers),
             SignInRoutes(fleet: fleet, sessions: lock.sessions),

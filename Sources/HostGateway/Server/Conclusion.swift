@@ -4,6 +4,7 @@
 import TextFormats
 import StructuredLog
 import Protocol
+import GatewayAPI
 import HTTPTypes
 import Logging
 import NIOCore
@@ -74,7 +75,7 @@ struct Conclusion {
         add("reason", refusal?.reason)
         add("request_id", exchange.identifier)
         add("status", String(digitsOf: UInt64(status)))
-        if case .token(let name) = exchange.pass { add("token", name) }
+        if let client = exchange.pass.client { add("token", client.name) }
         add("trace_id", exchange.trace)
         log.add(level, refusal != nil ? "refused" : answer.usesKey ? "used the quorum key" : "answered", pairs)
     }

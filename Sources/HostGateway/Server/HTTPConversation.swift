@@ -230,7 +230,7 @@ final class HTTPConversation: ChannelDuplexHandler {
                 let route = gateway.dispatcher.table.routes[index]
                 let step = try gateway.dispatcher.begin(
                     route, exchange.head, exchange.body.bytes, requestIdentifier: exchange.identifier,
-                    context: exchange.context(gateway.audit))
+                    context: exchange.context(gateway.audit), client: exchange.pass.client)
                 // The step has what it needs from the body. The part of the budget stays taken until the answer.
                 exchange.body.release()
                 take(context, step, isAdmitted: route.isAdmitted, for: exchange)

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import HTTPTypes
 import NIOCore
 import Protocol
@@ -74,7 +75,8 @@ struct RequestDispatcher: Sendable {
         _ head: ClientHead,
         _ body: ByteBuffer,
         requestIdentifier: String,
-        context: CallContext? = nil
+        context: CallContext? = nil,
+        client: Invitee? = nil
     ) throws -> Step {
         if body.readableBytes > 0 { try checkMedia(head.fields, body) }
         let query = head.query
@@ -82,7 +84,7 @@ struct RequestDispatcher: Sendable {
         return try route.begin(
             Received(
                 query: query, body: Array(buffer: body), requestIdentifier: requestIdentifier, context: context,
-                isPassed: head.fields.isPassed, accept: head.fields.accept))
+                isPassed: head.fields.isPassed, accept: head.fields.accept, client: client))
     }
 
     /// Refuses a field of the body in the URL, where it would be ignored and the call might do something else.

@@ -66,7 +66,9 @@ enum MembersNeed: String, Sendable {
     var words: String {
         let load = "\(command) and renclave rules load"
         return switch self {
-        case .locked: "The enclave is locked, and no peer has the key. Run \(command)."
+        case .locked:
+            "The enclave is locked, and no peer has the key. Run \(command). On a server, do it within an hour of the "
+                + "restart, or members must also confirm the budgets again."
         case .noRules: "The enclave holds no rules. Run \(load)."
         case .rulesEnded: "The rules have ended. Give them a higher version and a later end, then run \(load)."
         case .frozen: "Signing is frozen. Remove the cause, then run \(command)."

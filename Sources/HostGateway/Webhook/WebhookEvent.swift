@@ -241,3 +241,27 @@ extension WebhookEvent {
         return event
     }
 }
+
+// MARK: Uploads
+
+extension WebhookEvent {
+    /// nil for a quorum file whose sender has nothing to tell.
+    static func uploaded(_ upload: Upload, notice: String?) -> WebhookEvent? {
+        let head: String
+        switch upload.kind {
+        case .memberKey: head = "\(upload.name) has joined, and waits to become a member."
+        case .callerKey: head = "The caller \(upload.name) has joined, and waits to be added to the rules."
+        case .wallet: head = "The wallet \(upload.name) waits to be added to the rules."
+        case .quorumFile:
+            guard let notice else { return nil }
+            head = notice
+        }
+        let source = "Sent by \(upload.sender ?? "a client without a token"), unchecked."
+        return WebhookEvent(
+            "upload.added", lines: [head, source, "To see your next step: renclave status"],
+            data: [
+                "kind": .string(upload.kind.rawValue), "name": .string(upload.name),
+                "sender": upload.sender.map(JSONValue.string),
+            ])
+    }
+}

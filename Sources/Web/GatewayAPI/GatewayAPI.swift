@@ -39,6 +39,7 @@ package enum GatewayAPI {
         BudgetCalls.handover, FreezeCalls.freeze, FreezeCalls.freezeByApprover, FreezeCalls.unfreeze, FreezeCalls.offer,
         InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copy, InboxCalls.copies,
         ProposalCalls.list, ProposalCalls.propose, ProposalCalls.approve, ProposalCalls.drop, ProposalCalls.copy,
+        UploadCalls.list, UploadCalls.add,
         ConsoleCalls.overview, ConsoleCalls.activity, PasskeyCalls.offer, PasskeyCalls.offered, SignIn.call,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,

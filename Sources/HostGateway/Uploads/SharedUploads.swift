@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import GatewayAPI
+import Logging
+import NIOPosix
+import ServiceLifecycle
+import Synchronization
+
+/// The fleet's uploads: this gateway's, with their file, and those that its peers list.
+final class SharedUploads: ServiceLifecycle.Service {
+    private let own: Mutex<UploadList>
+    private let file: MirroredFile<UploadList>?
+    private let lock: GatewayLock
+    private let peers: Peers?
+    private let logger: Logger
+    private let disk = NIOThreadPool(numberOfThreads: 1)
+
+    init(file: MirroredFile<UploadList>?, lock: GatewayLock, peers: Peers?, logger: Logger) {
+        own = Mutex(file?.content ?? UploadList())
+        self.file = file
+        self.lock = lock
+        self.peers = peers
+        self.logger = logger
+        if file != nil { disk.start() }
+    }
+
+    /// The members and callers who have a token here.
+    var invited: [Invitee] { lock.invitees.filter { $0.role == .member || $0.role == .seed } }
+
+    /// Returns when the upload is on the disk. If that fails, it stays in memory.
+    ///
+    /// - Returns: whether it is new.
+    func add(_ upload: Upload) async -> Bool {
+        let isNew = own.withLock { list in
+            guard !list.has(upload) else { return false }
+            list.add(upload)
+            return true
+        }
+        await save()
+        return isNew
+    }
+
+    /// The oldest first.
+    func all(asksPeers: Bool, requestIdentifier: String) async -> [Upload] {
+        let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
+            try? JSONBody(answer: await peer.ask(UploadCalls.list), UploadCalls.list)[UploadCalls.uploads]
+                .compactMap { try? Upload($0) }
+        }
+        guard let copies, !copies.isEmpty else { return listed }
+        var merged = UploadList()
+        for upload in (listed + copies.joined()).sorted(by: { $0.time < $1.time }) { merged.add(upload) }
+        return merged.all
+    }
+
+    /// Keys and wallets disappear with their sender's token. A quorum file stays, because it can be the only one with
+    /// the new shares.
+    private var listed: [Upload] {
+        let names = Set(lock.invitees.map(\.name))
+        return own.withLock { $0.all }.filter { $0.kind == .quorumFile || $0.sender.map(names.contains) ?? true }
+    }
+
+    private func save() async {
+        guard let file else { return }
+        do {
+            try await disk.runIfActive { [self] in try file.write(own.withLock { $0 }) }
+        } catch {
+            logger.error("\(error)")
+        }
+    }
+
+    func run() async {
+        if let damage = file?.damage {
+            let outcome = damage == .oneCopy ? "the other is whole" : "renclave status shows who must upload again"
+            logger.warning("a file of the uploads beside AUDIT_FILE is damaged; \(outcome)")
+            await save()
+        }
+        try? await gracefulShutdown()
+        try? await disk.shutdownGracefully()
+    }
+}
