@@ -17,13 +17,17 @@ package final class PlainKey: Sendable {
     package let network: Network
     package let names: WalletNames
     package let address: Address
+    /// The public key: 65 bytes on secp256k1, 32 on Ed25519.
+    package let point: [UInt8]
     private let secret: SecretBytes
 
     init(_ secret: consuming SecretBytes, on network: Network) throws(KeyFault) {
         do {
             let wallet = try secret.withBytes { try Wallet(key: $0, on: network, memory: .guarded) }
             names = wallet.names
-            address = try network.address(of: Keychain(wallet, for: network).key(at: network.defaultPath))
+            let key = try Keychain(wallet, for: network).key(at: network.defaultPath)
+            address = try network.address(of: key)
+            point = try key.point()
         } catch {
             throw error is SecretMemoryError ? .noMemory : .outOfRange
         }

@@ -29,7 +29,12 @@ package struct RulesDraft {
 
     /// Reads the file, which must be valid, but may have ended.
     package init(_ path: String, under manifest: CheckedManifest?, in session: any ToolSession) throws(CommandFailure) {
-        before = try RulesMistakes.read(RulesFile.bytes(of: path, in: session), under: manifest) { _ in [] }
+        try self.init(RulesFile.bytes(of: path, in: session), path: path, under: manifest)
+    }
+
+    /// - Parameter path: where the result is written, or a description for messages if it isn't.
+    package init(_ bytes: [UInt8], path: String, under manifest: CheckedManifest?) throws(CommandFailure) {
+        before = try RulesMistakes.read(bytes, under: manifest) { _ in [] }
         guard let text = JSONDraft(before.bytes) else { throw .failed("\(path) is not a JSON object.") }
         self.text = text
         self.path = path

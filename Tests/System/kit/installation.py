@@ -16,6 +16,7 @@ import subprocess
 from instances import ROOT, ask, find_executables, free_port
 
 ADMINISTRATOR, GATEWAY, ENCLAVE = 29001, 29002, 29003
+ROOT_ENVIRONMENT = {"PATH": "/opt/bin:/usr/bin", "HOME": "/admin", "SUDO_UID": str(ADMINISTRATOR)}
 SYSTEMCTL = f"""#!/bin/bash
 export PATH=/usr/bin ENCLAVE_SOCKET=/run/renclave/socket ENCLAVE_SOCKET_GROUP={ENCLAVE}
 export MACHINE_IDENTITY_FILE=/run/renclave/identity STATE_DIRECTORY=/var/lib/renclave-enclave
@@ -33,6 +34,7 @@ start() {{
         wait
     }} 9>>/run/$1 &
 }}
+[[ $* != "restart renclave-enclave" ]] || {{ "$0" stop; set -- start; }}
 case $1 in
     is-active) [[ -e /run/trial ]] || runs "${{2%.service}}" ;;
     stop) rm -f /run/trial; stop renclave-host; stop renclave-enclave ;;
@@ -60,6 +62,7 @@ class Installation:
     def __init__(self, name: str, folder: pathlib.Path) -> None:
         self.name, self.folder, self.port = name, folder / name, free_port()
         self.home = self.folder / "admin"
+        self.enclave = find_executables() / "renclave-enclave-server"  # the installed one
         for path in ("etc/renclave", "etc/systemd/system", "var/lib/systemd", "var/log", "run/systemd/system", "admin",
                      "opt/bin"):
             (self.folder / path).mkdir(parents=True)
@@ -71,22 +74,25 @@ class Installation:
         (self.folder / path).write_text(text)
         (self.folder / path).chmod(mode)
 
-    def run(self, command: str, code: int = 0) -> str:
-        """Run a line of shell as with sudo, under a strict umask. Return all that it prints."""
+    def shell(self, command: str) -> list:
+        """The command that runs a line of shell there."""
         mounts = ["--ro-bind", "/usr", "/usr", "--dev", "/dev", "--bind", "/proc", "/proc"]
         for name in "bin", "lib", "lib64":
             mounts += ["--symlink", f"usr/{name}", f"/{name}"]
         for name in "etc", "var", "run", "admin", "opt":
             mounts += ["--bind", self.folder / name, f"/{name}"]
-        for name in "renclave", "renclave-host", "renclave-enclave-server":
+        for name in "renclave", "renclave-host":
             mounts += ["--ro-bind", find_executables() / name, f"/opt/bin/{name}"]
+        mounts += ["--ro-bind", self.enclave, "/opt/bin/renclave-enclave-server"]
         mounts += ["--ro-bind", ROOT / "packaging/systemd", "/opt/lib/renclave"]
         for path in swift_libraries():
             mounts += ["--dir", path, "--ro-bind", path, path]
-        ran = subprocess.run(
-            ["bwrap", *mounts, "--chdir", "/admin", "bash", "-ec", command], text=True, check=False, umask=0o077,
-            env={"PATH": "/opt/bin:/usr/bin", "HOME": "/admin", "SUDO_UID": str(ADMINISTRATOR)},
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        return ["bwrap", *mounts, "--chdir", "/admin", "bash", "-ec", command]
+
+    def run(self, command: str, code: int = 0) -> str:
+        """Run a line of shell as with sudo, under a strict umask. Return all that it prints."""
+        ran = subprocess.run(self.shell(command), text=True, check=False, umask=0o077, env=ROOT_ENVIRONMENT,
+                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert ran.returncode == code, ran.stdout
         return ran.stdout
 

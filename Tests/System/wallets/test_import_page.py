@@ -2,37 +2,19 @@
 # Copyright (c) the renclave authors
 """The page "Move an existing key", under production's rules, on py-evm with Base's id and a token at USDC's address."""
 
-import evm_chain
-import geth_node
-import geth_pool
 import pytest
+from base_chain import BASE, NORTHWIND, USDC, base_node
 from company import marked_commands
 from eth_account import Account
-from evm import DOLLAR, ETHER, compiled
-from evm_chain import GWEI, decoded, unhex
+from evm import DOLLAR
 from imported_keys import ETHEREUM, SECRET
 from payer import call_data
-
-BASE, USDC = 8453, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
-NORTHWIND = "0x52908400098527886E0F7030069857D2E4169EE7"
 
 
 @pytest.fixture
 def base(monkeypatch):
-    """The old key has dollars and ether, and has paid before."""
-    for module in evm_chain, geth_node, geth_pool:
-        monkeypatch.setattr(module, "CHAIN_ID", BASE)
-    with geth_node.GethNode().running() as node:
-        chain = node.chain
-        node.tip, chain.base_fee = GWEI // 1000, GWEI // 100
-        node.set_balance(ETHEREUM.address, ETHER)
-        with chain.edited() as state:
-            state.set_code(unhex(USDC), chain.call(USDC, b"", code=unhex(compiled("token")["bytecode"])).output)
-            chain.call(USDC, call_data("mint(address,uint256)", ETHEREUM.address, 50_000 * DOLLAR), state=state)
-        earlier = {"chainId": BASE, "nonce": 0, "to": NORTHWIND, "value": 1, "gas": 21_000, "gasPrice": GWEI}
-        node.mine(decoded(ETHEREUM.sign_transaction(earlier).raw_transaction.to_0x_hex()))
-        with node.mining(0.05):
-            yield node
+    with base_node(monkeypatch) as node:
+        yield node
 
 
 def test_the_page_leads_from_a_keystore_to_a_mined_payment_under_a_daily_limit(trial, instance, base):

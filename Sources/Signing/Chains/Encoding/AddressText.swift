@@ -57,7 +57,7 @@ package struct Base58: Sendable {
     }
 
     /// The text of the bytes and four bytes of checksum.
-    func checked(_ bytes: [UInt8]) -> String { encode(bytes + ChainHash.hash256(bytes).prefix(4)) }
+    package func checked(_ bytes: [UInt8]) -> String { encode(bytes + ChainHash.hash256(bytes).prefix(4)) }
 
     /// The bytes of a text with a valid checksum.
     func decodeChecked(_ text: String) -> [UInt8]? {

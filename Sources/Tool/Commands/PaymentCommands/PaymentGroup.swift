@@ -42,7 +42,8 @@ struct WalletCommand: ParsableCommand {
             "renclave wallet address hot.wallet --chain ethereum",
         ],
         subcommands: [
-            WalletNewCommand.self, WalletImportCommand.self, WalletListCommand.self, WalletAddressCommand.self,
+            WalletNewCommand.self, WalletImportCommand.self, WalletUploadCommand.self, WalletListCommand.self,
+            WalletAddressCommand.self,
             WalletAccountCommand.self, WalletSignCommand.self, WalletSignBatchCommand.self, WalletExportCommand.self,
             WalletOpenCommand.self,
         ]

@@ -24,8 +24,11 @@ package struct EnclaveTrust: Sendable {
     /// The key with which the enclave proves its answers, from a fresh document.
     package func liveKey(from client: GatewayClient) async throws(CommandFailure) -> VouchedKey {
         let nonce = try AttestationNonce.fresh()
-        let document = try await client.attestation(nonce: nonce)
-        return try await vouching.liveKey(in: document, under: manifest(claimedBy: document), nonce: nonce)
+        return try await liveKey(in: client.attestation(nonce: nonce), nonce: nonce)
+    }
+
+    func liveKey(in document: [UInt8], nonce: [UInt8]) async throws(CommandFailure) -> VouchedKey {
+        try await vouching.liveKey(in: document, under: manifest(claimedBy: document), nonce: nonce)
     }
 
     /// The same from a stored document.

@@ -37,7 +37,7 @@ package struct ReportedPlace: Sendable {
             return .failed(
                 otherLevel,
                 hint: level == .nitro
-                    ? "To move the key there: renclave ceremony update FILE.quorum --to-nitro"
+                    ? "To move the key there: renclave ceremony update --to-nitro"
                     : "Is --url the right gateway? Another level needs a new key: renclave ceremony start")
         }
         if let removed = former.first(where: { $0.root == root }) {
@@ -50,7 +50,7 @@ package struct ReportedPlace: Sendable {
         return .failed(
             otherLevel,
             hint: "Set AUTO_UNLOCK=\(!machine.autoUnlock) there, and restart the enclave. Or let the members approve: "
-                + "renclave ceremony update FILE.quorum --\(machine.autoUnlock ? "" : "no-")auto-unlock")
+                + "renclave ceremony update --\(machine.autoUnlock ? "" : "no-")auto-unlock")
     }
 }
 
@@ -60,6 +60,6 @@ extension CommandFailure {
         .failed(
             "This enclave runs on none of the machines that your quorum file lists: \(listed.names).",
             hint: "If the members have added it, get their new file. To add it: renclave ceremony machines "
-                + "FILE.quorum --add NAME.machine")
+                + "--add NAME.machine")
     }
 }

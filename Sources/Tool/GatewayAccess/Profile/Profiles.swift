@@ -76,9 +76,28 @@ extension Profiles {
     }
 
     /// The invitation for exactly this address.
-    func invitation(for address: GatewayAddress) throws(CommandFailure) -> Invitation? {
+    package func invitation(for address: GatewayAddress) throws(CommandFailure) -> Invitation? {
         if let profile = try profile(for: address) { return profile.invitation(for: address) }
         return try installed().flatMap { $0.isFor(address) ? $0 : nil }
+    }
+
+    /// The gateway of this command, if the user has an invitation to it.
+    package func invitedAddress() throws(CommandFailure) -> GatewayAddress? {
+        guard let named = session.environment(GatewayAddress.variable) else { return try standardInvitation()?.address }
+        guard let address = GatewayAddress(named) else { return nil }
+        return try invitation(for: address)?.address
+    }
+
+    /// Where `renclave join` keeps the secret key of a caller.
+    package func callerKeyPath(in profile: String, name: String) throws(CommandFailure) -> String {
+        Directory.path(of: "\(name).pem", in: StagedFile.directory(of: try path(of: profile)))
+    }
+
+    /// That key, if this user has joined as a caller.
+    package var callerKey: String? {
+        guard let profile = try? current() else { return nil }
+        return profile.gateways.compactMap { try? callerKeyPath(in: profile.name, name: $0.name) }
+            .first(where: MemberFiles.exists)
     }
 
     private func profile(for address: GatewayAddress) throws(CommandFailure) -> Profile? {
@@ -138,6 +157,14 @@ extension Profiles {
         let path = try existingPath(of: name)
         // The path is copied for the call.
         guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
+    }
+
+    /// Lets the current profile use the copy that the tool keeps beside it, once the user has confirmed its words.
+    package func keep(_ path: String, of key: QuorumPublicKey) throws(CommandFailure) {
+        guard let known = try current(), known.quorum?.path != path,
+            StagedFile.directory(of: path) == StagedFile.directory(of: try self.path(of: known.name))
+        else { return }
+        _ = try change(known.name) { profile throws(CommandFailure) in try profile.link(path, of: key) }
     }
 
     /// Remembers a quorum file whose words the user has confirmed, if the current profile has that quorum's name and no

@@ -34,11 +34,11 @@ package struct WalletClient: Sendable {
 
     package let gateway: GatewayClient
     /// nil if nothing is verified.
-    package let trust: EnclaveTrust?
+    package let trust: FollowedTrust?
     package let signer: CallerKey.Signer?
     private let attested = AttestedKeys()
 
-    package init(gateway: GatewayClient, trust: EnclaveTrust?, signer: CallerKey.Signer?) {
+    package init(gateway: GatewayClient, trust: FollowedTrust?, signer: CallerKey.Signer?) {
         self.gateway = gateway
         self.trust = trust
         self.signer = signer

@@ -48,7 +48,7 @@ package struct EnclaveMembers: Sendable {
         return .failed(
             "The enclave has manifest \(old.nonce), with the members from before the last change.",
             hint: booted.hasBuild(of: own)
-                ? "Restart the enclave, and load the key again with the new file: renclave unlock FILE.quorum"
+                ? "Restart the enclave, and load the key again with the new file: renclave unlock"
                 : Self.wayToBuild)
     }
 }

@@ -61,6 +61,11 @@ package struct ProvenRules: Sendable {
         current?.hash == rules.hash && runs.contains(where: StateChange.rules(rules.mark).isActive)
     }
 
+    /// Whether a run has signed that these are the newest rules that were active, whoever has approved them.
+    package func wereLastActive(_ rules: SigningRules) -> Bool {
+        RulesActivity(of: rules.mark, runs: runs, seen: 0) == .active
+    }
+
     /// Whether these rules have budgets, and no grant lasts as long as they do.
     package func lackGrant(_ rules: SigningRules) -> Bool {
         guard let holder = runs.holder, holder.custody == .held, let grant = holder.grant else {

@@ -14,9 +14,12 @@ extension CallerKey {
     }
 
     /// Writes the key to `NAME.pem`, which must not exist.
-    package func save(in session: any ToolSession) throws {
+    package func save(in session: any ToolSession) throws { try save(to: "\(name).pem", in: session) }
+
+    /// Writes the key to a file, which must not exist.
+    package func save(to path: String, in session: any ToolSession) throws {
         try pem().withBytes {
-            try FileBatch.write($0, to: "\(name).pem", mode: 0o600, force: false, remarkingOn: session.reporter)
+            try FileBatch.write($0, to: path, mode: 0o600, force: false, remarkingOn: session.reporter)
         }
     }
 }

@@ -59,7 +59,7 @@ package struct LevelMemory: Sendable {
                 "You approved manifest \(last.nonce), which moves the key to \(last.place.level.words). This manifest "
                     + "cannot follow that one.",
                 hint: "If the members finished that move, give this one no approval and no share. If they dropped it: "
-                    + "renclave ceremony forget FILE.quorum")
+                    + "renclave ceremony forget")
         }
         try last.place.requireMove(to: manifest.place)
     }

@@ -165,7 +165,7 @@ extension NonceMemory.Objection {
         case .lowerNonce, .otherManifest: "If all members agreed to this, add --rollback."
         case .proposal:
             "If they did, use their quorum file and that release. "
-                + "If they dropped it: renclave ceremony forget FILE.quorum"
+                + "If they dropped it: renclave ceremony forget"
         }
     }
 }

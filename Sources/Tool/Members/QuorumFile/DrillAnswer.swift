@@ -44,6 +44,24 @@ extension QuorumFile {
     }
 }
 
+extension QuorumFile {
+    /// Checks that a member's key opens their share, and adds their signed answer.
+    package mutating func drill(as member: OwnKey, at moment: Moment) throws(CommandFailure) -> DrillAnswer {
+        try checkShare(of: member)
+        guard let hash = present.shares.share(of: member.pair.publicKey)?.expectation?.hash else {
+            throw .failed("\(member.alias.quoted) has no share of this key.")
+        }
+        let answer = try DrillAnswer(alias: member.alias, at: moment, shareHash: hash, by: member.pair)
+        try add(answer)
+        return answer
+    }
+
+    /// The present members who haven't shown that they can open their present share.
+    package var membersWithoutDrill: [String] {
+        zip(present.shares.commitments.shares, lastDrills).filter { $1 == nil }.map(\.0.member.alias)
+    }
+}
+
 extension DrillAnswer {
     package var json: JSONValue {
         .fields([

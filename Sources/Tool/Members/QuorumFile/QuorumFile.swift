@@ -217,6 +217,26 @@ extension QuorumFile {
         drills.append(answer)
     }
 
+    /// Puts another copy of a split in its place. No signature covers the encrypted shares, so only their owners can
+    /// tell a damaged copy from a whole one.
+    mutating func replace(_ split: SplitShares) {
+        guard let place = splits.firstIndex(where: { $0.commitments == split.commitments }), place > 0 else { return }
+        splits[place] = split
+    }
+
+    /// The file as it was when this was its present manifest: without later manifests, and so without proposals.
+    package func through(_ last: CheckedManifest) -> QuorumFile {
+        var earlier = self
+        earlier.manifests = confirmed.filter { $0.checked.nonce <= last.nonce }
+        if earlier.manifests.isEmpty { earlier.manifests = [ApprovedManifest(genesis.manifest)] }
+        let kept = earlier.manifests.map(\.checked.hash)
+        earlier.splits.removeAll { $0.json != nil && !kept.contains($0.commitments.manifestHash) }
+        let shares = earlier.splits.flatMap(\.commitments.shares)
+        earlier.drills.removeAll { answer in !shares.contains(where: answer.isValid) }
+        earlier.change = nil
+        return earlier
+    }
+
     /// Adds everything that another copy has and this one lacks.
     ///
     /// - Throws: ``CommandFailure`` for the file of another quorum key.

@@ -9,9 +9,21 @@ package import Session
 import TextFormats
 
 extension SigningRules {
+    fileprivate static let afterChangeOfMembers =
+        "If a member has left, first run: renclave rules propose --new-members"
+
     /// One objection if the rules have ended, otherwise none.
     package func objectionsToEnd(in session: any ToolSession) -> [CommandFailure] {
         CommandFailure.of { try requireValid(at: session.clock().milliseconds) }
+    }
+
+    /// The approvers whom the rules know only as members, and who are no longer members.
+    package func departedApprovers(among members: CheckedMembers) -> [String] {
+        let listed = rules.flatMap { $0.approvalTerms.names ?? [] }.filter { name in
+            !approvers.contains { $0.isNamed(name) }
+        }
+        let asMembers = listed + approvers.filter { $0.member != nil }.map(\.name)
+        return Set(asMembers).subtracting(members.people.map(\.0)).sorted()
     }
 
     /// Why no enclave of this quorum would accept them, or why they could not be met.
@@ -39,7 +51,9 @@ extension SigningRules {
         all += CommandFailure.of { try Roster.requireOneNameForEachKey(members, approvers) }
         for entry in approvers { all += CommandFailure.of { try entry.require(fitting: members) } }
         let people = Roster(members, adding: approvers).people
-        let hint = "Add that person there, or choose from \(people.map(\.name.quoted).joined(separator: ", "))."
+        let hint =
+            "Add that person there, or choose from \(people.map(\.name.quoted).joined(separator: ", ")). "
+            + Self.afterChangeOfMembers
         for rule in rules {
             for name in (rule.approvalTerms.names ?? []).sorted()
             where !(people + approvers).contains(where: { $0.isNamed(name) }) {
@@ -71,7 +85,8 @@ extension Approver {
             guard member != nil else { return }
             throw .failed(
                 "The approver \(name.quoted) has \"member\", but no member has that name.",
-                hint: "Use the member's name. For a person without a share, remove \"member\".")
+                hint: "Use the member's name. For a person without a share, remove \"member\". "
+                    + SigningRules.afterChangeOfMembers)
         }
         guard member != fingerprint else { return }
         let removal = key == nil ? "" : " and remove \"public_key\""

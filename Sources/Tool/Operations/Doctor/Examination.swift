@@ -79,7 +79,7 @@ package struct Examination {
         guard enclave.key != nil else {
             return .failure(
                 "The enclave is locked: it has no quorum key.",
-                cure: "Members run renclave unlock FILE.quorum; renclave ceremony start creates a key."
+                cure: "Members run renclave unlock; renclave ceremony start creates a key."
             ).reported()
         }
         if let difference = report.memberDifference {
@@ -147,12 +147,12 @@ package struct Examination {
         }
         if let problem = machine.problem { return .failure(problem, cure: "Follow docs/operating/server-recovery.md.") }
         guard machine.stored != nil else {
-            return .warning("The enclave has stored nothing yet.", cure: "Members run renclave unlock FILE.quorum.")
+            return .warning("The enclave has stored nothing yet.", cure: "Members run renclave unlock.")
         }
         guard !machine.awaitsFloor else {
             return .failure(
                 "The enclave signs nothing until it knows of freezes from while it was off.",
-                cure: "Start a peer, or let a member run renclave unlock FILE.quorum.")
+                cure: "Start a peer, or let a member run renclave unlock.")
         }
         return .ok("Stored. After a restart, \(machine.autoUnlock ? "the enclave unlocks itself" : "members unlock").")
     }
@@ -176,7 +176,7 @@ package struct Examination {
             "By your file, \(count) of \(members.keys.count) members opened their share within \(Self.drillDays) days; "
             + "\(members.threshold) are needed."
         guard !silent.isEmpty else { return .ok(text) }
-        let cure = "Ask \(silent.joined(separator: ", ")) to run renclave drill FILE.quorum, and --add their lines."
+        let cure = "Ask \(silent.joined(separator: ", ")) to run: renclave drill"
         return count < members.threshold ? .failure(text, cure: cure) : .warning(text, cure: cure)
     }
 }

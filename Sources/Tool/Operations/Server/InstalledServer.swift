@@ -4,6 +4,7 @@
 package import Contract
 package import GatewayAPI
 import GatewayAccess
+import Members
 import Primitives
 package import Quorum
 package import Session
@@ -49,6 +50,15 @@ package struct InstalledServer {
         try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
         try change.publish()
         return role
+    }
+
+    /// The name of the quorum whose file the gateway has, for a hint.
+    package func quorumName() async -> String? {
+        let local = session.withoutEnvironment
+        guard let address = try? Profiles(in: local).invitedAddress(),
+            let file = try? await Uploads(at: address, in: local).quorumFiles.last
+        else { return nil }
+        return file.genesis.manifest.manifest.namespace.name.shellWord
     }
 
     /// Returns a new token for the console, and lets that page call the gateway.

@@ -26,6 +26,10 @@ package struct EnclaveReport: Sendable {
     package let nonce: UInt32?
     /// 32 bytes.
     package let manifestHash: [UInt8]?
+    /// SHA-256 of the running executable.
+    let applicationHash: [UInt8]?
+    /// It accepts no older rules.
+    let lowestRulesVersion: Int64?
     /// The key that the enclave holds.
     package let key: FleetKey?
     /// The number of shares that restore the key.
@@ -60,6 +64,8 @@ package struct EnclaveReport: Sendable {
         root = try? body[keys.root]
         nonce = try body[keys.namespace]?[EnclaveInformation.Namespace.keys.nonce]
         manifestHash = try body[keys.manifestHash]
+        applicationHash = try body[keys.application.optional]
+        lowestRulesVersion = try body[keys.rules]?[RulesCalls.Status.keys.lowestVersion]
         if let fingerprint = try body[keys.fingerprint], let keyCheck = try body[keys.keyCheck] {
             key = FleetKey(fingerprint: Hex.encode(fingerprint), keyCheck: Hex.encode(keyCheck))
         } else {

@@ -79,14 +79,14 @@ final class VerifiedRules: Sendable {
 
     /// The rules that the gateway has now.
     func fresh() async throws -> SigningRules {
-        let (manifest, time) = (try manifest(), ContinuousClock.now)
+        let (trust, time) = (try trust(), ContinuousClock.now)
         let answer = try await client.gateway.call(RulesCalls.held)
         guard answer.status == 200 else { throw SignerError(refused: answer, by: client.gateway.address) }
         let rules: SigningRules
         if let known = last.withLock({ $0 }), known.answer == answer.body {
             rules = known.rules
         } else {
-            rules = try Self.verified(answer.body, under: manifest)
+            rules = try await verified(answer.body, by: trust)
             // First, because expired rules have a reason of their own.
             try rules.requireValid(at: Moment.now.milliseconds)
             // The enclave's own word, so that even a signer without a record gets no replaced version.
@@ -107,21 +107,21 @@ final class VerifiedRules: Sendable {
 
     /// The fresh statuses of the instance and its peers, signed by the quorum key.
     func runs() async throws -> [RunStatus] {
-        try await client.gateway.runs(of: manifest().quorumKey).map(\.status)
+        try await client.gateway.runs(of: trust().manifest.quorumKey).map(\.status)
     }
 
-    private func manifest() throws(SignerError) -> CheckedManifest {
+    private func trust() throws(SignerError) -> FollowedTrust {
         guard let trust = client.trust else {
             throw SignerError(
                 .failed, .rulesRequired, "Names and symbols need verified rules, but the signer verifies nothing.",
                 hint: "start it with --quorum FILE, and without --insecure-development")
         }
-        return trust.manifest
+        return trust
     }
 
-    private static func verified(_ answer: [UInt8], under manifest: CheckedManifest) throws -> SigningRules {
+    private func verified(_ answer: [UInt8], by trust: FollowedTrust) async throws -> SigningRules {
         do {
-            return try SigningRules.held(in: answer, under: manifest)
+            return try await trust.rules(in: answer, from: client.gateway)
         } catch {
             throw SignerError(flaw: error)
         }
@@ -162,7 +162,8 @@ extension SignerError {
         case .unapproved:
             self.init(
                 .forgedAnswer, "The gateway's rules lack the approvals of the members in the signer's quorum file.",
-                hint: "after a change of members, use the new quorum file; otherwise do not trust this gateway")
+                hint: "after a change of members, one of them runs renclave status; otherwise do not trust this gateway"
+            )
         case .ofAnotherQuorum: self.init(.forgedAnswer, "The gateway's rules are those of another quorum.")
         }
     }

@@ -42,6 +42,7 @@ struct UnfreezeCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        await own.refresh(in: session)
         let manifests = try own.manifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let address = try gateway.address(in: session)

@@ -38,6 +38,7 @@ struct InboxApproveCommand: ToolCommand {
     var despiteWarning = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        var copy = await decision.own.refresh(in: session)
         let manifests = try decision.manifests(in: session)
         switch try await decision.subject(in: session) {
         case .request(let entry): try await approve(entry, under: manifests.present, in: session)
@@ -45,13 +46,15 @@ struct InboxApproveCommand: ToolCommand {
             let exchange = GrantExchange(
                 address: try decision.gateway.address(in: session), manifest: manifests.present, among: manifests.all,
                 session: session)
-            try await approve(proposal, at: exchange, in: session)
+            if let key = try await approve(proposal, at: exchange, in: session) { await copy?.drillIfMissing(as: key) }
         }
         return .done
     }
 
-    private func approve(_ proposal: RulesProposal, at exchange: GrantExchange, in session: CommandSession) async throws
-    {
+    /// - Returns: the member's key, if it was needed.
+    private func approve(
+        _ proposal: RulesProposal, at exchange: GrantExchange, in session: CommandSession
+    ) async throws -> OwnKey? {
         let manifest = exchange.manifest
         let rules = try proposal.draft(under: manifest, in: session)
         let proven = try await ProvenRules(at: exchange.address, under: manifest, in: session)
@@ -59,7 +62,8 @@ struct InboxApproveCommand: ToolCommand {
             guard proven.lackGrant(rules) || proven.freezes.isFrozen else {
                 _ = try await RulesDelivery(
                     of: rules, resumptions: [], at: exchange.address, under: manifest, in: session)
-                return try session.output.lines(["Version \(rules.version) of the rules is already in force."])
+                try session.output.lines(["Version \(rules.version) of the rules is already in force."])
+                return nil
             }
         } else if let drop = proposal.drop {
             throw CommandFailure.failed(
@@ -75,7 +79,9 @@ struct InboxApproveCommand: ToolCommand {
         try review.requireApprovable()
         try await review.show(proposal)
         try review.confirm(isGiven: decision.yes)
-        try await review.approve(proposal, as: decision.member.approver(under: manifest, in: session))
+        let key = try decision.member.approver(under: manifest, in: session)
+        try await review.approve(proposal, as: key)
+        return key
     }
 
     private func approve(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws
@@ -129,6 +135,7 @@ struct InboxRejectCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        await decision.own.refresh(in: session)
         let manifest = try decision.manifests(in: session).present
         switch try await decision.subject(in: session) {
         case .request(let entry): try await reject(entry, under: manifest, in: session)

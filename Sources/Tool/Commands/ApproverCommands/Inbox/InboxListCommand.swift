@@ -7,6 +7,7 @@ import Contract
 import GatewayAPI
 import GatewayAccess
 import Members
+import Operations
 import Session
 
 /// `renclave inbox`
@@ -21,6 +22,8 @@ struct InboxListCommand: ToolCommand {
 
     @Flag(help: "Print one JSON object: requests and proposals, as in GET /inbox and GET /proposals.")
     var json = false
+
+    @OptionGroup var own: QuorumOptions
 
     @OptionGroup var gateway: GatewayOptions
 
@@ -42,11 +45,23 @@ struct InboxListCommand: ToolCommand {
         for proposal in proposed { page.addOverview(of: proposal) }
         let more =
             entries.count + proposals.count > shown.count + proposed.count ? " --all also lists what is decided." : ""
-        try session.output.lines(page.lines.isEmpty ? ["Nothing waits.\(more)"] : page.lines)
+        let tasks = try await otherTasks(in: session)
+        let parts = [page.lines, LabelledLines(tasks.flatMap(\.rows)).lines].filter { !$0.isEmpty }
+        try session.output.lines(parts.isEmpty ? ["Nothing waits.\(more)"] : Array(parts.joined(separator: [""])))
         if shown.contains(where: { $0.state == .waiting }) || proposed.contains(where: { $0.state == .waiting }) {
             Self.remarkOnDeciding("ID", to: session.output)
         }
         return .done
+    }
+
+    /// What else needs a user with an invitation, such as approving a release or unlocking the key.
+    private func otherTasks(in session: CommandSession) async throws -> [OpenTask] {
+        guard let address = try Profiles(in: session).invitedAddress() else { return [] }
+        let copy = await own.refresh(in: session)
+        // An approver's token may not read the status.
+        let status = try? await GatewayClient.withClient(of: address, in: session) { try await GatewayStatus.ask($0) }
+        guard let status, let situation = await Situation(of: status, own: copy, in: session) else { return [] }
+        return NextSteps(in: situation).own.filter { !$0.isInInbox }
     }
 
     /// Names the commands that decide about an id.

@@ -14,11 +14,20 @@ import TextFormats
 /// As which caller a command signs its calls.
 package struct CallerOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("Sign as the caller with this key, NAME.pem. (default: RENCLAVE_CALLER)", valueName: "file"),
+        help: ArgumentHelp(
+            "Sign as the caller with this key, NAME.pem. (default: RENCLAVE_CALLER, else the one from renclave join)",
+            valueName: "file"),
         completion: .file())
     package var caller: String?
 
-    private func file(in session: CommandSession) -> String? { caller ?? session.environment("RENCLAVE_CALLER") }
+    /// Whether the option or the environment names a key.
+    package func isNamed(in session: CommandSession) -> Bool { namedFile(in: session) != nil }
+
+    private func namedFile(in session: CommandSession) -> String? { caller ?? session.environment("RENCLAVE_CALLER") }
+
+    private func file(in session: CommandSession) -> String? {
+        namedFile(in: session) ?? Profiles(in: session).callerKey
+    }
 
     /// The caller's name in the rules, which is that of its file.
     package func name(in session: CommandSession) -> String? {

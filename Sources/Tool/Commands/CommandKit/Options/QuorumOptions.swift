@@ -3,7 +3,7 @@
 
 package import ArgumentParser
 import GatewayAccess
-import Members
+package import Members
 package import Quorum
 package import Session
 
@@ -20,7 +20,9 @@ package struct QuorumOptions: ParsableArguments {
 
     /// The error for a command that requires a quorum file and has none.
     package static var missing: CommandFailure {
-        .misuse("Name your quorum file with --quorum or in \(variable), so that the enclave can be verified.")
+        .misuse(
+            "Name your quorum file with --quorum or in \(variable), so that the enclave can be verified.",
+            hint: "If you have an invitation, renclave status shows how to get the file.")
     }
 
     /// The newest manifest that the members stand behind; nil if no file is named.
@@ -56,6 +58,38 @@ package struct QuorumOptions: ParsableArguments {
     /// The file that the option, the environment or the profile names.
     package func path(in session: CommandSession) -> String? {
         namedPath(in: session) ?? (try? Profiles(in: session).current())?.quorum?.path
+    }
+
+    /// The file that the environment or the profile names. The latter must have the profile's key.
+    package static func ownPath(in session: CommandSession) throws(CommandFailure) -> String? {
+        if let path = session.environment(variable) { return path }
+        guard let profile = try Profiles(in: session).current(), try profile.quorumFile(in: session) != nil else {
+            return nil
+        }
+        return profile.quorum?.path
+    }
+
+    /// Brings the file up to date, for a user with an invitation to the gateway.
+    ///
+    /// - Returns: nil for any other user, and unless the file is a quorum file. Reading it reports what is wrong.
+    @discardableResult
+    package func refresh(in session: CommandSession) async -> QuorumCopy? {
+        guard let address = try? Profiles(in: session).invitedAddress(),
+            let path = try? quorum ?? Self.ownPath(in: session), MemberFiles.isRegular(path),
+            (try? QuorumFile.read(path, in: session))?.isEarlier == false
+        else { return nil }
+        return try? await QuorumCopy(at: path, through: address, in: session)
+    }
+
+    /// For a paying program, which follows changes only as its enclave does; nil unless the file is a quorum file.
+    package func follower(
+        accepting accepted: AttestationOptions, in session: CommandSession
+    ) -> QuorumFollower<AttestationOptions>? {
+        guard let path = path(in: session), MemberFiles.isRegular(path),
+            let file = try? QuorumFile.read(path, in: session)
+        else { return nil }
+        let isOwn = namedPath(in: session) == nil
+        return QuorumFollower(file, savedAt: isOwn ? path : nil, accepted: accepted, in: session)
     }
 
     private func namedPath(in session: CommandSession) -> String? { quorum ?? session.environment(Self.variable) }

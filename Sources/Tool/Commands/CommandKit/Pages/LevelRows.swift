@@ -12,7 +12,7 @@ import TextFormats
 extension LabelledLines {
     /// The level with its price.
     package mutating func addLevel(_ level: KeyLevel) {
-        add("Level", all: [level.words] + level.warnings)
+        add("Hosting", all: [level.words] + level.warnings)
     }
 
     /// The machines that may have the key without being listed.
@@ -67,7 +67,7 @@ package struct ManifestDifference {
         lines += old.machines.except(new.machines).map { "the machine \($0.name.quoted) is removed" }
         lines += new.machines.except(old.machines).map { "the machine \($0.name.quoted) is added" }
         if before.registers.prefix(3) != after.registers.prefix(3) || old.manifest.pivot != new.manifest.pivot {
-            lines.append("another build. Before: \(before.qosCommit.quoted), manifest \(old.nonce)")
+            lines.append("another build. Before: \(before.qosCommit.quoted)")
         }
         if old.manifestSet.set != new.manifestSet.set, new.manifestSet.set != new.shareSet.set {
             lines.append("OTHER KEYS OR ANOTHER THRESHOLD APPROVE RELEASES")

@@ -56,7 +56,7 @@ extension ParsableCommand {
 
     /// Refuses a phrase in the arguments before the parser sees it, because the parser's errors repeat unknown words.
     private static func refusePhrase(in arguments: [String]) throws(CommandFailure) {
-        let words = withoutSentence(withoutShareNames(withoutInvited(withoutPasskeyWords(arguments)))).flatMap {
+        let words = withoutSentence(withoutShareNames(withoutInvited(withoutComparedWords(arguments)))).flatMap {
             $0.split(whereSeparator: { $0.isWhitespace || $0 == "=" || $0 == "," })
         }
         // The shortest phrase has 12 words; no correct command line has nearly as many.
@@ -68,10 +68,9 @@ extension ParsableCommand {
         }
     }
 
-    /// The arguments without the eight words of a passkey.
-    private static func withoutPasskeyWords(_ arguments: [String]) -> [String] {
-        guard arguments.starts(with: ["rules", "add", "approver"]) else { return arguments }
-        return zip([""] + arguments, arguments).filter { before, argument in
+    /// The arguments without the groups of eight words that people compare.
+    private static func withoutComparedWords(_ arguments: [String]) -> [String] {
+        zip([""] + arguments, arguments).filter { before, argument in
             let isOption = before == "--words" || argument.hasPrefix("--words=")
             return !isOption || argument.split(whereSeparator: { $0.isWhitespace || $0 == "," }).count >= 12
         }.map(\.1)

@@ -15,22 +15,19 @@ import TextFormats
 struct ApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve",
-        abstract: "Check a quorum file, and approve it.",
+        abstract: "Approve a new quorum key, or a change of its members, machines or release.",
         discussion: """
             The command checks that an enclave of your release created this quorum key, and that your key opens your \
-            share. It writes no share. Then it shows the level, the machines, the members, all changes, and eight \
-            words. Compare the words with the other \
-            members in a call: if all read the same, all approve the same. The approval goes into the file, and to the \
-            enclave if you reach its gateway; otherwise the command prints lines to send.
-
-            The last approval of a change of members makes the enclave split the key again. The new shares are then in \
-            the file.
+            share. It writes no share. Then it shows the machines, the members, all changes, and eight words. Compare \
+            the words with the other members in a call: if all read the same, all approve the same. The last approval \
+            of a change of members makes the enclave split the key again.
+            Without a file, the command gets the quorum file from the gateway, keeps a verified copy for you, and \
+            uploads your approval. With a file, the approval goes into that file, and you pass it on yourself.
             """,
-        examples: ["renclave approve treasury.quorum"]
+        examples: ["renclave approve", "renclave approve treasury.quorum"]
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @OptionGroup var own: OwnKeyOptions
 
@@ -46,7 +43,7 @@ struct ApproveCommand: ToolCommand {
     @OptionGroup var gateway: GatewayOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try MemberFiles.demandOneStandardInput([file] + own.files + accepted.files)
+        try MemberFiles.demandOneStandardInput([source.file] + own.files + accepted.files)
         let address = try gateway.address(in: session)
         try nonces.demandDirectory(in: session)
         guard words != nil || session.input.isTerminal else {
@@ -54,45 +51,89 @@ struct ApproveCommand: ToolCommand {
                 "There is no terminal to confirm the words.",
                 hint: "Add --words with those that the members agreed on.")
         }
+        let approval = QuorumApproval(own: own, accepted: accepted, nonces: nonces, address: address, session: session)
+        if let file = source.file {
+            try await approve(file, by: approval)
+        } else {
+            try await approveOwnCopy(by: approval)
+        }
+        return .done
+    }
+
+    private func consent(in session: CommandSession) -> QuorumApproval.Consent {
+        { page, spoken, hasNewMachines in
+            try session.output.lines(page)
+            try spoken.confirm(agreed: words, withMachines: hasNewMachines, in: session)
+        }
+    }
+}
+
+// MARK: - Through the gateway
+
+extension ApproveCommand {
+    private func approveOwnCopy(by approval: QuorumApproval) async throws {
+        let session = approval.session
+        var copy: QuorumCopy
+        if !nonces.newQuorumKey, let path = try QuorumOptions.ownPath(in: session) {
+            copy = try await QuorumCopy(at: path, through: approval.address, in: session)
+            _ = try copy.uploads.get()
+        } else {
+            copy = try await firstCopy(at: approval.address, in: session)
+        }
+        _ = try additions.apply(to: &copy.file, in: session)
+        if copy.file.openProposal(at: session.clock()) == nil { copy.dropProposals() }
+        let known = copy.file.present.manifest.checked.shareSet.set.members
+        let joining = copy.file.newest.checked.shareSet.set.members.filter { !known.contains($0) }
+        try SpokenWords.remark(on: joining, to: session.output)
+        try await approval.approve(copy, after: consent(in: session)) { try session.output.lines([$0]) }
+    }
+
+    /// The file of a member who has none yet. It is saved only once they have confirmed its words.
+    private func firstCopy(at address: GatewayAddress, in session: CommandSession) async throws -> QuorumCopy {
+        guard let profile = try Profiles(in: session).current() else {
+            throw CommandFailure.misuse(
+                "Name the quorum file.", hint: "Or first run renclave join with --invitation NAME.invitation.")
+        }
+        let offered = QuorumFile.unconfirmed(
+            in: try await Uploads(at: address, in: session).quorumFiles, at: session.clock())
+        guard !offered.isEmpty else {
+            throw CommandFailure.failed(
+                "The gateway has no quorum file yet.", hint: "To see whom you are waiting for, run: renclave status")
+        }
+        let keyring = try MemberKeyring(in: session)
+        let files = offered.filter {
+            own.key != nil || !keyring.entries(of: $0.approvers.flatMap(\.people), in: session).isEmpty
+        }
+        guard let first = files.first else {
+            throw CommandFailure.failed(
+                "The quorum file at the gateway doesn't have your key.",
+                hint: "If a member still has to add you, wait for that. Otherwise someone may have replaced your key: "
+                    + "tell the others not to approve.")
+        }
+        let agreed = try files.dropFirst().first { file in
+            try words.map(SpokenWords(of: file.newest.checked).match) ?? false
+        }
+        let file = agreed ?? first
+        return await QuorumCopy(
+            file, at: try QuorumCopy.path(for: file, inProfile: profile.name, session), through: address, in: session)
+    }
+}
+
+// MARK: - With a file
+
+extension ApproveCommand {
+    private func approve(_ file: String, by approval: QuorumApproval) async throws {
+        let (address, session) = (approval.address, approval.session)
         var quorum = try QuorumFile.read(file, in: session)
         _ = try additions.apply(to: &quorum, in: session)
         quorum = await ApprovalDelivery.completed(quorum, from: address, in: session)
-        let manifest = quorum.newest
-        try quorum.requireLevel(of: manifest.checked)
-        let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
-        let before = quorum.pendingChange.flatMap { quorum.manifest(withHash: $0.change.before) }?.checked
-        quorum.rememberMembers(state: nonces.state, in: session)
-        var memory = try nonces.check(manifest.checked, replacing: before, in: session)
-        try quorum.requireSoundProposal()
-        try await quorum.verify(manifest, trust, isKeyKnown: memory.knowsKey(of: manifest.checked))
-        try quorum.pendingChange?.demandTime(at: session.clock())
-        let keys = try own.readAll(for: quorum.approvers, in: session)
-        guard let member = keys.first else { throw CommandFailure.noOwnKey }
-        for key in keys { try quorum.checkShare(of: key) }
-        let spoken = try SpokenWords(of: manifest.checked)
-        let levels = try memory.levels(of: manifest.checked, in: session)
-        let page = QuorumPage(file: quorum, manifest: manifest, reader: member.alias, memory: levels, words: spoken)
-        try session.output.lines(page.lines())
-        trust.remarkUncomparedBuild(on: session.output)
-        try spoken.confirm(agreed: words, withMachines: !levels.newMachines(in: manifest.checked).isEmpty, in: session)
-        // First the record, then the approval: an approval that cannot be recorded is not given.
-        let messages = try quorum.approve(manifest.checked, with: keys)
-        // A manifest for other members cannot be used before the key is split again. Until then the present one counts.
-        if quorum.pendingChange == nil {
-            try memory.remember(manifest.checked, proposedAfter: quorum.nonceBeforeProposal, in: session)
-        }
-        try levels.rememberApproval(of: manifest.checked, in: session)
-        var path = try quorum.save(to: file, in: session)
-        let delivery = await ApprovalDelivery.deliver(quorum, to: address, in: session)
-        if let split = delivery.split {
-            try quorum.add(split)
-            path = try quorum.save(to: path, in: session)
-            quorum.rememberMembers(state: nonces.state, in: session)
-        }
-        Profiles(in: session).remember(approved: path, manifest.checked)
+        let manifest = quorum.newest.checked
+        let (_, messages) = try await approval.sign(&quorum, after: consent(in: session))
+        let path = try quorum.save(to: file, in: session)
+        let delivery = try await approval.deliver(&quorum, savedAt: path)
+        Profiles(in: session).remember(approved: path, manifest)
         try say(quorum, messages, delivery, path, to: session.output)
         try await tellServers(of: quorum, path, at: address, in: session)
-        return .done
     }
 
     /// Gives a finished change to the machines, and says what it needs next.
@@ -106,7 +147,7 @@ struct ApproveCommand: ToolCommand {
             var rows = LabelledLines()
             page.add(to: &rows)
             rows.lines.forEach(session.output.remark)
-            page.remark(path: path, on: session.output)
+            page.remark(file: " \(path.shellWord)", on: session.output)
         }
         session.output.remark("Send \(path) to all members and callers.")
         let unlock = "members run: renclave unlock \(path.shellWord)"
@@ -159,27 +200,9 @@ struct ApproveCommand: ToolCommand {
     }
 }
 
-extension QuorumFile {
-    /// nil unless the newest manifest is confirmed, and follows one for servers.
-    fileprivate var serverManifestBeforeFinishedChange: CheckedManifest? {
-        guard nonceBeforeProposal == nil, let before = manifest(before: newest.checked), before.level.isServer else {
-            return nil
-        }
-        return before
-    }
-
-    /// Whether enough present members, and all who join, have approved a change of members.
-    fileprivate var hasAllApprovalsOfChange: Bool {
-        guard let change = pendingChange, let before = manifest(withHash: change.change.before)?.checked else {
-            return false
-        }
-        let settled = before.manifestSet.set.members + newest.approvals.map(\.member)
-        return change.isComplete(before) && newest.missing == 0
-            && newest.checked.manifestSet.set.members.allSatisfy { settled.contains($0) }
-    }
-}
-
 extension SpokenWords {
+    static let machineWarning = "Continue only if renclave server init showed the same words for each new machine."
+
     /// Lets a member confirm the words of a manifest.
     ///
     /// - Parameters:
@@ -187,9 +210,7 @@ extension SpokenWords {
     ///   - withMachines: whether the screen has the words of new machines too.
     func confirm(agreed: String?, withMachines: Bool, in session: CommandSession) throws(CommandFailure) {
         guard let agreed else {
-            if withMachines {
-                session.output.remark("Go on only if renclave server init showed the same words for each new machine.")
-            }
+            if withMachines { session.output.remark(Self.machineWarning) }
             return try Confirmation.ask("Do all members read these eight words?", isGiven: false, in: session)
         }
         guard match(agreed) else {

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import CommandKit
+import GatewayAccess
 import Members
 import Quorum
 import Session
@@ -14,31 +15,38 @@ struct CeremonyForgetCommand: ToolCommand {
         abstract: "Forget a release that you approved, and that the other members dropped.",
         discussion: """
             After you have approved a release, you give no share to an enclave of the one before it. This command \
-            undoes that. Your signature stays valid: enough members can still finish the approval.
+            undoes that. Your signature stays valid: enough members can still finish the approval. Without a \
+            file, it also withdraws any change that you approved from the gateway.
             """
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @OptionGroup var place: StateOptions
 
     @Flag(help: "Forget without asking.")
     var yes = false
 
+    @OptionGroup var gateway: GatewayOptions
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let quorum = try QuorumFile.read(file, in: session)
+        var copy =
+            source.file == nil ? try await source.ownCopy(through: gateway.address(in: session), in: session) : nil
+        let quorum = try QuorumFile.read(source.path(in: session), in: session)
         let present = try quorum.presentManifest(in: session).checked
         var memory = try place.memory(after: quorum, in: session)
-        guard let proposal = memory.proposal(for: present) else {
+        let remembered = memory.proposal(for: present)
+        let carried = copy != nil && quorum.nonceBeforeProposal != nil ? quorum.newest.checked.nonce : nil
+        guard let proposal = remembered ?? carried else {
             throw CommandFailure.failed(
                 "You have approved no manifest that still waits for approvals. Nothing was changed.",
                 hint: "To go back to an older release, all members must agree on renclave unlock --rollback.")
         }
         session.output.remark("Warning: Other members may have finished manifest \(proposal). Ask them first.")
         try Confirmation.ask("Forget manifest \(proposal)?", isGiven: yes, in: session)
-        try memory.forgetProposal(keeping: present, in: session)
+        if remembered != nil { try memory.forgetProposal(keeping: present, in: session) }
+        try await copy?.withdrawProposals()
         try session.output.lines(["Forgotten: manifest \(proposal). Manifest \(present.nonce) counts again."])
         return .done
     }

@@ -15,7 +15,7 @@ struct CeremonyMachinesCommand: ToolCommand {
         commandName: "machines",
         abstract: "Change or list the servers that may have a quorum key.",
         discussion: """
-            With --add or --remove, the command adds the change to the file, and the members run renclave approve. No \
+            With --add or --remove, the command prepares the change, and the members run renclave approve. No \
             enclave needs to run. \(KeyLevel.price)
 
             Without them, it gives the approved list to the gateway's machine and its peers, and shows what each has \
@@ -23,8 +23,7 @@ struct CeremonyMachinesCommand: ToolCommand {
             """
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @Option(
         parsing: .upToNextOption,
@@ -38,10 +37,16 @@ struct CeremonyMachinesCommand: ToolCommand {
     @Flag(help: ArgumentHelp(Proposal.jsonHelp + " For the list: level, manifest_hash, machines, removal."))
     var json = false
 
+    @OptionGroup var author: AuthorOptions
+
+    @OptionGroup var accepted: AttestationOptions
+
     @OptionGroup var gateway: GatewayOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var quorum = try QuorumFile.read(file, in: session)
+        let address = try gateway.address(in: session)
+        let copy = try await source.ownCopy(through: address, in: session)
+        var quorum = try copy?.file ?? QuorumFile.read(source.path(in: session), in: session)
         let present = try quorum.presentManifest(in: session).checked
         try present.requireServer()
         guard !add.isEmpty || !remove.isEmpty else { return try await list(quorum, in: session) }
@@ -50,7 +55,12 @@ struct CeremonyMachinesCommand: ToolCommand {
         manifest.namespace.nonce = try quorum.nextNonce()
         manifest.enclave.awsRootCertificate = machines.flatMap(\.certificate)
         let next = try quorum.propose(manifest, in: session)
-        let path = try quorum.save(to: file, in: session)
+        if let copy {
+            if !remove.isEmpty { session.output.remark(MachinesPage.takesNothingBack) }
+            try await author.submit(quorum, in: copy, accepted: accepted, json: json, at: address, session)
+            return .done
+        }
+        let path = try quorum.save(to: source.path(in: session), in: session)
         try say(present, next, path, to: session.output)
         return .done
     }
@@ -89,7 +99,7 @@ struct CeremonyMachinesCommand: ToolCommand {
         if quorum.nonceBeforeProposal != nil {
             session.output.remark("Note: Manifest \(quorum.newest.checked.nonce) still waits for approvals.")
         }
-        page.remark(path: file, on: session.output)
+        page.remark(file: source.word, on: session.output)
         return page.isSettled ? .done : .failed
     }
 }

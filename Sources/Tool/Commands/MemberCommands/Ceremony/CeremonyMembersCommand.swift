@@ -16,21 +16,24 @@ struct CeremonyMembersCommand: ToolCommand {
         commandName: "members",
         abstract: "Change who guards a quorum key. The key and its wallets stay the same.",
         discussion: """
-            Adds the change to the file. Then the members run renclave approve: as many of the present members as the \
-            key needs, and everyone who joins. With the last approval, an enclave that has the key splits it again.
+            Without a file, you approve the change, and the gateway carries it to the others. With a file, the \
+            command only adds the change to it. Then the members run renclave approve: as many of the present members \
+            as the key needs, and everyone who joins. With the last approval, an enclave that has the key splits it \
+            again. renclave status lists what remains.
 
             Old shares stay valid until the keys that open them are destroyed: as many old members as were needed \
             before can still restore the quorum key. Members who stay can renew their keys with renclave join --renew, \
             and destroy the old ones with renclave key retire.
-            """
+            """,
+        examples: ["renclave ceremony members --add dave --remove carol"]
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("The public keys of members who join, or who renew their key.", valueName: "file"),
+        help: ArgumentHelp(
+            "Those who join or renew their key: their names, or the files of their public keys.", valueName: "member"),
         completion: .file())
     var add: [String] = []
 
@@ -43,6 +46,12 @@ struct CeremonyMembersCommand: ToolCommand {
     @Flag(help: ArgumentHelp(Proposal.jsonHelp))
     var json = false
 
+    @OptionGroup var comparison: ComparisonOptions
+
+    @OptionGroup var author: AuthorOptions
+
+    @OptionGroup var accepted: AttestationOptions
+
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
@@ -53,43 +62,56 @@ struct CeremonyMembersCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
-        var quorum = try QuorumFile.read(file, in: session)
-        let held = try? await GatewayClient.withClient(of: address, in: session) { [quorum] client in
-            try await EnclaveMeeting.begin(with: client).manifestBeforeChange(in: quorum)
-        }
-        let present = try held ?? quorum.presentManifest(in: session)
-        guard present.checked.shareSet.set == quorum.present.manifest.checked.shareSet.set else {
-            throw CommandFailure.failed(
-                "The enclave still has the members from before the last change.",
-                hint: "Restart it, and load the key with the new shares: renclave unlock \(file.shellWord)")
-        }
-        guard present.checked.manifestSet.set == present.checked.shareSet.set else {
-            throw CommandFailure.failed(
-                "In this quorum, other members approve releases than unlock the key. This command cannot change them.")
-        }
-        let next = try next(after: present.checked, nonce: quorum.nextNonce(), session)
+        let copy = try await source.ownCopy(through: address, in: session)
+        var quorum = try copy?.file ?? QuorumFile.read(source.path(in: session), in: session)
+        let present = try await manifestToChange(in: quorum, at: address, session)
+        let joining = try await NewMembers(add, in: session) { try await Uploads(at: address, in: session) }
+        let next = try next(after: present, adding: joining.all, nonce: quorum.nextNonce())
+        try joining.compare(by: comparison, in: session)
         try quorum.add(ManifestEnvelope(manifest: next.manifest))
         let end = session.clock().milliseconds + Limits.longestApprovalMilliseconds - Self.margin
-        let change = MemberChange(before: present.checked.hash, after: next.hash, validUntil: UInt64(clamping: end))
+        let change = MemberChange(before: present.hash, after: next.hash, validUntil: UInt64(clamping: end))
         quorum.add(ApprovedChange(change), [])
-        let path = try quorum.save(to: file, in: session)
-        try say(present.checked, next, Moment(milliseconds: end), path, to: session.output)
         let newest = quorum.present.manifest.checked
         if !next.hasBuild(of: newest) {
             session.output.remark(
-                "Warning: This enclave does not run the release of manifest \(newest.nonce), "
-                    + "so the new members get only "
-                    + "the older one. Run this command at an enclave of the newer release instead, or run renclave "
-                    + "ceremony update again when the change is finished.")
+                "Warning: This enclave does not run the release of manifest \(newest.nonce), so the new members get "
+                    + "only the older one. Run this command at an enclave of the newer release instead, or run "
+                    + "renclave ceremony update again when the change is finished.")
         }
+        if let copy {
+            try await author.submit(quorum, in: copy, accepted: accepted, json: json, at: address, session)
+        } else {
+            try say(present, next, quorum.save(to: source.path(in: session), in: session), to: session.output)
+        }
+        session.output.remark("The approvals are valid until \(Moment(milliseconds: end).text).")
         return .done
+    }
+
+    private func manifestToChange(
+        in quorum: QuorumFile, at address: GatewayAddress, _ session: CommandSession
+    ) async throws -> CheckedManifest {
+        let held = try? await GatewayClient.withClient(of: address, in: session) { client in
+            try await EnclaveMeeting.begin(with: client).manifestBeforeChange(in: quorum)
+        }
+        let present = try (held ?? quorum.presentManifest(in: session)).checked
+        guard present.shareSet.set == quorum.present.manifest.checked.shareSet.set else {
+            throw CommandFailure.failed(
+                "The enclave still has the members from before the last change.",
+                hint: "Restart it, and load the key with the new shares: renclave unlock\(source.word)")
+        }
+        guard present.manifestSet.set == present.shareSet.set else {
+            throw CommandFailure.failed(
+                "In this quorum, other members approve releases than unlock the key. This command cannot change them.")
+        }
+        return present
     }
 
     /// For the difference between this clock and the enclave's, in milliseconds.
     private static let margin: Int64 = 3_600_000
 
     private func next(
-        after present: CheckedManifest, nonce: UInt32, _ session: CommandSession
+        after present: CheckedManifest, adding joining: [QuorumMember], nonce: UInt32
     ) throws(CommandFailure) -> CheckedManifest {
         let old = present.manifest
         var members = old.shareSet.members
@@ -99,8 +121,7 @@ struct CeremonyMembersCommand: ToolCommand {
             }
             members.removeAll { $0 == old.shareSet.members[place] }
         }
-        for path in add {
-            let member = try QuorumMember(ofFile: path, in: session)
+        for member in joining {
             members.removeAll { $0.alias == member.alias }
             members.append(member)
         }
@@ -123,26 +144,10 @@ struct CeremonyMembersCommand: ToolCommand {
         }
     }
 
-    private func say(
-        _ old: CheckedManifest, _ next: CheckedManifest, _ end: Moment, _ path: String, to output: CommandOutput
-    ) throws {
+    private func say(_ old: CheckedManifest, _ next: CheckedManifest, _ path: String, to output: CommandOutput) throws {
         let proposal = try Proposal(next, in: path)
         let lines = MemberDifference(from: old, to: next).lines + ["Added to \(path)", proposal.line]
         try json ? output.json(proposal.json) : output.lines(lines)
-        let known = old.shareSet.set.members
-        try SpokenWords.remark(on: next.shareSet.set.members.filter { !known.contains($0) }, to: output)
         output.remark("Send \(path) to all members, old and new. Each of them runs: renclave approve \(path.shellWord)")
-        output.remark("Their approvals are valid until \(end.text).")
-    }
-}
-
-extension QuorumMember {
-    /// A member whose public key is in a file with their name, up to the first dot.
-    init(ofFile path: String, in session: CommandSession) throws(CommandFailure) {
-        let name = path.split(separator: "/").last?.split(separator: ".").first.map(String.init) ?? ""
-        guard KeyName(name) != nil else {
-            throw .failed("The file \(path.quoted) must have the member's name, such as alice.pub.")
-        }
-        self.init(alias: name, publicKey: try PublicKeyFile.read(path, "public key", in: session).bytes)
     }
 }

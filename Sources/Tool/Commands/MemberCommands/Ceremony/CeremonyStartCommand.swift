@@ -20,18 +20,23 @@ struct CeremonyStartCommand: ToolCommand {
         abstract: "Create a quorum key for members who have joined.",
         discussion: """
             An enclave creates the key, splits it, and erases it. The result is one file, NAME.quorum, without any \
-            secret. Send it to all members: each runs renclave approve, then any of them as many as are needed run \
-            renclave unlock.
+            secret. The gateway carries it to members who joined with an invitation; otherwise, send it to them. Each \
+            runs renclave approve, and then as many as are needed run renclave unlock.
             """,
-        examples: ["renclave ceremony start acme a.pub b.pub c.pub --need 2 --machine v1.machine"]
+        examples: [
+            "renclave ceremony start acme --need 2 --machine v1.machine",
+            "renclave ceremony start acme a.pub b.pub c.pub --need 2 --machine v1.machine",
+        ]
     )
 
     @Argument(help: "The name of the quorum, such as treasury. All wallets that are derived from the key depend on it.")
     var name: String
 
     @Argument(
-        help: ArgumentHelp("The members' public keys, from renclave join.", valueName: "file"), completion: .file())
-    var members: [String]
+        help: ArgumentHelp(
+            "The members' names, or the files of their public keys. (default: all who are invited as members)",
+            valueName: "member"), completion: .file())
+    var members: [String] = []
 
     @Option(
         help: ArgumentHelp(
@@ -62,26 +67,37 @@ struct CeremonyStartCommand: ToolCommand {
     @Flag(help: "Print one JSON object: quorum_file, quorum_key_fingerprint, manifest_hash, words.")
     var json = false
 
+    @OptionGroup var comparison: ComparisonOptions
+
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
         guard KeyName(name) != nil else { throw ValidationError("The name \(KeyName.rule).") }
-        guard (2...CheckedMembers.most).contains(members.count) else {
-            throw ValidationError("Name the public keys of 2 to \(CheckedMembers.most) members.")
-        }
-        guard (2...members.count).contains(need) else {
-            throw ValidationError("--need must be 2 to \(members.count), the number of members.")
-        }
+        if !members.isEmpty { try validate(memberCount: members.count) }
         guard !trial || machine == nil else { throw ValidationError("Use either --trial or --machine.") }
         guard !trial || !accepted.isGiven else {
             throw ValidationError("--trial verifies nothing, so it excludes --root and --policy.")
         }
     }
 
+    private func validate(memberCount count: Int) throws {
+        guard (2...CheckedMembers.most).contains(count) else {
+            throw ValidationError("Name the public keys of 2 to \(CheckedMembers.most) members.")
+        }
+        guard (2...count).contains(need) else {
+            throw ValidationError("--need must be 2 to \(count), the number of members.")
+        }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
+        if members.allSatisfy(NewMembers.isName), let file = try await unfinishedKey(at: address, in: session) {
+            try await share(file, at: address, in: session)
+            return .done
+        }
         try demandRoom()
-        let set = try memberSet(in: session)
+        let people = try await people(at: address, in: session)
+        let set = try memberSet(of: people.all)
         let recovery = try recoveryKey.map { (file) throws(CommandFailure) in
             try PublicKeyFile.read(file, "recovery key", in: session)
         }
@@ -90,13 +106,18 @@ struct CeremonyStartCommand: ToolCommand {
         }
         try demandEmpty(standing)
         let (trust, level) = try await trust(standing, at: address, in: session)
-        try SpokenWords.remark(on: set.set.members, to: session.output)
-        try confirm(level, root: standing.attestationRoot, in: session)
+        try people.compare(by: comparison, in: session)
+        try confirm(level, root: standing.attestationRoot, hasCompared: people.cameThroughGateway, in: session)
         let request = try request(set, recovery, in: session)
         let file = try await GatewayClient.withClient(of: address, in: session) { client in
             try await create(request, with: client, trust.vouching, on: level)
         }
-        try say(file, to: session.output)
+        if people.cameThroughGateway {
+            try await share(file, at: address, in: session)
+        } else {
+            try say(file, to: session.output)
+            session.output.remark("Send \(path) to all members. Each of them runs: renclave approve \(path.shellWord)")
+        }
         return .done
     }
 }
@@ -115,9 +136,34 @@ extension CeremonyStartCommand {
         try BootAnswerFile.demandWritable(path)
     }
 
-    /// The members in QuorumOS's order. Their names are those of the files up to the first dot.
-    private func memberSet(in session: CommandSession) throws(CommandFailure) -> CheckedMembers {
-        let members = try members.map { (path) throws(CommandFailure) in try QuorumMember(ofFile: path, in: session) }
+    /// The file of an earlier call of this command, if the enclave still waits for its members.
+    private func unfinishedKey(at address: GatewayAddress, in session: CommandSession) async throws -> QuorumFile? {
+        guard MemberFiles.exists(path), let file = try? QuorumFile.read(path, in: session) else { return nil }
+        let standing = try await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveStanding.ask($0)
+        }
+        guard standing.key == nil, standing.manifestHash == file.genesis.manifest.hash else { return nil }
+        session.output.remark("You created this key before. The gateway gets its file again.")
+        return file
+    }
+
+    private func people(at address: GatewayAddress, in session: CommandSession) async throws -> NewMembers {
+        guard members.isEmpty else {
+            return try await NewMembers(members, in: session) { try await Uploads(at: address, in: session) }
+        }
+        let uploads = try await Uploads(at: address, in: session)
+        let invited = uploads.names(invitedAs: .member)
+        guard invited.count >= 2 else {
+            throw CommandFailure.misuse(
+                "The gateway has invited fewer than two members.",
+                hint: "Invite them with renclave server invite, or name the files of their public keys.")
+        }
+        try validate(memberCount: invited.count)
+        return try NewMembers(names: invited, among: uploads, in: session)
+    }
+
+    /// The members in QuorumOS's order.
+    private func memberSet(of members: [QuorumMember]) throws(CommandFailure) -> CheckedMembers {
         do {
             return try CheckedMembers(
                 MemberSet(threshold: UInt32(need), members: members.sorted()), as: .shareSet, areNew: true)
@@ -168,17 +214,22 @@ extension CeremonyStartCommand {
         return (trust, .server(level))
     }
 
-    private func confirm(_ level: KeyLevel, root: RootFingerprint?, in session: CommandSession) throws(CommandFailure) {
+    /// - Parameter hasCompared: whether the user has confirmed the members' words one by one.
+    private func confirm(
+        _ level: KeyLevel, root: RootFingerprint?, hasCompared: Bool, in session: CommandSession
+    ) throws(CommandFailure) {
         let isPublic = root.flatMap { KnownRoot($0) } == .development
         if isPublic, !accepted.isGiven { return try confirmTrial(in: session) }
         guard !trial else {
             throw .failed("This is not a development enclave.", hint: "Run the command without --trial.")
         }
-        session.output.remark(level == .trial ? ReleaseTrust.trialNote : "Level: \(level.words).")
+        session.output.remark(level == .trial ? ReleaseTrust.trialNote : "Hosting: \(level.words).")
         level.warnings.forEach(session.output.remark)
         guard !isPublic, session.input.isTerminal else { return }
         let readers = level.isServer ? "Do the administrator and each member" : "Does each member"
-        try Confirmation.ask("\(readers) read the same words?", isGiven: false, in: session)
+        let isOnlyCompared = hasCompared && members.allSatisfy(NewMembers.isName)
+        let question = isOnlyCompared ? "Create the key on this machine?" : "\(readers) read the same words?"
+        try Confirmation.ask(question, isGiven: false, in: session)
     }
 
     private func confirmTrial(in session: CommandSession) throws(CommandFailure) {
@@ -227,6 +278,17 @@ extension CeremonyStartCommand {
         let words = proposal.words
         let page = QuorumPage(file: file, manifest: manifest, reader: nil, memory: nil, words: words)
         try output.lines(page.lines() + ["", "Created: \(path)"])
-        output.remark("Send \(path) to all members. Each of them runs: renclave approve \(path.shellWord)")
+    }
+
+    private func share(_ file: QuorumFile, at address: GatewayAddress, in session: CommandSession) async throws {
+        try say(file, to: session.output)
+        do {
+            try await QuorumCopy(file, at: path, through: address, in: session).upload(notice: file.notice)
+        } catch let failure as CommandFailure {
+            throw CommandFailure.failed(
+                "The key is created, but the members can't get its file yet. \(failure.sentence)",
+                hint: "Run the same command again.")
+        }
+        session.output.remark("Read the words to the members. Each of them runs: renclave approve")
     }
 }

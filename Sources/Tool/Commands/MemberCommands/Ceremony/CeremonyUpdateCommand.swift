@@ -15,12 +15,11 @@ import TextFormats
 struct CeremonyUpdateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "update",
-        abstract: "Prepare a quorum file for a new release of the enclave.",
+        abstract: "Propose a new release of the enclave to the members.",
         discussion: """
-            Adds the manifest of the new release to the file. The measurements come with this tool, so install the new \
-            release of renclave first. Members then run renclave approve, and renclave unlock loads the key into an \
-            enclave of the new release. An enclave of the old release keeps its key until it ends.
-
+            The measurements come with this tool, so install the new release of renclave first. Without a file, you \
+            approve the release, and the gateway carries it to the other members, who run renclave approve. With a \
+            file, the command only adds the release to it. An enclave of the old release keeps its key until it stops.
             In a trial, the measurements come from the enclave of --url, which must be of the new build. So they do on \
             a server, if this tool came without any.
 
@@ -28,8 +27,7 @@ struct CeremonyUpdateCommand: ToolCommand {
             """
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @Flag(inversion: .prefixedNo, help: "Keep the release, and change whether servers unlock themselves.")
     var autoUnlock: Bool?
@@ -42,6 +40,8 @@ struct CeremonyUpdateCommand: ToolCommand {
     @Flag(help: ArgumentHelp(Proposal.jsonHelp))
     var json = false
 
+    @OptionGroup var author: AuthorOptions
+
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
@@ -49,8 +49,10 @@ struct CeremonyUpdateCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try MemberFiles.demandOneStandardInput([file] + accepted.files)
-        var quorum = try QuorumFile.read(file, in: session)
+        try MemberFiles.demandOneStandardInput([source.file] + accepted.files)
+        let copy =
+            source.file == nil ? try await source.ownCopy(through: gateway.address(in: session), in: session) : nil
+        var quorum = try copy?.file ?? QuorumFile.read(source.path(in: session), in: session)
         // Not the newest one, which may be a proposal for other members.
         let old = quorum.present.manifest.checked
         let build = try await build(after: old, in: session)
@@ -58,27 +60,38 @@ struct CeremonyUpdateCommand: ToolCommand {
         guard !build.isNamed(by: old), newest.map(build.isNamed) != true else {
             throw CommandFailure.failed(
                 "The file already has a manifest for this build.",
-                hint: "If members have not approved it yet, they run renclave approve \(file.shellWord).")
+                hint: "If members have not approved it yet, they run: renclave approve\(source.word)")
         }
         let nonce = try quorum.nextNonce()
         let manifest = try CommandFailure.making("manifest") { () throws(QuorumError) in
             try old.successor(for: build, nonce: nonce)
         }
         let next = try quorum.propose(manifest, in: session)
-        let path = try quorum.save(to: file, in: session)
+        if let copy {
+            warn(ofMoveFrom: old, to: next, on: session.output)
+            let address = try gateway.address(in: session)
+            try await author.submit(quorum, in: copy, accepted: accepted, json: json, at: address, session)
+        } else {
+            try say(old, next, quorum.save(to: source.path(in: session), in: session), to: session.output)
+        }
+        return .done
+    }
+
+    private func say(_ old: CheckedManifest, _ next: CheckedManifest, _ path: String, to output: CommandOutput) throws {
         let change =
             next.level == old.level
-            ? "\(old.manifest.enclave.qosCommit.quoted) to \(manifest.enclave.qosCommit.quoted)"
+            ? "\(old.manifest.enclave.qosCommit.quoted) to \(next.manifest.enclave.qosCommit.quoted)"
             : "\(old.level.words.quoted) to \(next.level.words.quoted)"
         let proposal = try Proposal(next, in: path)
-        let added = "Added: manifest \(manifest.namespace.nonce) in \(path), for the change from \(change)"
-        try json ? session.output.json(proposal.json) : session.output.lines([added, proposal.line])
-        if autoUnlock != nil { next.level.warnings.forEach(session.output.remark) }
-        if toNitro {
-            session.output.remark("The move takes back nothing: root on \(old.machines.names) could take the key.")
-        }
-        session.output.remark("Send \(path) to the members. Each of them runs: renclave approve \(path.shellWord)")
-        return .done
+        let added = "Added: manifest \(next.nonce) in \(path), for the change from \(change)"
+        try json ? output.json(proposal.json) : output.lines([added, proposal.line])
+        warn(ofMoveFrom: old, to: next, on: output)
+        output.remark("Send \(path) to the members. Each of them runs: renclave approve \(path.shellWord)")
+    }
+
+    private func warn(ofMoveFrom old: CheckedManifest, to next: CheckedManifest, on output: CommandOutput) {
+        if autoUnlock != nil { next.level.warnings.forEach(output.remark) }
+        if toNitro { output.remark("The move takes back nothing: root on \(old.machines.names) could take the key.") }
     }
 
     private func build(after old: CheckedManifest, in session: CommandSession) async throws -> Build {

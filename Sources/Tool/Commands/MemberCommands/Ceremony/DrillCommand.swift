@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import CommandKit
+import GatewayAccess
 import Members
 import Quorum
 import Session
@@ -14,15 +15,14 @@ struct DrillCommand: ToolCommand {
         commandName: "drill",
         abstract: "Show that your key still opens your share, and who else has shown it.",
         discussion: """
-            No enclave is needed, and no share leaves the memory of this process. Your signed answer goes into the \
-            file; send it to the others, or send them the printed line. The exit status is 0 if enough members have \
-            answered within --days.
+            No enclave is needed, and no share leaves the memory of this process. The gateway carries your signed \
+            answer to the others. If you name a file, send them that file or the printed line instead. The exit status \
+            is 0 if enough members have answered within --days.
             """,
-        examples: ["renclave drill treasury.quorum"]
+        examples: ["renclave drill", "renclave drill treasury.quorum"]
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @OptionGroup var own: OwnKeyOptions
 
@@ -37,26 +37,39 @@ struct DrillCommand: ToolCommand {
     @Flag(help: "Print one JSON object: answered, threshold, members.")
     var json = false
 
+    @OptionGroup var gateway: GatewayOptions
+
     func validate() throws {
         guard (1...3660).contains(days) else { throw ValidationError("--days must be 1 to 3660.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try MemberFiles.demandOneStandardInput([file] + own.files)
+        try MemberFiles.demandOneStandardInput([source.file] + own.files)
+        guard let file = source.file else { return try await drillOwnCopy(in: session) }
         var quorum = try QuorumFile.read(file, in: session)
         _ = try additions.apply(to: &quorum, in: session)
         let present = try quorum.presentManifest(in: session)
         if !reportOnly {
             let member = try own.read(for: present.checked.shareSet, in: session)
-            try quorum.checkShare(of: member)
-            let answer = try quorum.answerDrill(as: member, at: session.clock())
-            try quorum.add(answer)
+            let answer = try quorum.drill(as: member, at: session.clock())
             session.output.remark(
                 "Your key opens your share. If the others have their own copies of the file, send them:")
             session.output.remark(MemberMessage.drill(answer).line)
         }
         _ = try quorum.save(to: file, in: session)
         return try report(quorum, to: session)
+    }
+
+    private func drillOwnCopy(in session: CommandSession) async throws -> CommandStatus {
+        var copy = try await QuorumCopy(
+            at: source.path(in: session), through: gateway.address(in: session), in: session)
+        _ = try additions.apply(to: &copy.file, in: session)
+        if !reportOnly {
+            try await copy.drill(
+                as: own.read(for: copy.file.presentManifest(in: session).checked.shareSet, in: session))
+            session.output.remark("Your key opens your share.")
+        }
+        return try report(copy.file, to: session)
     }
 
     private func report(_ quorum: QuorumFile, to session: CommandSession) throws -> CommandStatus {
@@ -91,17 +104,5 @@ struct DrillCommand: ToolCommand {
                 "Your part is done. The exit status is 1 until \(members.threshold) members have answered.")
         }
         return .failed
-    }
-}
-
-extension QuorumFile {
-    /// A member's answer, after their key has opened their share.
-    fileprivate func answerDrill(
-        as member: OwnKey, at moment: Moment
-    ) throws(CommandFailure) -> DrillAnswer {
-        guard let hash = present.shares.share(of: member.pair.publicKey)?.expectation?.hash else {
-            throw .failed("\(member.alias.quoted) has no share of this key.")
-        }
-        return try DrillAnswer(alias: member.alias, at: moment, shareHash: hash, by: member.pair)
     }
 }

@@ -3,6 +3,8 @@
 
 import ArgumentParser
 import CommandKit
+import Contract
+import GatewayAPI
 import GatewayAccess
 import Members
 import Quorum
@@ -13,14 +15,13 @@ import TextFormats
 struct JoinCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
-        abstract: "Create your key as a member of a quorum.",
+        abstract: "Create your key as a member of a quorum, or as a paying program.",
         discussion: """
-            Your secret key stays on this machine, under a passphrase. The public key is written to NAME.pub in the \
-            current directory: send it to the person who starts the ceremony, and read the eight words to them. If you \
-            run the command again, it shows the same key.
-
-            With --invitation, later commands know the gateway's address, its certificate and your token.
-
+            A member's secret key stays on this machine, under a passphrase. With --invitation, the gateway gets your \
+            public key, and later commands know the gateway. Otherwise, send NAME.pub to the person who adds you. Either \
+            way, read the eight words to that person. If you run the command again, it shows the same key.
+            With the invitation of a paying program, it creates the caller's key, and gets the quorum file after you \
+            have compared its words with a member. Later commands use both.
             With --pkcs11, the key stays on a hardware token. Commands ask for its PIN, or read it from the file that \
             RENCLAVE_PIN_FILE names. No key on the token is overwritten.
             """,
@@ -56,6 +57,8 @@ struct JoinCommand: ToolCommand {
     @Flag(help: "Print one JSON object: secret_file, public_key_file, public_key, fingerprint, words.")
     var json = false
 
+    @OptionGroup var comparison: ComparisonOptions
+
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a secret.
     @Argument(help: .hidden) var misplaced: [String] = []
 
@@ -77,6 +80,27 @@ struct JoinCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([invitation, passphraseFile])
         let invitation = try invitation.map { try Invitation.read($0, in: session) }
+        let invited = invitation ?? (try? Profiles(in: session).read(quorum))?.gateways.first
+        if let invited, invited.role == Role.seed.rawValue, name == nil, hardware.module == nil {
+            let profile = try keep(invitation, in: session) ?? Profiles(in: session).read(quorum)
+            try await CallerJoining(profile: profile, invitation: invited, comparison: comparison, session: session)
+                .run(json: json)
+        } else {
+            try await joinAsMember(with: invitation, at: invited?.address, in: session)
+        }
+        return .done
+    }
+
+    private func keep(_ invitation: Invitation?, in session: CommandSession) throws(CommandFailure) -> Profile? {
+        guard let invitation else { return nil }
+        let profile = try Profiles(in: session).change(quorum) { $0.add(invitation) }
+        session.remarkOnKept(invitation, in: profile)
+        return profile
+    }
+
+    private func joinAsMember(
+        with invitation: Invitation?, at address: GatewayAddress?, in session: CommandSession
+    ) async throws {
         let name = try ownName(invitation, in: session)
         let folder = try MemberKeyring(in: session).folder(of: quorum)
         let (place, isKnown) = place(for: name, in: folder)
@@ -104,12 +128,25 @@ struct JoinCommand: ToolCommand {
                 "\(publicPath) in this directory is another key.", hint: "Run the command in another directory.")
         }
         if isKnown { session.output.remark("You joined \(quorum.quoted) before. This is your key.") }
-        if let invitation {
-            let profile = try Profiles(in: session).change(quorum) { $0.add(invitation) }
-            session.remarkOnKept(invitation, in: profile)
+        _ = try keep(invitation, in: session)
+        let isUploaded = await upload(JoinedMember(name: name, quorum: quorum, key: key), to: address, in: session)
+        try say(key, onToken, secretPath, publicPath, isUploaded: isUploaded, to: session.output)
+    }
+
+    /// The key exists in any case, and can travel as a file.
+    private func upload(_ member: JoinedMember, to address: GatewayAddress?, in session: CommandSession) async -> Bool {
+        guard let address else { return false }
+        do {
+            try await GatewayClient.withClient(of: address, in: session) {
+                try await $0.upload(.memberKey, named: member.name, member.content)
+            }
+            return true
+        } catch {
+            let cause = (error as? CommandFailure)?.sentence ?? ""
+            session.output.remark("Warning: The gateway doesn't have your public key. \(cause)")
+            session.output.remark("To try again, run: renclave join \(quorum.shellWord)")
+            return false
         }
-        try say(key, onToken, secretPath, publicPath, to: session.output)
-        return .done
     }
 
     /// The path of the member's newest key without its ending, and whether the key exists. Renewed keys are numbered.
@@ -174,7 +211,7 @@ struct JoinCommand: ToolCommand {
 
     private func say(
         _ key: QuorumPublicKey, _ onToken: TokenKeyFile?, _ secretPath: String, _ publicPath: String,
-        to output: CommandOutput
+        isUploaded: Bool, to output: CommandOutput
     ) throws {
         let words = try SpokenWords(of: key)
         guard !json else {
@@ -191,7 +228,10 @@ struct JoinCommand: ToolCommand {
         rows.add("Public key", publicPath)
         rows.add("Words", words.text)
         try output.lines(rows.lines)
-        output.remark("Send \(publicPath) to the person who starts the ceremony, and read the words to them.")
+        output.remark(
+            isUploaded
+                ? "The gateway has your public key. Read the words to the person who adds you, in a call."
+                : "Send \(publicPath) to the person who starts the ceremony, and read the words to them.")
         output.remark(
             onToken == nil
                 ? "Keep a copy of the secret key and its passphrase. If either is lost, so is your share."

@@ -29,6 +29,9 @@ struct MachinesPage {
         return present.machines.allSatisfy { delivery.hasSigned($0, for: [present]) }
     }
 
+    /// Whether a machine has not signed, or one was removed.
+    var needsAttention: Bool { !isSettled || delivery.removal != nil }
+
     /// Adds the rows for a person.
     func add(to rows: inout LabelledLines) {
         rows.add("Machines", all: present.machines.flatMap(lines))
@@ -47,12 +50,14 @@ struct MachinesPage {
     }
 
     /// Says what is left to do.
-    func remark(path: String, on output: CommandOutput) {
+    ///
+    /// - Parameter file: the end of the command in the hint.
+    func remark(file: String, on output: CommandOutput) {
         if let failure = delivery.failure { output.remark("Warning: No machine has signed. \(failure.sentence)") }
         if delivery.removal != nil { output.remark(Self.takesNothingBack) }
         if !isSettled {
             output.remark(
-                "When all machines run, with each other in PEERS: renclave ceremony machines \(path.shellWord)")
+                "When all machines run, with each other in PEERS: renclave ceremony machines\(file)")
         }
     }
 

@@ -28,11 +28,10 @@ struct UnlockCommand: ToolCommand {
             budgets whose grant is lost, it asks two questions, and approves a new one. It never ends a freeze.
             With --from, the key comes from another enclave that has it, and no member's share is needed.
             """,
-        examples: ["renclave unlock treasury.quorum"]
+        examples: ["renclave unlock", "renclave unlock treasury.quorum"]
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @OptionGroup var own: OwnKeyOptions
 
@@ -64,10 +63,10 @@ struct UnlockCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try MemberFiles.demandOneStandardInput([file] + own.files + accepted.files)
+        try MemberFiles.demandOneStandardInput([source.file] + own.files + accepted.files)
         let address = try gateway.address(in: session)
         try nonces.demandDirectory(in: session)
-        var quorum = try QuorumFile.read(file, in: session)
+        var quorum = try await source.read(through: address, in: session)
         let added = try additions.apply(to: &quorum, in: session)
         quorum.rememberMembers(state: nonces.state, in: session)
         if quorum.pendingChange != nil {
@@ -154,7 +153,7 @@ struct UnlockCommand: ToolCommand {
     private func save(_ quorum: QuorumFile, isLoaded: Bool, in session: CommandSession) throws(CommandFailure) {
         var quorum = quorum
         if isLoaded { quorum.document = nil }
-        _ = try quorum.save(to: file, in: session)
+        _ = try quorum.save(to: source.path(in: session), in: session)
     }
 
     private func tell(
@@ -176,12 +175,16 @@ struct UnlockCommand: ToolCommand {
         } else {
             try output.lines(["The enclave has \(received) of \(threshold) shares"])
         }
-        output.remark("Other members must now run: renclave unlock \(file.shellWord)")
+        output.remark("Other members must now run: renclave unlock\(source.word)")
         return result?.refusals.isEmpty ?? true ? .done : .failed
     }
 
     private func say(_ report: EnclaveKeyReport, to output: CommandOutput) throws(OutputError) {
-        guard json else { return try output.lines(["The key is loaded. Key check \(report.keyCheck)"]) }
+        guard json else {
+            // The member's own copy has the key's fingerprint, which the tool has compared.
+            return try output.lines(["The key is loaded." + (source.file == nil ? "" : " Key check \(report.keyCheck)")]
+            )
+        }
         try output.json(
             JSONValue.fields([
                 "state": .string(report.state), "shares_received": .null, "threshold": .null,
@@ -263,7 +266,7 @@ extension UnlockCommand {
             return try await EnclaveKeyReport.ask(clients[1])
         }
         var saved = quorum
-        _ = try saved.save(to: file, in: session)
+        _ = try saved.save(to: source.path(in: session), in: session)
         try say(report, to: session.output)
     }
 }

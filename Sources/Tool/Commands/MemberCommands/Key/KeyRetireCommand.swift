@@ -21,15 +21,14 @@ struct KeyRetireCommand: ToolCommand {
             """
     )
 
-    @Argument(help: "The quorum file.", completion: .file())
-    var file: String
+    @OptionGroup var source: QuorumFileArgument
 
     @Flag(help: "Destroy without asking.")
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let quorum = try QuorumFile.read(file, in: session)
+        let quorum = try QuorumFile.read(source.path(in: session), in: session)
         let present = quorum.present.manifest.checked.shareSet
         let keyring = try MemberKeyring(in: session)
         // The keys of a change that is not finished, or not in this copy of the file, are no old ones.

@@ -45,6 +45,7 @@ package struct ProposalPage {
         for remark in rules.remarks.all where !known.contains(remark) { say(remark) }
         rules.remarkOnGrant(under: manifest, by: "renclave inbox approve", to: session.output)
         if !showsWhole || !predecessors.isEmpty { ([""] + comparison.lines).forEach(say) }
+        try await comparisons().forEach(say)
         say("")
         if proven.current == nil, !predecessors.isEmpty {
             say("Warning: It is not proven which rules these replace. Read all of them above.")
@@ -55,6 +56,16 @@ package struct ProposalPage {
             say("These rules are in force, but their budgets still need the grant.")
         }
         if proven.freezes.isFrozen { say(proven.freezes.warning(isKept: keepsFreeze)) }
+    }
+
+    /// A proposer can be mistaken too, so each member compares new keys and wallets.
+    private func comparisons() async throws -> [String] {
+        guard !proven.areInForce(rules), !rules.comparisons(since: proven.current, uploads: []).isEmpty,
+            let address = try Profiles(in: session).invitedAddress()
+        else { return [] }
+        let uploads = (try? await Uploads(at: address, in: session))?.all ?? []
+        let rows = LabelledLines(rules.comparisons(since: proven.current, uploads: uploads))
+        return ["", "Compare with their owners, in person or by phone:"] + rows.lines.map { "  \($0)" }
     }
 
     /// The valid approvals that add up with one that is given now.

@@ -35,6 +35,7 @@ struct RulesGetCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        await own.refresh(in: session)
         guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
         let rules = try await rules(at: gateway.address(in: session), under: manifest, in: session)
         if (try? RulesFile(file, in: session))?.rules.hash != rules.hash {

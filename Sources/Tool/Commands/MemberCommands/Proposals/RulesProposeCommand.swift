@@ -33,6 +33,9 @@ struct RulesProposeCommand: ToolCommand {
     @Flag(help: "Also approve the rules, without asking.")
     var approve = false
 
+    @Flag(help: "Instead of a file: propose the active rules again, adjusted to a change of members.")
+    var newMembers = false
+
     @OptionGroup var member: OwnKeyOptions
     @OptionGroup var own: QuorumOptions
     @OptionGroup var reading: ProposalOptions
@@ -50,23 +53,25 @@ struct RulesProposeCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        var copy = await own.refresh(in: session)
         let manifests = try own.manifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
-        let written = try RulesFile(draft: file, under: manifest, in: session)
-        guard written.rules.remarks.areRulesReachable else {
-            _ = written.remarkOnOrder(to: session.output)
-            throw CommandFailure.failed("A rule can never decide. Nothing was proposed.", hint: "Move or remove it.")
-        }
+        let written = newMembers ? nil : try reachableRules(under: manifest, in: session)
         let (name, address) = try (member.name(among: manifest.manifestSet, in: session), gateway.address(in: session))
         let proven = try await ProvenRules(at: address, under: manifest, in: session)
         // During a freeze, the same rules are proposed under a higher version, which ends it.
-        guard !proven.areInForce(written.rules) || proven.freezes.isFrozen else {
-            _ = try await RulesDelivery(of: written.rules, resumptions: [], at: address, under: manifest, in: session)
-            try session.output.lines(["Version \(written.rules.version) is already in force. Nothing was proposed."])
+        if let written, proven.areInForce(written), !proven.freezes.isFrozen {
+            _ = try await RulesDelivery(of: written, resumptions: [], at: address, under: manifest, in: session)
+            try session.output.lines(["Version \(written.version) is already in force. Nothing was proposed."])
             return .done
         }
         let others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
-        let rules = try numbered(written.rules, after: others, proven, under: manifest, in: session)
+        let rules =
+            if let written {
+                try numbered(written, after: others, proven, under: manifest, in: session)
+            } else {
+                try await adjustedRules(after: others, proven, under: manifests, at: address, in: session)
+            }
         let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
         let review = ProposalReview(
             rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
@@ -84,8 +89,42 @@ struct RulesProposeCommand: ToolCommand {
         }
         try await review.show(proposal)
         guard try wantsToApprove(review, in: session) else { return .done }
-        try await review.approve(proposal, as: member.approver(under: manifest, in: session))
+        let key = try member.approver(under: manifest, in: session)
+        try await review.approve(proposal, as: key)
+        await copy?.drillIfMissing(as: key)
         return .done
+    }
+
+    private func reachableRules(under manifest: CheckedManifest, in session: CommandSession) throws -> SigningRules {
+        let written = try RulesFile(draft: file, under: manifest, in: session)
+        guard written.rules.remarks.areRulesReachable else {
+            _ = written.remarkOnOrder(to: session.output)
+            throw CommandFailure.failed("A rule can never decide. Nothing was proposed.", hint: "Move or remove it.")
+        }
+        return written.rules
+    }
+
+    /// The active rules for the present members. Earlier members have approved them, and an enclave has signed for them.
+    private func adjustedRules(
+        after others: [RulesProposal], _ proven: ProvenRules, under manifests: [CheckedManifest],
+        at address: GatewayAddress, in session: CommandSession
+    ) async throws -> SigningRules {
+        guard let present = manifests.last, let former = manifests.last(where: { !$0.hasMembers(of: present) }) else {
+            throw CommandFailure.failed("The members have never changed. Nothing was proposed.")
+        }
+        let held = await ApprovedRules.held(at: address, in: session).flatMap { held in
+            proven.wereLastActive(held.rules) && manifests.contains(where: held.isComplete) ? held.rules : nil
+        }
+        guard let active = try proven.current ?? held ?? ProvenRules.lastSeen(under: present, in: session),
+            proven.wereLastActive(active) || active.version + 1 >= proven.lowestVersion
+        else {
+            throw CommandFailure.failed(
+                "Nothing proves which rules are active. Nothing was proposed.",
+                hint: "Ask a member who has approved them to run this command.")
+        }
+        var draft = try RulesDraft(active.bytes, path: "The document", under: present)
+        try draft.replace(former.manifestSet, with: present.manifestSet)
+        return try draft.finish(lowest: proven.freeVersion(for: active, after: others, in: session), in: session)
     }
 
     private func wantsToApprove(_ review: ProposalReview, in session: CommandSession) throws(CommandFailure) -> Bool {

@@ -17,7 +17,9 @@ struct DailyLimitOptions: ParsableArguments {
 
     @Option(
         name: .customLong("wallet"),
-        help: ArgumentHelp("The sealed wallet. (default: the derived ones of the type hot)", valueName: "file"),
+        help: ArgumentHelp(
+            "A sealed wallet's file, or its name at the gateway. (default: the derived ones of the type hot)",
+            valueName: "wallet"),
         completion: .file())
     var wallets: [String] = []
 
@@ -34,12 +36,13 @@ struct DailyLimitOptions: ParsableArguments {
     /// nil without `--daily`.
     ///
     /// - Parameter names: those of the document, in which `--wallet` can be a name.
-    func terms(among names: Names, in session: CommandSession) throws -> DailyRules.Terms? {
+    func terms(among names: Names, in session: CommandSession) async throws -> DailyRules.Terms? {
         guard var terms = try asset.terms() else { return nil }
-        terms.wallet = try wallets.first.map { word in
-            if !MemberFiles.exists(word), let known = names.wallet(named: word) { return known }
-            let ofFile = try Names.KnownWallet(file: word, name: nil, in: session)
-            return names.wallets.first(where: ofFile.isSameWallet) ?? ofFile
+        if let word = wallets.first, !MemberFiles.exists(word), let known = names.wallet(named: word) {
+            terms.wallet = known
+        } else if let word = wallets.first {
+            let new = try await asset.sources(in: session).wallet(word, name: nil)
+            terms.wallet = names.wallets.first(where: new.isSameWallet) ?? new
         }
         terms.receivers = to
         return terms
@@ -49,7 +52,9 @@ struct DailyLimitOptions: ParsableArguments {
 /// Who may move how much of which asset.
 struct DailyAssetOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("The caller. Its key is NAME.pem, which is created if it is missing.", valueName: "name"))
+        help: ArgumentHelp(
+            "The caller. Its key is NAME.pem, or else the one with which it has joined, or else a new NAME.pem.",
+            valueName: "name"))
     var caller = "payouts"
 
     @Option(help: "The chain. Any other EVM chain is ethereum with --chain-id. (default: ethereum)")
@@ -78,6 +83,10 @@ struct DailyAssetOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("With a token: the most for fees in any 24 hours, in coins.", valueName: "amount"))
     var dailyFees: String?
+
+    @OptionGroup var comparison: ComparisonOptions
+
+    func sources(in session: CommandSession) -> RulesSources { RulesSources(comparison: comparison, session: session) }
 
     private var token: String? { tokens.first }
 

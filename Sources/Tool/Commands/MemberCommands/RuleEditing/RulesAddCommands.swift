@@ -60,7 +60,10 @@ struct RulesAddReceiverCommand: ToolCommand {
 struct RulesAddCallerCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "caller", abstract: "Add a caller, and let it use the rules.",
-        discussion: "Its key is NAME.pem, which is created if it is missing. A rule for exports needs --rule.",
+        discussion: """
+            Its key is NAME.pem, or else the one with which it has joined, or else a new NAME.pem. A rule for exports \
+            needs --rule.
+            """,
         examples: ["renclave rules add caller refunds"])
 
     @Argument(help: "The caller's name.")
@@ -68,6 +71,8 @@ struct RulesAddCallerCommand: ToolCommand {
 
     @Option(help: ArgumentHelp("Instead of NAME.pem: the key that renclave caller create printed.", valueName: "hex"))
     var publicKey: String?
+
+    @OptionGroup var comparison: ComparisonOptions
 
     @OptionGroup var rules: RuleChoiceOptions
     @OptionGroup var edit: RulesEditOptions
@@ -87,7 +92,7 @@ struct RulesAddCallerCommand: ToolCommand {
             try draft.addCaller(name, entry: nil, to: rules.choice)
             return try edit.finish(draft, in: session)
         }
-        let key = publicKey == nil ? try CallerKeyFile(name, in: session) : nil
+        let key = publicKey == nil ? try await RulesSources(comparison: comparison, session: session).caller(name) : nil
         let given = JSONValue.fields(["name": .string(name), "public_key": publicKey.map(JSONValue.string)])
         try draft.addCaller(name, entry: key?.entry ?? given, to: rules.choice)
         return try edit.finish(draft, with: key, in: session)
@@ -102,7 +107,8 @@ struct RulesAddWalletCommand: ToolCommand {
         examples: ["renclave rules add wallet cold.wallet --name cold"])
 
     @Argument(
-        help: ArgumentHelp("The sealed wallet, from wallet new or import.", valueName: "wallet"), completion: .file())
+        help: ArgumentHelp("A sealed wallet's file, or its name at the gateway.", valueName: "wallet"),
+        completion: .file())
     var wallet: String?
 
     @Option(help: "Its name. (default: that of its file, without the ending)")
@@ -117,22 +123,25 @@ struct RulesAddWalletCommand: ToolCommand {
     @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
     var strength: SeedStrength?
 
+    @OptionGroup var comparison: ComparisonOptions
+
     @OptionGroup var rules: RuleChoiceOptions
     @OptionGroup var edit: RulesEditOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let entry = try entry(in: session)
+        let entry = try await entry(in: session)
         var draft = try edit.draft(in: session)
         try draft.addWallet(entry, to: rules.choice)
         return try edit.finish(draft, in: session)
     }
 
-    private func entry(in session: CommandSession) throws(CommandFailure) -> Names.KnownWallet {
+    private func entry(in session: CommandSession) async throws -> Names.KnownWallet {
         if let wallet, type == nil, data == nil, strength == nil {
-            return try Names.KnownWallet(file: wallet, name: name, in: session)
+            return try await RulesSources(comparison: comparison, session: session).wallet(wallet, name: name)
         }
         guard wallet == nil, let name, let type, let data else {
-            throw .misuse("Name either the file of a wallet, or a derived wallet with --name, --type and --data.")
+            throw CommandFailure.misuse(
+                "Name either the file of a wallet, or a derived wallet with --name, --type and --data.")
         }
         let origin = WalletOrigin(type: type, data: data, strength: (strength ?? .bits256).rawValue)
         return Names.KnownWallet(name, .derived(origin))
@@ -156,12 +165,12 @@ struct RulesAddLimitCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try edit.draft(in: session)
-        guard let terms = try limit.terms(among: draft.before.names, in: session) else {
+        guard let terms = try await limit.terms(among: draft.before.names, in: session) else {
             throw CommandFailure.misuse("Give the limit with --daily AMOUNT, and its chain with --chain.")
         }
         let name = try name ?? "\(limit.caller) pays \(DailyRules(terms).subject)"
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }
-        let key = isKnown ? nil : try CallerKeyFile(limit.caller, in: session)
+        let key = isKnown ? nil : try await limit.asset.sources(in: session).caller(limit.caller)
         try draft.addLimit(DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry)
         return try edit.finish(draft, with: key, in: session)
     }

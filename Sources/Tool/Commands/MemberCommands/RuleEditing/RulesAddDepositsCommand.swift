@@ -41,7 +41,7 @@ struct RulesAddDepositsCommand: ToolCommand {
         }
         let name = try name ?? "sweep \(DailyRules(terms).subject)"
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }
-        let key = isKnown ? nil : try CallerKeyFile(limit.caller, in: session)
+        let key = isKnown ? nil : try await limit.sources(in: session).caller(limit.caller)
         try draft.addDeposits(
             DepositTerms(seedType: type, destination: to, gasWallet: gasFrom ?? to),
             within: DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry)

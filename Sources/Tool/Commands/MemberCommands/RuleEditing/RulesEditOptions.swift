@@ -73,6 +73,12 @@ struct CallerKeyFile {
     let entry: JSONValue
     private let unsaved: CallerKey?
 
+    /// For a caller whose secret key is on another machine.
+    init(entry: JSONValue) {
+        self.entry = entry
+        unsaved = nil
+    }
+
     init(_ name: String, in session: CommandSession) throws(CommandFailure) {
         let path = "\(name).pem"
         let isNew = !MemberFiles.exists(path)

@@ -34,6 +34,7 @@ struct RulesNewCommand: ToolCommand {
     @OptionGroup var own: QuorumOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        await own.refresh(in: session)
         guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
         guard !MemberFiles.exists(file) else {
             throw CommandFailure.failed(
@@ -44,8 +45,8 @@ struct RulesNewCommand: ToolCommand {
         }
         try warnOfEarlierRules(under: manifest, in: session)
         let (caller, network) = (limit.caller, limit.asset.network)
-        let key = try CallerKeyFile(caller, in: session)
-        guard let terms = try limit.terms(among: .none, in: session) else {
+        let key = try await limit.asset.sources(in: session).caller(caller)
+        guard let terms = try await limit.terms(among: .none, in: session) else {
             let coin = limit.asset.chain?.chainID.flatMap { KnownChain.find(network, chainID: $0) }?.coin
             let rules = try FirstRules(
                 for: manifest, caller: key.entry, name: caller, on: network, chainID: limit.asset.namedChainID(),

@@ -198,7 +198,7 @@ struct RulesShowCommand: ToolCommand {
             }
             guard standing.phase == .applicationReady else {
                 throw CommandFailure.failed(
-                    "The enclave is locked, so it holds no rules.", hint: "Members run renclave unlock FILE.quorum.")
+                    "The enclave is locked, so it holds no rules.", hint: "Members run renclave unlock.")
             }
             throw CommandFailure.failed("The enclave holds no rules.", hint: "Run renclave rules load FILE.")
         }

@@ -91,7 +91,7 @@ struct ReconcileSources {
             try await addVersions(at: clients[0], to: &result)
             let rules = try await clients[0].rulesInForce(under: manifest, in: session)
             result.add(rules)
-            let client = WalletClient(gateway: clients[0], trust: trust, signer: nil)
+            let client = WalletClient(gateway: clients[0], trust: FollowedTrust(trust), signer: nil)
             for network in result.networks {
                 for wallet in rules.namedWallets where wallet.hasKeys(for: network) {
                     let address = try await client.firstAddress(of: wallet, on: network)

@@ -84,8 +84,12 @@ struct ServerInviteCommand: ToolCommand {
             return .done
         }
         let role = try server.invite(name, as: role, renewing: renew)
-        try session.output.lines(["Created: \(name).invitation, with the role \(role.rawValue)"])
-        let command = role == .member && !renew ? "join QUORUM --invitation" : "profile add QUORUM"
+        try session.output.lines([
+            "Created: \(name).invitation, " + (role == .member ? "for a member" : "with the role \(role.rawValue)")
+        ])
+        let quorum = await server.quorumName() ?? "QUORUM"
+        let command =
+            [.member, .seed].contains(role) && !renew ? "join \(quorum) --invitation" : "profile add \(quorum)"
         session.output.remark("Send it privately. \(name) runs: renclave \(command) \(name).invitation")
         return .done
     }
@@ -170,7 +174,7 @@ struct ServerWebhookCommand: ToolCommand {
         let links: String? = format == .standard ? nil : page
         try session.output.lines(["Webhook: \(isOff ? "none" : "set, and signed with \(ServerFiles.webhookSecret)")"])
         if !isOff { try session.output.lines(["Format: \(format.rawValue)", "Links: \(links ?? "none")"]) }
-        session.output.remark("To check the installation: sudo renclave doctor --quorum QUORUM.quorum")
+        session.output.remark("To check the installation, run sudo renclave doctor with --quorum and your quorum file.")
         return .done
     }
 
@@ -211,7 +215,7 @@ struct ServerForgetCommand: ToolCommand {
         let place = directory ?? ServerFiles.stateDirectory
         let existed = try await erase(in: session)
         try session.output.lines([existed ? "Erased: the state in \(place)" : "\(place) has no state."])
-        session.output.remark("To bring the key back, members run: renclave unlock QUORUM.quorum")
+        session.output.remark("To bring the key back, members run: renclave unlock")
         return .done
     }
 

@@ -121,8 +121,8 @@ struct ServerInitCommand: ToolCommand {
         var rows = LabelledLines()
         rows.add("Machine", "\(name).machine")
         rows.add("Words", try machine.words().text)
-        rows.add("Level", level.words)
-        if !keepIdentity { rows.add("Identity", noTpm ? "on this disk, WITHOUT a TPM" : "encrypted under the TPM") }
+        rows.add("Hosting", level.words)
+        if !keepIdentity { rows.add("Machine key", noTpm ? "on this disk, WITHOUT a TPM" : "encrypted under the TPM") }
         rows.add("Gateway", gateway.text)
         rows.add("Audit log", "\(ServerFiles.auditLog), a new file each month")
         rows.add("For peers", "\(name).peer")
@@ -142,20 +142,19 @@ struct ServerInitCommand: ToolCommand {
     }
 
     private var nextSteps: [String] {
-        let adding = "    renclave ceremony machines QUORUM.quorum --add \(name).machine"
+        let adding = "    renclave ceremony machines --add \(name).machine"
         switch identity {
         case .kept:
             return ["To see whether members must unlock it: sudo renclave status"]
         case .replaced:
             return ["Read the words to the members, who approve the new machine after:", "\(adding) --remove OLD-NAME"]
         case .first:
-            let keys = member.isEmpty ? "MEMBER.pub..." : member.map { "\($0).pub" }.joined(separator: " ")
             let need = max(2, member.count / 2 + 1)
             return (member.isEmpty ? ["Invite each member: sudo renclave server invite NAME"] : []) + [
                 "Any tokens of a trial have ended. Send each invitation privately. Each member runs:",
                 "    renclave join treasury --invitation NAME.invitation",
-                "Read the words to them. With the files that they send back, run:",
-                "    sudo renclave ceremony start treasury --need \(need) --machine \(name).machine \(keys)",
+                "Once all have joined, start a call with them, read them the words, and run:",
+                "    sudo renclave ceremony start treasury --need \(need) --machine \(name).machine",
                 "If the quorum key exists already, a member runs instead:", adding,
             ]
         }

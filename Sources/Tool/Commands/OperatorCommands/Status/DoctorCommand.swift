@@ -39,7 +39,10 @@ struct DoctorCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
         // Without the session, the file leaves no record.
-        let quorum = try own.bytes(in: session).map { try QuorumFile($0) }
+        var quorum = try own.bytes(in: session).map { try QuorumFile($0) }
+        if quorum != nil, let uploads = try? await Uploads(at: address, in: session) {
+            quorum?.follow(uploads.quorumFiles)
+        }
         let findings = try await GatewayClient.withClients(of: [address], in: session) { clients in
             try await Examination(of: clients[0], under: quorum, in: session)
                 .findings(accepting: accepted, isLocal: local)

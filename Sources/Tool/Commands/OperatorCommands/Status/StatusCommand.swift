@@ -14,8 +14,9 @@ import TextFormats
 struct StatusCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show the status of gateways and their enclaves.",
+        abstract: "Show the status of the gateway, and what you need to do next.",
         discussion: """
+            With an invitation, it shows your next step, or whom you are waiting for.
             One gateway is shown as a page, several as a table. The table marks enclaves whose quorum key differs from \
             the expected key or, without one, from the first enclave's key.
 
@@ -41,6 +42,12 @@ struct StatusCommand: ToolCommand {
     @Option(help: ArgumentHelp("With --watch, stop after this many times.", valueName: "times"))
     var count: Int?
 
+    @Flag(help: "With an invitation: also show the enclave's details.")
+    var details = false
+
+    @Flag(help: "Show only the eight words of your quorum file, which a new caller compares with you.")
+    var words = false
+
     @Flag(help: "Print one JSON object per gateway: url, ready, health, enclave; for several also same_key and error.")
     var json = false
 
@@ -62,6 +69,7 @@ struct StatusCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        if words { return try await showWords(in: session) }
         let addresses = named.isEmpty ? [try gateway.address(in: session)] : named.compactMap(GatewayAddress.init)
         let pinned = try expected.fingerprint(in: session)
         let expectation = pinned.map { FleetKey.Expectation.pinned(fingerprint: $0) } ?? .any
@@ -75,6 +83,13 @@ struct StatusCommand: ToolCommand {
         }
     }
 
+    private func showWords(in session: CommandSession) async throws -> CommandStatus {
+        await own.refresh(in: session)
+        guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
+        try session.output.lines([SpokenWords(of: manifest).text])
+        return .done
+    }
+
     /// The environment may name a file that a ceremony has yet to create.
     private func manifests(in session: CommandSession) throws(CommandFailure) -> [CheckedManifest] {
         guard own.quorum != nil || own.path(in: session).map(MemberFiles.exists) == true else { return [] }
@@ -86,6 +101,7 @@ struct StatusCommand: ToolCommand {
         _ expectation: FleetKey.Expectation,
         in session: CommandSession
     ) async throws -> CommandStatus {
+        let copy = await own.refresh(in: session)
         let history = try manifests(in: session)
         let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: history, in: session)
         // A damaged record is reported after the status.
@@ -96,7 +112,7 @@ struct StatusCommand: ToolCommand {
         }
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {
-            try show(member, expectation, history, to: session.output)
+            try show(member, expectation, history, await steps(at: member, copy, in: session), to: session.output)
         } else if json {
             for member in fleet.members { try session.output.json(member.json(isFleet: true)) }
         } else {
@@ -108,19 +124,32 @@ struct StatusCommand: ToolCommand {
         return fleet.isSound ? .done : .failed
     }
 
+    private func steps(
+        at member: FleetStatus.Member, _ copy: QuorumCopy?, in session: CommandSession
+    ) async -> NextSteps? {
+        guard !json, let status = member.status else { return nil }
+        return await Situation(of: status, own: copy, in: session).map(NextSteps.init)
+    }
+
     private func show(
-        _ member: FleetStatus.Member,
-        _ expectation: FleetKey.Expectation,
-        _ history: [CheckedManifest],
-        to output: CommandOutput
+        _ member: FleetStatus.Member, _ expectation: FleetKey.Expectation, _ history: [CheckedManifest],
+        _ steps: NextSteps?, to output: CommandOutput
     ) throws {
+        var problem = member.failure ?? member.status?.difference
         if json {
             try output.json(member.json(isFleet: expectation != .any))
         } else if let status = member.status {
-            try output.lines(
-                StatusPage(status, expecting: expectation, hasSameKey: member.hasSameKey, history: history).lines)
+            let page = StatusPage(status, expecting: expectation, hasSameKey: member.hasSameKey, history: history)
+            // Until its restart, an enclave has the earlier members. The steps say so.
+            if steps?.isEmpty == false, status.placeDifference == nil { problem = member.failure }
+            let isExplained = problem == nil && expectation == .any && (status.isReady || steps?.isEmpty == false)
+            if let steps, isExplained, !details {
+                try output.lines(page.summary(with: steps))
+            } else {
+                try output.lines(page.lines(with: isExplained || steps?.isEmpty == false ? steps : nil))
+            }
         }
-        if let failure = member.failure ?? member.status?.difference { output.failure(failure) }
+        if let problem { output.failure(problem) }
     }
 }
 

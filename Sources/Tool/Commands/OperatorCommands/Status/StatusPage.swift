@@ -39,12 +39,37 @@ struct StatusPage {
     }
 
     /// The lines, without line ends.
-    var lines: [String] {
+    var lines: [String] { lines(with: nil) }
+
+    private var head: LabelledLines {
         var rows = LabelledLines()
         rows.add("Gateway", status.address.text)
         if status.health.isUnprotected {
             rows.addBelow("UNPROTECTED: others on the network can call it; set API_TOKENS_FILE")
         }
+        return rows
+    }
+
+    /// The everyday page: whether it can pay, and who must act.
+    func summary(with steps: NextSteps) -> [String] {
+        var rows = head
+        let enclave = status.enclave
+        rows.add("Ready", status.isReady && enclave?.key != nil ? "yes" : "no")
+        if enclave?.place.level == .trial { rows.addBelow("TRIAL: do not use it for real money") }
+        if let freeze = enclave?.freeze { rows.add("Frozen", freeze) }
+        if let problem = enclave?.machine?.problem { rows.add("Stored state", problem) }
+        if let end = enclave?.rulesValidUntil { rows.add("Rules", "valid until \(Moment(milliseconds: end).text)") }
+        for row in status.budgetRows where row.label.hasPrefix("Budget") { rows.add(row.label, row.text) }
+        rows.addGap()
+        for row in steps.rows { rows.add(row.label, row.text) }
+        return rows.lines
+    }
+
+    /// The page with all details.
+    ///
+    /// - Parameter steps: nil for a hint that knows only the enclave's state.
+    func lines(with steps: NextSteps?) -> [String] {
+        var rows = head
         rows.add("Version", status.health.version + uptime)
         let hasKey = status.enclave.map { $0.key != nil || $0.state == "ApplicationReady" } ?? true
         rows.add("Ready", status.isReady ? hasKey ? "yes" : "yes, without a quorum key" : "no")
@@ -64,7 +89,7 @@ struct StatusPage {
         } else if let threshold = enclave.threshold, let received = enclave.sharesReceived {
             rows.add("Shares", "\(received) of \(threshold)")
         }
-        if let next = Self.next(enclave) { rows.add("Next", next) }
+        if steps == nil, let next = next(enclave) { rows.add("Next", next) }
         if let rules = enclave.rules { rows.add("Rules", rules) }
         if let freeze = enclave.freeze { rows.add("Frozen", freeze) }
         for row in status.budgetRows where row.label != "Frozen" { rows.add(row.label, row.text) }
@@ -72,6 +97,7 @@ struct StatusPage {
         rows.add("Mode", enclave.mode)
         rows.add("Attestation", enclave.attestation + Self.meaning(of: enclave.attestation))
         rows.add("Sandbox", enclave.sandbox)
+        for row in steps.map({ [("", "")] + $0.rows }) ?? [] { rows.add(row.0, row.1) }
         return rows.lines
     }
 
@@ -86,11 +112,11 @@ struct StatusPage {
     }
 
     /// What brings the enclave to its key and its rules; nil if it has both.
-    private static func next(_ enclave: EnclaveReport) -> String? {
+    private func next(_ enclave: EnclaveReport) -> String? {
         switch Phase(rawValue: enclave.state) {
-        case .waitingForBootInstruction:
-            "renclave unlock FILE.quorum loads your key; renclave ceremony start creates one"
-        case .waitingForQuorumShards: "members run renclave unlock FILE.quorum"
+        case .waitingForBootInstruction where history.isEmpty && enclave.machine?.stored == nil:
+            "renclave unlock loads your key; renclave ceremony start creates one"
+        case .waitingForBootInstruction, .waitingForQuorumShards: "members run renclave unlock"
         case .waitingForForwardedKey: "renclave forward copies the key from another enclave"
         case .unrecoverableError: "restart the enclave, then load the key again"
         case .applicationReady where enclave.freeze != nil: "to resume, members run renclave unfreeze"

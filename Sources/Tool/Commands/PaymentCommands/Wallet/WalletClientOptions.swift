@@ -29,15 +29,23 @@ struct WalletClientOptions: ParsableArguments {
 
     /// Provides a client.
     ///
-    /// - Parameter needsProof: false for signatures, which a gateway cannot forge.
+    /// - Parameters:
+    ///   - needsProof: false for signatures, which a gateway cannot forge.
+    ///   - mayPrecedeRules: whether a caller who has joined may use its token, while no rules know its key.
     func withClient<Result>(
-        needsProof: Bool = true, in session: CommandSession, _ body: (WalletClient) async throws -> Result
+        needsProof: Bool = true, mayPrecedeRules: Bool = false, in session: CommandSession,
+        _ body: (WalletClient) async throws -> Result
     ) async throws -> Result {
         let trust = needsProof ? try trust(in: session) : nil
-        let signer = try caller.signer(under: trust?.manifest ?? own.manifest(in: session), in: session)
+        var signer = try caller.signer(under: trust?.manifest ?? own.manifest(in: session), in: session)
         let address = try gateway.address(sending: "wallets and passphrases", in: session)
         return try await GatewayClient.withClients(of: [address], in: session) { clients in
-            try await body(WalletClient(gateway: clients[0], trust: trust, signer: signer))
+            if mayPrecedeRules, signer != nil, !caller.isNamed(in: session),
+                try await EnclaveStanding.ask(clients[0]).rulesVersion == nil
+            {
+                signer = nil
+            }
+            return try await body(WalletClient(gateway: clients[0], trust: trust, signer: signer))
         }
     }
 
@@ -53,11 +61,18 @@ struct WalletClientOptions: ParsableArguments {
         guard manifest != nil || insecureDevelopment else { throw QuorumOptions.missing }
         let address = try gateway.address(sending: "wallets and passphrases", in: session)
         return try await GatewayClient.withClients(of: [address], in: session) { clients in
-            try await clients[0].rulesInForce(under: manifest, in: session)
+            do throws(CommandFailure) {
+                return try await clients[0].rulesInForce(under: manifest, in: session)
+            } catch {
+                guard let manifest, let follower = own.follower(accepting: accepted, in: session),
+                    let later = await follower.file(after: manifest, at: clients[0], where: { _ in true })
+                else { throw error }
+                return try await clients[0].rulesInForce(under: later.present.manifest.checked, in: session)
+            }
         }
     }
 
-    private func trust(in session: CommandSession) throws(CommandFailure) -> EnclaveTrust? {
+    private func trust(in session: CommandSession) throws(CommandFailure) -> FollowedTrust? {
         guard !insecureDevelopment else {
             session.output.remark("Warning: Nothing is verified. The gateway may have made up the answer.")
             return nil
@@ -65,7 +80,9 @@ struct WalletClientOptions: ParsableArguments {
         let manifests = try own.manifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let release = try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output)
-        return EnclaveTrust(release.vouchingForCallers(accepted), manifest: manifest, confirmed: manifests)
+        return FollowedTrust(
+            EnclaveTrust(release.vouchingForCallers(accepted), manifest: manifest, confirmed: manifests),
+            follower: own.follower(accepting: accepted, in: session))
     }
 }
 

@@ -35,7 +35,7 @@ struct WalletNewCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let source = WalletSource(strength: strength, passphrase: try target.prepare(in: session))
-        return try await access.withClient(in: session) { client in
+        return try await access.withClient(mayPrecedeRules: true, in: session) { client in
             let nonce = Hex.encode(try AttestationNonce.fresh())
             let created = try await client.ask(.create, source) {
                 target.write(to: &$0)
@@ -89,7 +89,7 @@ struct WalletImportCommand: ToolCommand {
         try MemberFiles.demandOneStandardInput([
             phraseFile, target.passphrase.passphraseFile, single.keyFile, single.passwordFile,
         ])
-        return try await access.withClient(in: session) { client in
+        return try await access.withClient(mayPrecedeRules: true, in: session) { client in
             // No one should type a secret for a call that cannot pass.
             try await client.requireCallerUnderRules()
             let source = WalletSource(passphrase: try target.prepare(in: session))
@@ -229,6 +229,8 @@ struct NewWalletOptions: ParsableArguments {
             throw CommandFailure.forged
         }
         try write(sealed, names, of: nil, json: json, in: session)
+        // The rules can't name a wallet with a passphrase.
+        if passphrase == nil { await upload(to: client.gateway.address, in: session) }
         return .done
     }
 
@@ -247,10 +249,23 @@ struct NewWalletOptions: ParsableArguments {
         try await client.check(address, of: opened)
         guard address == key.address.description else { throw CommandFailure.forged }
         try write(sealed, key.names, of: key, json: json, in: session)
+        await upload(to: client.gateway.address, in: session)
         session.output.remark(
-            "Old copies of the key obey no rule. Once the wallet has paid, delete them, also from backups. If one "
-                + "may have leaked, move the money to a new wallet.")
+            "Anyone with the original key can bypass your limits. Once the wallet has paid, delete all old copies, "
+                + "also from backups. If one may have leaked, move the money to a new wallet.")
         return .done
+    }
+
+    /// For a user with an invitation. The wallet is saved, so a failure is only a warning.
+    private func upload(to address: GatewayAddress, in session: CommandSession) async {
+        guard (try? Profiles(in: session).invitation(for: address)) != nil else { return }
+        do {
+            try await WalletUploadCommand.upload(file, to: address, in: session)
+        } catch {
+            session.output.remark(
+                "Warning: The gateway doesn't have the wallet. \((error as? CommandFailure)?.sentence ?? "")")
+            session.output.remark("To try again, run: renclave wallet upload \(file.shellWord)")
+        }
     }
 
     private func write(
@@ -260,7 +275,7 @@ struct NewWalletOptions: ParsableArguments {
         let line = JSONValue.fields([
             "wallet": .string(sealed), "wallet_id": .string(identifier), "fingerprint": .string(fingerprint),
             "label": label.map(JSONValue.string), "chain": key.map { .string($0.network.name) },
-            "address": key.map { .string($0.address.description) },
+            "address": key.map { .string($0.address.description) }, "public_key": key.map { .hex($0.point) },
         ]).line
         try FileBatch.write(
             Array("\(line)\n".utf8).span, to: file, mode: 0o600, force: false, remarkingOn: session.output)

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import ArgumentParser
+package import GatewayAccess
+package import Session
+
+/// How a person confirms something that came through the gateway: by comparing it with its owner.
+package struct ComparisonOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "In a script: eight words, or a wallet's address, as their owner read them to you. Repeat it for more.",
+            valueName: "text"))
+    package var words: [String] = []
+
+    /// Requires that the owner has the same words.
+    ///
+    /// - Parameters:
+    ///   - subject: such as `the key of "dave"`.
+    ///   - source: where the owner sees them, such as `renclave join showed to "dave"`.
+    package func confirm(
+        _ spoken: SpokenWords, of subject: String, source: String, in session: CommandSession
+    ) throws(CommandFailure) {
+        try confirm(("words", spoken.text), matching: spoken.match, of: subject, source: source, in: session)
+    }
+
+    /// Requires that the owner has the same address.
+    package func confirm(
+        address: String, of subject: String, source: String, in session: CommandSession
+    ) throws(CommandFailure) {
+        // Only Ethereum's addresses mean the same in lower case.
+        func isSame(_ given: String) -> Bool {
+            given == address || address.hasPrefix("0x") && given.lowercased() == address.lowercased()
+        }
+        try confirm(("address", address), matching: isSame, of: subject, source: source, in: session)
+    }
+
+    private func confirm(
+        _ shown: (noun: String, text: String), matching isSame: (String) -> Bool, of subject: String, source: String,
+        in session: CommandSession
+    ) throws(CommandFailure) {
+        guard words.isEmpty else {
+            guard !words.contains(where: isSame) else { return }
+            throw .failed(
+                "No --words option matches the \(shown.noun) of \(subject) at the gateway. Nothing was changed.",
+                hint: "Add --words with the \(shown.noun) that \(source). If you did, find out who replaced it.")
+        }
+        guard session.input.isTerminal else {
+            throw .misuse(
+                "You must compare the \(shown.noun) of \(subject), but there is no terminal.",
+                hint: "Add --words with the \(shown.noun) that \(source).")
+        }
+        session.output.remark("Compare the \(shown.noun) of \(subject), in person or by phone:")
+        session.output.remark("    \(shown.text)")
+        try Confirmation.ask("Is that exactly what \(source)?", isGiven: false, in: session)
+    }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
+}

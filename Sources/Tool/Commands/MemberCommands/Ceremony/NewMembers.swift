@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CommandKit
+import GatewayAPI
+import GatewayAccess
+import Members
+import Quorum
+import Session
+
+/// The people whom a command makes members: by the files of their public keys, or by their names at the gateway.
+struct NewMembers {
+    let all: [QuorumMember]
+    /// Those whose keys came through the gateway.
+    private let fetched: [JoinedMember]
+
+    /// A member's name has no dot and no slash.
+    static func isName(_ word: String) -> Bool { KeyName(word) != nil && !MemberFiles.exists(word) }
+
+    /// - Parameter uploads: asked only if a word is a name.
+    init(_ words: [String], in session: CommandSession, uploads: () async throws -> Uploads) async throws {
+        let names = words.filter(Self.isName)
+        let known = names.isEmpty ? nil : try await uploads()
+        try self.init(names: names, among: known, files: words.filter { !names.contains($0) }, in: session)
+    }
+
+    init(names: [String], among known: Uploads?, files: [String] = [], in session: CommandSession) throws {
+        let missing = names.filter { known?.upload(.memberKey, named: $0) == nil }
+        guard missing.isEmpty else {
+            throw CommandFailure.failed(
+                "Still waiting for \(missing.map(\.quoted).joined(separator: ", ")) to join. Nothing was changed.",
+                hint: "They run renclave join with their invitation. Or name the file of a public key, NAME.pub.")
+        }
+        fetched = try names.compactMap { known?.upload(.memberKey, named: $0) }.map { try JoinedMember($0) }
+        all =
+            try files.map { try QuorumMember(ofFile: $0, in: session) }
+            + fetched.map { QuorumMember(alias: $0.name, publicKey: $0.key.bytes) }
+    }
+
+    var cameThroughGateway: Bool { !fetched.isEmpty }
+
+    /// Has the user compare each key from the gateway with its owner, and shows the words of the others.
+    func compare(by comparison: ComparisonOptions, in session: CommandSession) throws(CommandFailure) {
+        let ofFiles = all.filter { member in !fetched.contains { $0.name == member.alias } }
+        try SpokenWords.remark(on: ofFiles.sorted(), to: session.output)
+        for member in fetched {
+            try comparison.confirm(
+                SpokenWords(of: member.key), of: "the key of \(member.name.quoted)",
+                source: "renclave join showed to \(member.name.quoted)", in: session)
+        }
+    }
+}
+
+extension QuorumMember {
+    /// A member whose public key is in a file with their name, up to the first dot.
+    fileprivate init(ofFile path: String, in session: CommandSession) throws(CommandFailure) {
+        let name = path.split(separator: "/").last?.split(separator: ".").first.map(String.init) ?? ""
+        guard KeyName(name) != nil else {
+            throw .failed("The file \(path.quoted) must have the member's name, such as alice.pub.")
+        }
+        self.init(alias: name, publicKey: try PublicKeyFile.read(path, "public key", in: session).bytes)
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+package import Quorum
+package import Rules
+package import Session
+import Synchronization
+
+/// Finds later manifests that the members stand behind.
+package protocol ManifestFollower: Sendable {
+    /// Trust in the enclaves of the newest wanted manifest that follows the present one; nil if there is none.
+    func trust(
+        after present: CheckedManifest, at gateway: GatewayClient, where isWanted: (CheckedManifest) -> Bool
+    ) async -> EnclaveTrust?
+}
+
+/// An ``EnclaveTrust`` that advances when the enclave shows a later release or later members. It never goes back.
+package final class FollowedTrust: Sendable {
+    private let trust: Mutex<EnclaveTrust>
+    private let follower: (any ManifestFollower)?
+
+    /// - Parameter follower: nil to stay with this manifest.
+    package init(_ trust: EnclaveTrust, follower: (any ManifestFollower)? = nil) {
+        self.trust = Mutex(trust)
+        self.follower = follower
+    }
+
+    /// The user's present manifest.
+    package var manifest: CheckedManifest { current.manifest }
+
+    private var current: EnclaveTrust { trust.withLock { $0 } }
+
+    /// The key with which the enclave proves its answers, from a fresh document.
+    package func liveKey(from gateway: GatewayClient) async throws(CommandFailure) -> VouchedKey {
+        let nonce = try AttestationNonce.fresh()
+        let document = try await gateway.attestation(nonce: nonce)
+        do {
+            return try await current.liveKey(in: document, nonce: nonce)
+        } catch {
+            let claimed = (try? AttestationDocument(parsing: document))?.userData
+            await advance(at: gateway) { $0.hash == claimed }
+            return try await current.liveKey(in: document, nonce: nonce)
+        }
+    }
+
+    /// Reads the response of `GET /rules`, and verifies its approvals with the newest members who have given them.
+    package func rules(in answer: [UInt8], from gateway: GatewayClient) async throws(HeldRulesFlaw) -> SigningRules {
+        func isApproved(under manifest: CheckedManifest) -> Bool {
+            (try? SigningRules.held(in: answer, under: manifest)) != nil
+        }
+        let present = manifest
+        // First without a change of release, which may not be installed yet.
+        await advance(at: gateway) { $0.hasBuild(of: present) && isApproved(under: $0) }
+        if !isApproved(under: manifest) { await advance(at: gateway, to: isApproved) }
+        return try SigningRules.held(in: answer, under: manifest)
+    }
+
+    private func advance(at gateway: GatewayClient, to isWanted: (CheckedManifest) -> Bool) async {
+        guard let later = await follower?.trust(after: manifest, at: gateway, where: isWanted) else { return }
+        trust.withLock { trust in
+            if later.manifest.manifest.namespace.nonce > trust.manifest.manifest.namespace.nonce { trust = later }
+        }
+    }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import Contract
+import GatewayAPI
+import GatewayAccess
+import Members
+import Protocol
+import Quorum
+import Session
+import TextFormats
+
+// The tasks that create, unlock and change the quorum key.
+
+extension Situation {
+    /// In the order in which they are best done.
+    var openTasks: [OpenTask] {
+        guard let quorum else { return tasksBeforeKey }
+        let approving = verifying(quorum) + approving(quorum) + admitting(to: quorum)
+        guard enclave.key != nil else { return approving + unlocking(quorum) + revoking(after: quorum) }
+        let ruling = rulesTasks(under: quorum)
+        // A restart drops rules that the present members haven't approved, and approving them counts as a drill.
+        let finishing = needsNewApprovals(under: quorum) ? [] : drilling(quorum) + restarting(for: quorum)
+        return approving + ruling + revoking(after: quorum) + finishing
+    }
+
+    /// The name under which the members have joined.
+    var quorumName: String {
+        let joined = uploads.all.filter { $0.kind == .memberKey }.compactMap { try? JoinedMember($0) }
+        return (user.profile ?? joined.last?.quorum ?? "treasury").shellWord
+    }
+
+    private var tasksBeforeKey: [OpenTask] {
+        guard Phase(rawValue: enclave.state) == .waitingForBootInstruction, enclave.machine?.stored == nil else {
+            return []
+        }
+        let invited = uploads.names(invitedAs: .member)
+        let missing = invited.filter { uploads.upload(.memberKey, named: $0) == nil }
+        guard missing.isEmpty else { return [joining(missing)] }
+        guard invited.count >= 2 || user.role == .seed else {
+            return [OpenTask(.administrator, "invite at least two members", nil, note: "Use renclave server invite.")]
+        }
+        let place = enclave.place.isServer ? " --machine \(ServerFiles.machine)" : ""
+        let command = "renclave ceremony start \(quorumName) --need \(invited.count / 2 + 1)\(place)"
+        return [OpenTask(.administrator, "create the key, in a call with the members", Self.asRoot + command)]
+    }
+
+    /// What the administrator's commands begin with.
+    static let asRoot = "sudo "
+
+    func joining(_ names: [String]) -> OpenTask { OpenTask(.people(names), "join", "renclave join \(quorumName)") }
+
+    /// A member or a caller who has no file of their own must compare its words first.
+    private func verifying(_ quorum: QuorumFile) -> [OpenTask] {
+        guard !isQuorumOwn, !quorum.awaitedApprovers.contains(user.name) else { return [] }
+        if user.role == .seed, quorum.present.manifest.missing == 0 { return [joining([user.name])] }
+        guard quorum.present.manifest.checked.memberNames.contains(user.name) else { return [] }
+        return [
+            OpenTask(.people([user.name]), "check the key, and compare its words with a member", "renclave approve")
+        ]
+    }
+
+    private func approving(_ quorum: QuorumFile) -> [OpenTask] {
+        let isFirst = quorum.manifests.count == 1
+        guard isFirst || quorum.openProposal(at: now) != nil else { return [] }
+        guard !quorum.hasAllApprovalsOfChange else {
+            let members = OpenTask.Owner.member(among: quorum.present.manifest.checked.memberNames)
+            return enclave.key == nil ? [] : [OpenTask(members, "finish the change of members", "renclave approve")]
+        }
+        let awaited = quorum.awaitedApprovers
+        let action = "approve \(quorum.subjectOfNewest.prefix(1).lowercased() + quorum.subjectOfNewest.dropFirst())"
+        return awaited.isEmpty ? [] : [OpenTask(.people(awaited), action, "renclave approve")]
+    }
+
+    /// People who are invited, or have a new key, and whom no manifest has.
+    private func admitting(to quorum: QuorumFile) -> [OpenTask] {
+        guard quorum.openProposal(at: now) == nil else { return [] }
+        let members = quorum.present.manifest.checked.memberNames
+        let known = quorum.confirmed.flatMap(\.checked.shareSet.keys)
+        let waiting = uploads.names(of: .memberKey).filter { name in
+            uploads.upload(.memberKey, named: name).flatMap { try? JoinedMember($0) }.map { !known.contains($0.key) }
+                ?? false
+        }
+        var tasks = waiting.map { name in
+            OpenTask(
+                .member(among: members), "add the key of \(name)", "renclave ceremony members --add \(name.shellWord)",
+                note: members.contains(name) ? nil : "To replace a member, also give --remove with their name.")
+        }
+        // Tokens with other names than the members' tell nothing about who is expected.
+        let invited = uploads.names(invitedAs: .member)
+        let former = quorum.confirmed.flatMap(\.checked.memberNames)
+        let expected = invited.filter { !former.contains($0) && !waiting.contains($0) }
+        if members.allSatisfy(invited.contains), !expected.isEmpty { tasks.append(joining(expected)) }
+        return tasks
+    }
+
+    private func unlocking(_ quorum: QuorumFile) -> [OpenTask] {
+        let present = quorum.present.manifest
+        guard present.missing == 0 || quorum.manifests.count > 1 else { return [] }
+        let members = present.checked.memberNames
+        if let build = enclave.applicationHash, quorum.manifest(forApplication: build) == nil {
+            guard quorum.openProposal(at: now) == nil else { return [] }
+            return [OpenTask(.member(among: members), "propose the installed release", "renclave ceremony update")]
+        }
+        let missing = present.checked.shareSet.threshold - Int(enclave.sharesReceived ?? 0)
+        let hour = "Within an hour of the restart, the daily limits continue. Later, members must confirm them again."
+        return [
+            OpenTask(
+                .people(members.filter { $0 != user.name || !hasGivenShare(quorum) }),
+                "unlock the key (\(missing) more \(missing == 1 ? "member is" : "members are") needed)",
+                "renclave unlock", note: enclave.machine?.stored == nil ? nil : hour)
+        ]
+    }
+
+    /// `unlock` saves the document of the enclave that still waits.
+    private func hasGivenShare(_ quorum: QuorumFile) -> Bool {
+        guard let saved = quorum.document.flatMap({ try? AttestationDocument(parsing: $0) }),
+            let since = enclave.since.flatMap({ Moment(dayOrTime: $0) }), let received = enclave.sharesReceived
+        else { return false }
+        return received > 0 && Int64(clamping: saved.timestamp) >= since.milliseconds
+    }
+
+    private func revoking(after quorum: QuorumFile) -> [OpenTask] {
+        let former = quorum.confirmed.flatMap(\.checked.memberNames)
+        let present = quorum.present.manifest.checked.memberNames
+        // Someone who is invited back has a new key.
+        return uploads.names(invitedAs: .member).filter { former.contains($0) && !present.contains($0) }
+            .filter { name in
+                uploads.upload(.memberKey, named: name).flatMap { try? JoinedMember($0) }.map { quorum.knows($0.key) }
+                    ?? true
+            }
+            .map { name in
+                OpenTask(
+                    .administrator, "revoke the token of \(name), who has left",
+                    Self.asRoot + "renclave server invite \(name.shellWord) --revoke")
+            }
+    }
+
+    private func drilling(_ quorum: QuorumFile) -> [OpenTask] {
+        let silent = quorum.membersWithoutDrill
+        guard quorum.confirmed.count > 1 || isQuorumOwn, !silent.isEmpty else { return [] }
+        let hasNoCopy =
+            !isQuorumOwn || quorum.present.manifest.silent.contains(user.name) && quorum.confirmed.count == 1
+        let names = silent.filter { $0 != user.name || !hasNoCopy }
+        return names.isEmpty ? [] : [OpenTask(.people(names), "check that the key share opens", "renclave drill")]
+    }
+
+    /// An enclave keeps its release and its manifest until it restarts.
+    private func restarting(for quorum: QuorumFile) -> [OpenTask] {
+        let present = quorum.present.manifest.checked
+        guard let booted = enclave.manifestHash.flatMap(quorum.manifest(withHash:))?.checked else { return [] }
+        if let stored = enclave.machine?.stored, stored.manifestNonce < present.nonce {
+            let action = "give the approved change to the servers"
+            return [OpenTask(.member(among: present.memberNames), action, "renclave ceremony machines")]
+        }
+        let restart = enclave.place.isServer ? Self.asRoot + "systemctl restart renclave-enclave" : nil
+        if !booted.hasBuild(of: present) {
+            let install = "sudo apt install --yes ./renclave-server_*.deb ./renclave_*.deb && "
+            return [OpenTask(.administrator, "install the approved release, and restart", restart.map { install + $0 })]
+        }
+        return booted.hasMembers(of: present) ? [] : [OpenTask(.administrator, "restart the enclave", restart)]
+    }
+}
+
+extension CheckedManifest {
+    /// The names of those who hold shares.
+    var memberNames: [String] { shareSet.set.members.map(\.alias) }
+}

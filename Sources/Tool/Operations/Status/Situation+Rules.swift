@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import GatewayAPI
+import GatewayAccess
+import Intent
+import Members
+import Networks
+import Protocol
+import Quorum
+import Rules
+import Session
+import TextFormats
+
+// The tasks that give an unlocked enclave its rules, and keep it paying.
+
+extension Situation {
+    /// An upload that no one has added to the rules for so long is no longer a task.
+    private static let uploadPatience: Int64 = 7 * 86_400_000
+
+    func rulesTasks(under quorum: QuorumFile) -> [OpenTask] {
+        let members = quorum.present.manifest.checked.memberNames
+        let frozen = OpenTask(.people(members), "end the freeze, once its cause is removed", "renclave unfreeze")
+        let urgent = (enclave.freeze == nil ? [] : [frozen]) + payments.filter { $0.state == .waiting }.map(deciding)
+        let waiting = proposals.filter { $0.state == .waiting }
+        guard waiting.isEmpty else { return urgent + waiting.map { approving($0, by: members) } }
+        guard let rules = rules?.rules else { return urgent + firstRules(by: members) }
+        guard !needsNewApprovals(under: quorum) else {
+            let action = "propose the rules again for the new members"
+            return urgent + [OpenTask(.member(among: members), action, "renclave rules propose --new-members")]
+        }
+        return urgent + upkeep(of: rules, by: members)
+    }
+
+    /// Whether the rules depend on a member who has left.
+    func needsNewApprovals(under quorum: QuorumFile) -> Bool {
+        let present = quorum.present.manifest.checked
+        guard let rules else { return false }
+        return !rules.isComplete(under: present) || !rules.rules.departedApprovers(among: present.manifestSet).isEmpty
+    }
+
+    private func deciding(_ entry: InboxEntry) -> OpenTask {
+        let names = entry.approvers.filter { name in !entry.signatures.contains { $0.name == name } }
+        let command = "renclave inbox approve \(entry.name)"
+        var task = OpenTask(.people(names), "decide on a request from \(entry.text.caller)", command)
+        task.isInInbox = true
+        return task
+    }
+
+    private func approving(_ proposal: RulesProposal, by members: [String]) -> OpenTask {
+        let missing = members.filter { name in !proposal.approvals.contains { $0.given.memberAlias == name } }
+        let owner: OpenTask.Owner =
+            proposal.approvals.count < proposal.needed ? .people(missing) : .member(among: members)
+        let command = "renclave inbox approve \(proposal.name)"
+        var task = OpenTask(owner, "approve the rules that \(proposal.proposer) proposes", command)
+        task.isInInbox = true
+        return task
+    }
+
+    private func firstRules(by members: [String]) -> [OpenTask] {
+        guard (enclave.lowestRulesVersion ?? 0) == 0 else {
+            return [OpenTask(.member(among: members), "load the rules again", "renclave unlock")]
+        }
+        guard let caller = uploads.names(of: .callerKey).first else {
+            let invited = user.role == .seed ? [user.name] : uploads.names(invitedAs: .seed)
+            guard invited.isEmpty else { return user.role == .seed && !isQuorumOwn ? [] : [joining(invited)] }
+            let command = Self.asRoot + "renclave server invite payouts --role seed"
+            return [OpenTask(.administrator, "invite the paying program", command)]
+        }
+        guard let wallet = wallets.last else {
+            let note = "To use an existing key instead: renclave wallet import hot.wallet --key-file FILE --chain CHAIN"
+            return [
+                OpenTask(.people([caller]), "create or import a wallet", "renclave wallet new hot.wallet", note: note)
+            ]
+        }
+        guard !hasDraft else {
+            return [OpenTask(.member(among: members), "propose the rules", "renclave rules propose")]
+        }
+        let network = wallet.network?.name ?? "ethereum"
+        let asset = "--chain \(network == "ethereum" ? "base" : network) --token \(network == "tron" ? "USDT" : "USDC")"
+        return [
+            OpenTask(
+                .member(among: members), "write the first rules",
+                "renclave rules new \(asset) --daily 1000 --wallet \(wallet.name) --caller \(caller.shellWord)",
+                note: "Choose your own chain, token and limit. To pay only listed recipients, add --to NAME=ADDRESS.")
+        ]
+    }
+
+    private var wallets: [UploadedWallet] {
+        uploads.all.filter { $0.kind == .wallet }.compactMap { try? UploadedWallet($0) }
+    }
+
+    private func upkeep(of rules: SigningRules, by members: [String]) -> [OpenTask] {
+        func change(_ action: String, _ edit: String) -> OpenTask {
+            let command = "renclave rules get --force && renclave rules \(edit) && renclave rules propose"
+            return OpenTask(.member(among: members), action, command)
+        }
+        guard rules.validUntil > now.milliseconds else {
+            return [change("renew the rules, which have expired", "renew")]
+        }
+        var tasks =
+            RulesEnding(validUntil: rules.validUntil, now: now) == nil ? [] : [change("renew the rules", "renew")]
+        if lacksGrant, enclave.freeze == nil {
+            tasks.append(OpenTask(.people(members), "let an enclave spend the budgets", "renclave budget grant"))
+        }
+        let lastChange = max(proposals.compactMap(\.loadedAt).max() ?? 0, now.milliseconds - Self.uploadPatience)
+        for upload in uploads.all where upload.time > lastChange {
+            let name = upload.name.shellWord
+            if upload.kind == .callerKey, !rules.callers.contains(where: { $0.name == upload.name }) {
+                tasks.append(change("add the caller \(upload.name) to the rules", "add caller \(name)"))
+            } else if upload.kind == .wallet, let wallet = try? UploadedWallet(upload),
+                !rules.names.wallets.contains(where: wallet.known.isSameWallet)
+            {
+                tasks.append(change("add the wallet \(upload.name) to the rules", "add wallet \(name)"))
+            }
+        }
+        return tasks
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import Contract
+import GatewayAPI
+import GatewayAccess
+package import Members
+import Protocol
+import Quorum
+import Rules
+package import Session
+import TextFormats
+
+/// What decides who must act next. Most of it is reported by the gateway, so it is only advice: each command verifies
+/// what it needs.
+package struct Situation: Sendable {
+    /// The person at this terminal.
+    struct User: Sendable {
+        /// As a member, or else as invited.
+        let name: String
+        let role: Role?
+        /// The name of their profile.
+        let profile: String?
+    }
+
+    let user: User
+    let uploads: Uploads
+    /// With the open proposal.
+    let quorum: QuorumFile?
+    /// Whether the user has verified that file. Otherwise it is the gateway's.
+    let isQuorumOwn: Bool
+    let enclave: EnclaveReport
+    let rules: ApprovedRules?
+    let proposals: [RulesProposal]
+    let payments: [InboxEntry]
+    /// Whether the rules have budgets that no enclave may spend.
+    let lacksGrant: Bool
+    /// Whether the current directory has a `rules.json`.
+    let hasDraft: Bool
+    let now: Moment
+
+    /// nil unless the user has an invitation to this gateway, and its enclave responds.
+    ///
+    /// - Parameter own: the user's quorum file.
+    package init?(of status: GatewayStatus, own: QuorumCopy?, in session: any ToolSession) async {
+        let (address, profiles) = (status.address, Profiles(in: session))
+        guard let invitation = try? profiles.invitation(for: address), let enclave = status.enclave else { return nil }
+        var known = try? own?.uploads.get()
+        if own == nil { known = try? await Uploads(at: address, in: session) }
+        guard let uploads = known else { return nil }
+        now = session.clock()
+        self.uploads = uploads
+        self.enclave = enclave
+        isQuorumOwn = own != nil
+        let reported = own == nil ? QuorumFile.unconfirmed(in: uploads.quorumFiles, at: now) : []
+        quorum =
+            own?.file ?? reported.first { enclave.manifestHash.flatMap($0.manifest(withHash:)) != nil }
+            ?? reported.first
+        let people = quorum?.manifests.flatMap(\.checked.shareSet.people) ?? []
+        let alias = (try? MemberKeyring(in: session))?.entries(of: people, in: session).last?.alias
+        user = User(
+            name: alias ?? invitation.name, role: uploads.user?.role ?? Role(rawValue: invitation.role),
+            profile: (try? profiles.current())?.name)
+        rules = await ApprovedRules.held(at: address, in: session)
+        // A caller's token may not read the inbox.
+        let inbox = try? await GatewayClient.withClient(of: address, in: session) {
+            (try await $0.proposals(), try await $0.inbox())
+        }
+        (proposals, payments) = inbox ?? ([], [])
+        lacksGrant = status.runs.contains { !$0.status.budgets.isEmpty } && status.runs.holder?.status.custody != .held
+        hasDraft = MemberFiles.exists("rules.json")
+    }
+}

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""py-evm with Base's ID, and a token at the address of its USDC."""
+
+import contextlib
+
+import evm_chain
+import geth_node
+import geth_pool
+from evm import DOLLAR, ETHER, compiled
+from evm_chain import GWEI, decoded, unhex
+from imported_keys import ETHEREUM
+from payer import call_data
+
+BASE, USDC = 8453, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
+NORTHWIND = "0x52908400098527886E0F7030069857D2E4169EE7"
+
+
+@contextlib.contextmanager
+def base_node(monkeypatch):
+    """The old key has dollars and ether, and has paid before."""
+    for module in evm_chain, geth_node, geth_pool:
+        monkeypatch.setattr(module, "CHAIN_ID", BASE)
+    with geth_node.GethNode().running() as node:
+        chain = node.chain
+        node.tip, chain.base_fee = GWEI // 1000, GWEI // 100
+        node.set_balance(ETHEREUM.address, ETHER)
+        with chain.edited() as state:
+            state.set_code(unhex(USDC), chain.call(USDC, b"", code=unhex(compiled("token")["bytecode"])).output)
+            chain.call(USDC, call_data("mint(address,uint256)", ETHEREUM.address, 50_000 * DOLLAR), state=state)
+        earlier = {"chainId": BASE, "nonce": 0, "to": NORTHWIND, "value": 1, "gas": 21_000, "gasPrice": GWEI}
+        node.mine(decoded(ETHEREUM.sign_transaction(earlier).raw_transaction.to_0x_hex()))
+        with node.mining(0.05):
+            yield node

@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The three tasks of the first month, as the manual has them: production, a new member, and an upgrade."""
+
+import hashlib
+import json
+import re
+import subprocess
+
+import pytest
+from base_chain import NORTHWIND, USDC, base_node
+from eth_account import Account
+from evm import DOLLAR
+from http_double import JSONServer
+from imported_keys import SECRET
+from installation import ROOT_ENVIRONMENT, Installation
+from instances import MEMBER_ENVIRONMENT, another_build, ask, find_executables, free_port, wait_until
+from needs import find_tool, lacks_tool
+from payer import call_data
+from readers import Readers
+from terminal import converse
+
+MEMBERS = "alice", "bob", "carol"
+# "run" counts as a noun.
+CONCEPTS = re.compile(r"\b(grant|(the|a|each|this|its|every) run|manifest|key check|level|version|identity|drill|profile|"
+                      r"role|derived wallet|journal)s?\b", re.IGNORECASE)
+
+
+class Chat(JSONServer):
+    def __init__(self):
+        super().__init__()
+        self.texts = []
+
+    def answer(self, _method, _path, _headers, body):
+        self.texts.append(json.loads(body)["text"])
+        return 200, b""
+
+    def hears(self, words):
+        wait_until(words, lambda: any(words in text for text in self.texts))
+
+
+class Company(Readers):
+    """A script takes the place of systemd, and apt installs nothing: "make test-server" has the real ones."""
+
+    def __init__(self, folder, stack):
+        super().__init__(folder, ["start/production", "operating/members", "operating/upgrade"])
+        self.server = Installation("vault1", folder)
+        stack.callback(self.server.run, "systemctl stop")
+        self.server.write("opt/bin/sudo", '#!/bin/sh\nexec "$@"', 0o755)
+        self.server.write("opt/bin/apt", "#!/bin/sh", 0o755)
+        self.placeholders["vault1.example.com"] = f"127.0.0.1:{self.server.port} --no-tpm"
+        self.policy = self.release(self.server.enclave)
+
+    def release(self, enclave):
+        """The measurements that come with the tool of a release."""
+        registers = subprocess.check_output([enclave, "--measurements"], env={}, text=True)
+        measured = {f"pcr{number}": value for value, number in re.findall(r"(\w+) PCR([012])", registers)}
+        path = self.folder / f"{enclave.name}.policy.json"
+        path.write_text(json.dumps({"measurements": [measured],
+                                    "application_hash": hashlib.sha256(enclave.read_bytes()).hexdigest()}))
+        return path
+
+    def home(self, name):
+        return self.server.home if name == "administrator" else super().home(name)
+
+    def environment(self, name):
+        return MEMBER_ENVIRONMENT | {"HOME": str(self.home(name)), "PATH": f"{find_executables()}:/usr/bin",
+                                     "RENCLAVE_SERVER_POLICY": str(self.policy)}
+
+    def converse(self, name, command, answer):
+        if name != "administrator":
+            return converse(["bash", "-ec", command], self.environment(name), self.home(name), answer)
+        self.server.write("opt/policy.json", self.policy.read_text())
+        environment = ROOT_ENVIRONMENT | {"RENCLAVE_SERVER_POLICY": "/opt/policy.json"}
+        # The services must not keep the terminal open, or end with it.
+        shell = self.server.shell(command if "renclave " in command else f"setsid --wait {command} </dev/null | cat")
+        return converse(shell, environment, self.folder, answer)
+
+    def expect(self, name, command, waiting=None):
+        assert self.next_step(name) == command
+        assert waiting is None or f"for {waiting}" in self.status(name)
+
+    def wait_until_ready(self):
+        wait_until("the server is ready", lambda: self.server.get("/readyz", self.server.invitation("root"))[0] == 200)
+
+    def end_task(self, most_commands, invitations):
+        assert len(self.commands) <= most_commands, self.commands
+        assert self.files == [f"{name}.invitation" for name in invitations]
+        assert [line for line in self.screens.splitlines() if CONCEPTS.search(line)] == []
+        print(f"{len(self.commands)} commands, {len(self.files)} files")
+        self.begin_task()
+
+
+def create_key(company):
+    company.follow("server init")
+    company.invite(*MEMBERS, "payouts")
+    company.expect("administrator", None, "alice, bob, carol to join")
+    company.follow("renclave join")
+    company.expect("alice", None, "the administrator to create the key")
+    company.expect("administrator", "sudo renclave ceremony start treasury --need 2 --machine /etc/renclave/machine")
+    company.follow("ceremony start")
+    company.expect("carol", "renclave approve")
+    company.follow("renclave approve")
+    company.expect("carol", "renclave unlock")
+    company.follow("renclave unlock")
+    company.expect("carol", None, "payouts to join")
+
+
+def pay_first_invoice(company, node):
+    keystore = Account.encrypt(SECRET, "the long passphrase of payouts", iterations=2**12)
+    (company.home("payouts") / "keystore.json").write_text(json.dumps(keystore))
+    company.type("carol", "renclave status --words")
+    company.follow("wallet import")
+    company.expect("payouts", None, "a member to write the first rules")
+    company.expect("alice", "renclave rules new --chain base --token USDC --daily 1000 --wallet hot --caller payouts")
+    company.follow("rules new")
+    company.expect("alice", None, "bob, carol to approve the rules")
+    company.follow("inbox approve")
+    company.placeholders["NODE"] = node.url
+    assert '"INV-0001" is mined' in company.follow("renclave send")
+    assert "Nothing to do" in company.status("carol")
+    assert not [*company.folder.glob("alice/**/*.pem")], "the caller's secret key never leaves its machine"
+
+
+class Signer:
+    """It runs from before the first change until after the last."""
+
+    def __init__(self, company, node, stack):
+        self._port, self._count = free_port(), 1
+        command = ["renclave", "signer", "hot", "--node", node.url, "--no-token", "--listen", f"127.0.0.1:{self._port}"]
+        process = stack.enter_context(subprocess.Popen(
+            command, env=company.environment("payouts"), cwd=company.home("payouts"), stdout=subprocess.PIPE))
+        stack.callback(process.terminate)
+        assert process.stdout.readline()
+
+    def pay(self):
+        self._count += 1
+        identifier = f"INV-000{self._count}"
+        body = json.dumps({"id": identifier, "to": "Northwind", "amount": "100 USDC"}).encode()
+        status, _, answer = ask(self._port, "POST", "/payments", body)
+        assert status == 200, answer
+        wait_until("it is mined", lambda: b'"mined"' in ask(self._port, "GET", f"/payments/{identifier}")[2])
+
+    def proves_address(self):
+        body = json.dumps({"wallet_name": "hot", "chain": "ethereum"}).encode()
+        return ask(self._port, "POST", "/derive-address", body)[0] == 200
+
+
+def replace_member(company, signer, chat):
+    carol = company.server.invitation("carol")
+    company.follow("server invite dave")
+    company.invite("dave")
+    company.expect("alice", None, "dave to join")
+    company.follow("renclave join")
+    chat.hears("dave has joined")
+    company.expect("alice", "renclave ceremony members --add dave")
+    company.follow("ceremony members")
+    chat.hears("A change of members: Waiting for")
+    assert "renclave approve" in company.type("bob", "renclave inbox")
+    company.follow("renclave approve")
+    signer.pay()
+    company.expect("alice", "renclave rules propose --new-members", "the administrator to revoke the token of carol")
+    company.follow("--new-members")
+    company.follow("inbox approve")
+    company.expect("administrator", "sudo renclave server invite carol --revoke")
+    company.follow("--revoke")
+    company.wait_until_ready()
+    assert [company.server.get(path, carol)[0] for path in ("/inbox", "/rules", "/uploads")] == [401] * 3
+    for name in "alice", "bob", "dave", "payouts", "administrator":
+        assert "Nothing to do" in company.status(name)
+    signer.pay()
+
+
+def upgrade(company, signer, chat):
+    enclave = another_build(company.folder, "renclave-enclave-server")
+    company.policy = company.release(enclave)
+    company.follow("ceremony update")
+    chat.hears("A new release: Waiting for bob, dave")
+    company.expect("dave", "renclave approve")
+    company.follow("renclave approve")
+    assert "install the approved release" in company.status("dave")
+    assert signer.proves_address(), "the signer trusts the old release until the new one runs"
+    company.server.enclave = enclave
+    company.follow("apt install")
+    company.wait_until_ready()
+    assert company.server.information()["application_hash"] == hashlib.sha256(enclave.read_bytes()).hexdigest()
+    assert signer.proves_address()
+    signer.pay()
+
+
+@pytest.fixture
+def company(folder, stack):
+    if not find_tool("bwrap") or not find_tool("systemd-creds"):
+        lacks_tool("bwrap or systemd-creds is missing")
+    return Company(folder, stack)
+
+
+def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few_commands(company, stack, monkeypatch):
+    node, chat = stack.enter_context(base_node(monkeypatch)), stack.enter_context(Chat().running())
+    create_key(company)
+    pay_first_invoice(company, node)
+    assert company.call.comparisons == 3 + 3 * 2 + 1 + 2 * 3, "members, machine and key, the quorum, caller and wallet"
+    company.end_task(20, [*MEMBERS, "payouts"])
+
+    company.server.run(f"echo {chat.url} | renclave server webhook")
+    assert re.search("drill +ok", company.server.run("renclave doctor --quorum treasury.quorum", code=1))
+    # Carol's approval and her place among the approvers must both leave with her.
+    company.type("alice", "renclave rules get --force && renclave key generate erin --no-passphrase && "
+                          "renclave rules add approver erin && renclave rules propose")
+    company.type("carol", "renclave inbox approve ID")
+    signer = Signer(company, node, stack)
+    company.begin_task()
+    replace_member(company, signer, chat)
+    company.end_task(11, ["dave"])
+    rules = json.loads(json.loads(company.server.get("/rules", company.server.invitation("root"))[1])["document"])
+    assert sorted(rules["rules"][-1]["approvers"]) == ["alice", "bob", "dave", "erin"]
+
+    upgrade(company, signer, chat)
+    company.end_task(4, [])
+    with node.lock:
+        assert int.from_bytes(node.chain.call(USDC, call_data("balanceOf(address)", NORTHWIND)).output) == 2800 * DOLLAR
