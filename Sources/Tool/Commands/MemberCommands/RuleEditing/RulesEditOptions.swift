@@ -41,8 +41,8 @@ struct RulesEditOptions: ParsableArguments {
         let created = try key?.saveIfNew(in: session) ?? []
         try draft.write(after, in: session)
         let changes = after.changes(from: before, quote: \.quoted).flatMap(\.page)
-        let head = changes.isEmpty ? [] : ["Changes against version \(before.version):"]
-        try session.output.lines(head + changes + created + ["\(file) now has version \(after.version)."])
+        let head = changes.isEmpty ? [] : ["Changes:"]
+        try session.output.lines(head + changes + created + ["Updated: \(file)"])
         let known = before.remarks.all
         let new = after.remarks.all.filter { $0.hasPrefix("Warning") && !known.contains($0) }
         for remark in draft.remarks + new { session.output.remark(remark) }
