@@ -41,13 +41,10 @@ extension Situation {
         guard invited.count >= 2 || user.role == .seed else {
             return [OpenTask(.administrator, "invite at least two members", nil, note: "Use renclave server invite.")]
         }
-        let place = enclave.place.isServer ? " --machine \(ServerFiles.machine)" : ""
-        let command = "renclave ceremony start \(quorumName) --need \(invited.count / 2 + 1)\(place)"
-        return [OpenTask(.administrator, "create the key, in a call with the members", Self.asRoot + command)]
+        let place = enclave.place.isServer ? " --machine \(installation.machineFile)" : ""
+        let command = "sudo renclave ceremony start \(quorumName) --need \(invited.count / 2 + 1)\(place)"
+        return [OpenTask(.administrator, "create the key, in a call with the members", command)]
     }
-
-    /// What the administrator's commands begin with.
-    static let asRoot = "sudo "
 
     func joining(_ names: [String]) -> OpenTask { OpenTask(.people(names), "join", "renclave join \(quorumName)") }
 
@@ -133,7 +130,7 @@ extension Situation {
             .map { name in
                 OpenTask(
                     .administrator, "revoke the token of \(name), who has left",
-                    Self.asRoot + "renclave server invite \(name.shellWord) --revoke")
+                    "sudo renclave server invite \(name.shellWord) --revoke")
             }
     }
 
@@ -154,10 +151,10 @@ extension Situation {
             let action = "give the approved change to the servers"
             return [OpenTask(.member(among: present.memberNames), action, "renclave ceremony machines")]
         }
-        let restart = enclave.place.isServer ? Self.asRoot + "systemctl restart renclave-enclave" : nil
+        let restart = enclave.place.isServer ? installation.restartCommand : nil
         if !booted.hasBuild(of: present) {
-            let install = "sudo apt install --yes ./renclave-server_*.deb ./renclave_*.deb && "
-            return [OpenTask(.administrator, "install the approved release, and restart", restart.map { install + $0 })]
+            let upgrade = enclave.place.isServer ? installation.upgradeCommand : nil
+            return [OpenTask(.administrator, "install the approved release, and restart", upgrade)]
         }
         return booted.hasMembers(of: present) ? [] : [OpenTask(.administrator, "restart the enclave", restart)]
     }

@@ -65,7 +65,7 @@ extension Situation {
         guard let caller = uploads.names(of: .callerKey).first else {
             let invited = user.role == .seed ? [user.name] : uploads.names(invitedAs: .seed)
             guard invited.isEmpty else { return user.role == .seed && !isQuorumOwn ? [] : [joining(invited)] }
-            let command = Self.asRoot + "renclave server invite payouts --role seed"
+            let command = "sudo renclave server invite payouts --role seed"
             return [OpenTask(.administrator, "invite the paying program", command)]
         }
         guard let wallet = wallets.last else {

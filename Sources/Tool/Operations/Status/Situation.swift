@@ -38,6 +38,7 @@ package struct Situation: Sendable {
     let lacksGrant: Bool
     /// Whether the current directory has a `rules.json`.
     let hasDraft: Bool
+    let installation: ServerInstallation
     let now: Moment
 
     /// nil unless the user has an invitation to this gateway, and its enclave responds.
@@ -50,6 +51,7 @@ package struct Situation: Sendable {
         if own == nil { known = try? await Uploads(at: address, in: session) }
         guard let uploads = known else { return nil }
         now = session.clock()
+        installation = ServerInstallation(in: session)
         self.uploads = uploads
         self.enclave = enclave
         isQuorumOwn = own != nil
