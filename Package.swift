@@ -196,7 +196,7 @@ let tool: [Target] = [
             "Attestation", "AuditLog", "AuditReader", "CClock", "Contract", "GatewayAPI", "GatewayAccess", "Intent",
             "MachineCreation",
             "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
-            "SecretMemory", "Session", "TAPNetwork", "TextFormats", .nioSSL,
+            "SecretMemory", "Session", "TAPNetwork", "TextFormats", .crypto, .nioSSL, .asn1, .x509,
         ], optimized: .never),
     .module("Tool/CPKCS11"),
     .module("Tool/CClock"),
@@ -446,7 +446,7 @@ let fuzzers: [Target] = [
             "Members", "Operations", "OperatorCommands", "Protocol", "Quorum", "Session", "TextFormats",
         ]),
     .fuzz("Tool/FuzzPaymentList", ["FuzzKit", "Signer"]),
-    .fuzz("Tool/FuzzProfile", ["FuzzKit", "GatewayAccess", "Members", "Operations"]),
+    .fuzz("Tool/FuzzProfile", ["FuzzKit", "GatewayAPI", "GatewayAccess", "Members", "Operations", "TextFormats"]),
     .fuzz("Tool/FuzzRPC", ["Books", "Chains", "Contract", "FuzzKit", "Signer"]),
 ]
 

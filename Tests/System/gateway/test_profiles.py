@@ -133,8 +133,9 @@ def test_a_caller_who_proposes_rules_is_sent_to_a_member(user, listeners, ceremo
     assert "a member's machine" in refusal and "--as" not in refusal
 
 
-def test_joining_again_gives_the_same_key_with_or_without_the_invitation(user):
-    invited = ["--invitation", SAMPLES / "alice.invitation"]
+def test_joining_again_gives_the_same_key_with_or_without_the_invitation(user, listeners):
+    (user.home / "alice.invitation").write_text(json.dumps(invitation(listeners[0].url)))
+    invited = ["--invitation", "alice.invitation"]
     for quorum, first, second in ("early", invited, []), ("late", [], invited):
         keys = {user.run("join", quorum, "--no-passphrase", "--json", *more, USER="al").stdout
                 for more in (first, second)}

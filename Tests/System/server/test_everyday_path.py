@@ -155,7 +155,7 @@ def replace_member(company, signer, chat):
     chat.hears("dave has joined")
     company.expect("alice", "renclave ceremony members --add dave")
     company.follow("ceremony members")
-    chat.hears("A change of members: Waiting for")
+    chat.hears("A change of members: Waiting for bob, dave to")
     assert "renclave approve" in company.type("bob", "renclave inbox")
     company.follow("renclave approve")
     signer.pay()
@@ -183,7 +183,7 @@ def upgrade(company, signer, chat):
     company.server.enclave = enclave
     company.follow("apt install")
     company.wait_until_ready()
-    assert company.server.information()["application_hash"] == hashlib.sha256(enclave.read_bytes()).hexdigest()
+    assert bytes(company.server.information()["application_hash"]) == hashlib.sha256(enclave.read_bytes()).digest()
     assert signer.proves_address()
     signer.pay()
 

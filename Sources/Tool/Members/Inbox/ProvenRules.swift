@@ -28,7 +28,8 @@ package struct ProvenRules: Sendable {
         current = try await Self.active(in: runs, at: address, under: manifest, in: session)
     }
 
-    /// The text comes from this member's record, or from the gateway with the approvals of today's members.
+    /// The text comes from this member's record, or from the gateway. Today's members must have approved it, or an
+    /// enclave must have signed its hash: after a change of members, those who approved it may have left.
     private static func active(
         in runs: [RunStatus], at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession
     ) async throws -> SigningRules? {
@@ -39,7 +40,8 @@ package struct ProvenRules: Sendable {
         }
         if let known = try memory.approved(version: seen)?.rules, isActive(known) { return known }
         guard let held = await ApprovedRules.held(at: address, in: session), isActive(held.rules),
-            held.rules.quorumKey == manifest.quorumKey.fingerprint, held.isComplete(under: manifest)
+            held.rules.quorumKey == manifest.quorumKey.fingerprint,
+            held.isComplete(under: manifest) || runs.contains(where: { $0.lastActive.hash == held.rules.hash })
         else { return nil }
         try memory.rememberInForce(held.checked(under: manifest))
         return held.rules
@@ -59,11 +61,6 @@ package struct ProvenRules: Sendable {
     /// Whether a run holds these very rules, and they are not void. Signing may still be frozen.
     package func areInForce(_ rules: SigningRules) -> Bool {
         current?.hash == rules.hash && runs.contains(where: StateChange.rules(rules.mark).isActive)
-    }
-
-    /// Whether a run has signed that these are the newest rules that were active, whoever has approved them.
-    package func wereLastActive(_ rules: SigningRules) -> Bool {
-        RulesActivity(of: rules.mark, runs: runs, seen: 0) == .active
     }
 
     /// Whether these rules have budgets, and no grant lasts as long as they do.

@@ -75,7 +75,9 @@ extension QuorumFile {
         let ofManifest = unapproved.filter { newest.missing > 0 || !present.contains($0) }.map(\.alias)
         guard !change.isComplete(before) else { return ofManifest }
         let ofChange = present.map(\.alias).filter { name in !change.approvals.contains { $0.memberAlias == name } }
-        return ofManifest + ofChange.filter { !ofManifest.contains($0) }
+        let staying = ofChange.filter { newest.checked.manifestSet.index(ofAlias: $0) != nil }
+        let needsLeavers = present.count - ofChange.count + staying.count < before.manifestSet.threshold
+        return ofManifest + (needsLeavers ? ofChange : staying).filter { !ofManifest.contains($0) }
     }
 
     /// Whether enough present members, and all who join, have approved a change of members.

@@ -102,7 +102,8 @@ struct StatusCommand: ToolCommand {
         in session: CommandSession
     ) async throws -> CommandStatus {
         let copy = await own.refresh(in: session)
-        let history = try manifests(in: session)
+        // A caller's file on the disk can be behind, until its next payment.
+        let history = try copy?.file.confirmed.map(\.checked) ?? manifests(in: session)
         let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: history, in: session)
         // A damaged record is reported after the status.
         let recording = Result {

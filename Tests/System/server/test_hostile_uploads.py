@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A gateway that swaps, splits or replays what it carries gets no approval and no share."""
+
+import json
+
+import pytest
+from imported_keys import ETHEREUM, SECRET
+from invited_team import MEMBERS, Team, words_option
+
+LIMIT = "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "--wallet", "hot"
+
+
+@pytest.fixture
+def team(folder, stack):
+    return Team(folder, stack)
+
+
+@pytest.fixture
+def stranger(team, stack):
+    """The gateway's own server."""
+    return Team(team.folder / "stranger", stack)
+
+
+def shares_given(team):
+    return [path for path, _ in team.gateway.bodies if "inject" in path]
+
+
+def test_a_swapped_public_key_stops_the_ceremony_and_an_invitation_alone_makes_no_member(team):
+    team.join("alice", "bob")
+    team.words["carol"] = team.words["alice"]
+    assert 'Still waiting for "carol"' in team.start(*MEMBERS, code=1)
+    team.join("carol", "eve")
+    team.swap("member_key", "bob", team.content("member_key", "eve"))
+    assert 'the words of the key of "bob"' in team.start("bob", "alice", code=1)
+    team.show(None)
+    start = "ceremony", "start", "treasury", "--need", 2, "--machine", team.instance.machine_file
+    assert "there is no terminal" in team.run("root", *start, *MEMBERS, code=2)
+    assert team.call("root", "/enclave/info")[1]["state"] == "WaitingForBootInstruction"
+
+    # Another token can't hide a member's own key.
+    team.call("eve", "/uploads", {"kind": "member_key", "name": "bob", "content": team.content("member_key", "eve")})
+    words = team.start(*MEMBERS)
+    assert team.start(*MEMBERS) == words, "a repeat creates no second key"
+    assert "doesn't have your key" in team.approve(words, "eve", code=1)
+
+
+def test_members_who_are_shown_different_files_read_different_words_and_keep_nothing(team, stranger):
+    team.join(*MEMBERS)
+    words = team.start(*MEMBERS)
+    for name in MEMBERS:
+        stranger.call(name, "/uploads", {"kind": "member_key", "name": name, "content": team.content("member_key", name)})
+    stranger.words = team.words
+    assert stranger.start(*MEMBERS) != words
+    false = stranger.content("quorum_file", "treasury")
+
+    team.approve(words, "alice")
+    team.show_file(false)
+    assert "other words" in team.approve(words, "bob", code=1)
+    assert not team.file("bob").exists()
+    assert "don't have a verified quorum file" in team.run("bob", "unlock", code=2)
+    # Alice has her own copy, whatever the gateway shows, and wherever it leads her.
+    team.gateway.instance = stranger.instance
+    assert "none of the machines" in team.run("alice", "unlock", code=1)
+    assert not shares_given(team)
+
+
+def test_a_swapped_caller_or_wallet_does_not_get_into_the_rules(team, stranger):
+    stranger.create_key()
+    team.create_key()
+    join = "join", "treasury", "--invitation", "-", "--json", "--words", team.quorum_words("alice")
+    given = json.dumps(team.invitation("payouts"))
+    team.show_file(stranger.content("quorum_file", "treasury"))
+    assert "No --words option matches" in team.run("payouts", *join, given=given, code=1)
+    assert not team.file("payouts").exists()
+    team.show(None)
+    caller = json.loads(team.run("payouts", *join, given=given))["words"]
+    for name, key in ("hot", SECRET.hex()), ("other", "11" * 32):
+        team.run("payouts", "wallet", "import", f"{name}.wallet", "--key-file", "-", "--chain", "ethereum", given=key)
+    compared = words_option(caller, ETHEREUM.address)
+
+    team.swap("caller_key", "payouts", team.run("eve", "caller", "create", "payouts").splitlines()[0])
+    assert 'the words of the caller "payouts"' in team.run("alice", *LIMIT, *compared, code=1)
+    other, own = (json.loads(team.content("wallet", name)) for name in ("other", "hot"))
+    for content, finding in ((other, 'the address of the wallet "hot"'),
+                             (other | {"public_key": own["public_key"]}, "damaged wallet"),
+                             (other | {"public_key": None}, 'the words of the wallet "hot"')):
+        team.swap("wallet", "hot", json.dumps(content))
+        assert finding in team.run("alice", *LIMIT, *compared, code=1)
+    assert not (team.people["alice"].home / "rules.json").exists()
+
+    # Only the enclave can see that a sealed wallet is not the one with that ID.
+    team.swap("wallet", "hot", json.dumps(own | {"wallet": other["wallet"]}))
+    team.run("alice", *LIMIT, *compared)
+    proposed = team.run("alice", "rules", "propose", "--approve")
+    assert caller in proposed and ETHEREUM.address in proposed
+    proposal, = team.call("bob", "/proposals")[1]["proposals"]
+    assert "wallet_id" in team.run("bob", "inbox", "approve", proposal["proposal"], "--yes", code=1)
+
+
+def test_a_change_that_no_member_has_approved_is_never_shown_or_saved(team):
+    team.create_key().join("eve")
+    team.run("bob", "status", code=None)
+    before, eve = team.file("bob").read_text(), team.people["eve"].home
+    (eve / "own.quorum").write_text(before)
+    words = json.loads(team.run("eve", "ceremony", "members", "own.quorum", "--add", "eve.pub", "--json"))["words"]
+    team.run("eve", "approve", "own.quorum", "--words", words)
+    team.show_file((eve / "own.quorum").read_text())
+    assert "renclave approve" not in team.run("bob", "status", code=None)
+    assert "other words" in team.approve(words, "bob", code=1)
+    assert team.file("bob").read_text() == before
+
+    team.join("dave")
+    team.swap("member_key", "dave", team.content("member_key", "eve"))
+    assert 'the words of the key of "dave"' in team.run(
+        "alice", "ceremony", "members", "--add", "dave", "--words", team.words["dave"], "--yes", code=1)
+
+
+def test_a_replayed_file_brings_no_former_member_back(team):
+    team.create_key()
+    old, first = team.uploads(), team.quorum_words("alice")
+    words = team.replace_carol()
+    current = team.uploads()
+    team.show(old)
+    assert "doesn't have your key" in team.approve(words, "dave", code=1)
+    assert "other words" in team.approve(words, "bob", code=1)
+    team.show(None)
+    team.approve(words, "bob", "dave")
+    assert team.quorum_words("alice") == words
+
+    for replayed in old, current:
+        team.show(replayed)
+        assert team.quorum_words("alice") == words
+        assert "other words" in team.approve(first, "alice", code=1)
+        assert "No --words option matches" in team.run(
+            "payouts", "join", "treasury", "--invitation", "-", "--words", words,
+            given=json.dumps(team.invitation("payouts")), code=1)
+
+    # Carol's old file boots the server with the old members, and Alice gives that no share.
+    team.show(old)
+    team.instance.kill("enclave")
+    team.instance.forget()
+    team.instance.reboot()
+    team.run("carol", "unlock")
+    given = len(shares_given(team))
+    assert "let those who left back in" in team.run("alice", "unlock", code=1)
+    assert len(shares_given(team)) == given
+
+
+def test_a_damaged_share_from_the_gateway_is_replaced_at_the_next_drill(team):
+    team.create_key().approve(team.replace_carol(), "bob", "dave")
+    quorum = json.loads(team.file("dave").read_text())
+    first, second, _ = quorum["splits"][0]["encrypted_shares"]
+    first["encrypted_quorum_key_share"] = second["encrypted_quorum_key_share"]
+    team.show_file(quorum)
+    team.run("alice", "drill", code=1)
+    team.show(None)
+    assert "Your key opens your share" in team.run("alice", "drill")
+
+
+def test_a_signer_follows_no_release_that_its_members_have_not_approved(team):
+    team.create_key()
+    team.run("payouts", "join", "treasury", "--invitation", "-", "--words", team.quorum_words("alice"),
+             given=json.dumps(team.invitation("payouts")))
+    before = team.file("payouts").read_text()
+    team.instance.use_another_build()
+    team.instance.reboot(is_planned=True)
+    assert "renclave ceremony update" in team.run("alice", "status", code=None)
+    words = team.propose("alice", "update")
+    team.run("payouts", "wallet", "new", "hot.wallet", code=1)
+    team.run("payouts", "status", code=None)
+    assert team.file("payouts").read_text() == before
+
+    team.approve(words, "bob")
+    team.instance.reboot(is_planned=True)
+    uploads = team.uploads()
+    quorum = json.loads(team.file("bob").read_text())
+    del quorum["manifests"][-1]["manifestSetApprovals"][1:]
+    team.show_file(quorum)
+    team.run("payouts", "wallet", "new", "hot.wallet", code=1)
+    assert team.file("payouts").read_text() == before
+    team.show(uploads)
+    assert "Now following" in team.run("payouts", "wallet", "new", "hot.wallet")
+    team.show([])
+    team.run("payouts", "wallet", "new", "cold.wallet")

@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Uploads are limited, survive a restart, and come back after a loss. An interrupted step loses nothing."""
+
+import json
+import shutil
+
+import pytest
+from imported_keys import SECRET
+from instances import ROOT, Instance, ask, find_executables, wait_until
+from invited_team import MEMBERS, ROLES, Team
+
+
+@pytest.fixture
+def team(folder, stack):
+    return Team(folder, stack)
+
+
+def upload(team, sender, kind, name, content="{}"):
+    return team.call(sender, "/uploads", {"kind": kind, "name": name, "content": content})
+
+
+def test_uploads_are_limited_in_size_and_number_and_a_caller_can_push_out_nothing_of_the_members(team):
+    upload(team, "alice", "quorum_file", "treasury")
+    upload(team, "alice", "wallet", "alices")
+    for kind, size in ("wallet", 2048), ("quorum_file", 262_144):
+        assert upload(team, "bob", kind, "large", "x" * (size + 1))[1]["reason"] == "out_of_range"
+    for kind in "quorum_file", "member_key":
+        assert upload(team, "payouts", kind, "treasury")[1]["reason"] == "wrong_role"
+    for number in range(70):
+        upload(team, "payouts", "wallet", f"w{number}", "x" * 2048)
+    assert [each["name"] for each in team.uploads()] == ["treasury", "alices", *(f"w{n}" for n in range(54, 70))]
+    for sender in MEMBERS:
+        for name in "one", "two", "three":
+            upload(team, sender, "quorum_file", name, "x" * 262_144)
+    assert sum(len(each["content"]) for each in team.uploads() if each["kind"] == "quorum_file") <= 2**20
+
+    for name, kinds in ("prometheus", {"quorum_file"}), ("payouts", {"quorum_file", "wallet"}):
+        seen = team.call(name, "/uploads")[1]
+        assert ({each["kind"] for each in seen["uploads"]}, seen["invited"]) == (kinds, [])
+        assert "alices" not in json.dumps(seen)
+
+
+def test_keys_and_wallets_disappear_with_their_token_but_a_quorum_file_stays(team):
+    for kind in "member_key", "quorum_file":
+        upload(team, "carol", kind, "carol")
+    team.admit(*ROLES.keys() - {"carol"})
+    wait_until("the token is revoked", lambda: [each["kind"] for each in team.uploads()] == ["quorum_file"])
+
+
+def test_a_gateway_lists_the_uploads_of_its_peers(folder, stack):
+    first = stack.enter_context(Instance("first", folder, find_executables()).running())
+    second = stack.enter_context(Instance("second", folder, find_executables(), {"PEERS": first.url}).running())
+    ask(first.port, "POST", "/uploads", json.dumps({"kind": "wallet", "name": "hot", "content": "{}"}))
+    assert [each["name"] for each in json.loads(ask(second.port, "GET", "/uploads")[2])["uploads"]] == ["hot"]
+
+
+def test_a_step_that_the_gateway_missed_is_completed_by_the_printed_hint(team):
+    team.gateway.refusals["/uploads"] = 503, "unavailable"
+    assert "run: renclave join treasury" in team.run(
+        "alice", "join", "treasury", "--invitation", "-", "--no-passphrase", given=json.dumps(team.invitation("alice")))
+    del team.gateway.refusals["/uploads"]
+    team.join(*MEMBERS)
+    words = team.start(*MEMBERS)
+
+    def fail_after_first_call(answer):
+        team.gateway.refusals["/uploads"] = 503, "unavailable"
+        return answer
+
+    team.gateway.changes["/uploads"] = fail_after_first_call
+    assert "run: renclave status" in team.approve(words, "alice", code=1)
+    team.gateway.refusals.clear()
+    team.show(None)
+    assert "for bob, carol to approve" in team.run("alice", "status", code=None)
+    assert "The key is approved" in team.approve(words, "bob", "bob")
+
+    team.run("alice", "unlock")
+    assert "Waiting  for bob, carol to unlock" in team.run("alice", "status", code=None)
+    assert "renclave approve" in team.run("carol", "status", code=None)
+    team.run("bob", "unlock")
+    team.run("payouts", "join", "treasury", "--invitation", "-", "--words", words,
+             given=json.dumps(team.invitation("payouts")))
+    team.gateway.refusals["/uploads"] = 503, "unavailable"
+    assert "run: renclave wallet upload hot.wallet" in team.run(
+        "payouts", "wallet", "import", "hot.wallet", "--key-file", "-", "--chain", "tron", given=SECRET.hex())
+    team.gateway.refusals.clear()
+    team.run("payouts", "wallet", "upload", "hot.wallet")
+    address = json.loads((team.people["payouts"].home / "hot.wallet").read_text())["address"]
+    caller = json.loads(team.run("payouts", "join", "treasury", "--json"))["words"]
+    hint = team.run("alice", "status", code=None).split("first rules:\n")[1].splitlines()[0]
+    team.run("alice", *hint.split()[1:], "--words", address, "--words", caller)
+
+
+def test_a_change_survives_a_restart_and_the_loss_of_the_gateways_disk(team):
+    team.create_key()
+    words, before = team.replace_carol(), team.uploads()
+    team.instance.restart("gateway")
+    assert team.uploads() == before
+    team.instance.stop("gateway")
+    for file in team.folder.glob("audit.jsonl.uploads*"):
+        file.unlink()
+    team.instance.start("gateway")
+    team.instance.wait()
+    assert "for bob, dave to approve" in team.run("alice", "status", code=None)
+    team.approve(words, "dave", "bob")
+    assert {team.quorum_words(name) for name in ("alice", "bob", "dave")} == {words}
+    assert "renclave drill" in team.run("dave", "status", code=None)
+
+
+def test_members_who_approve_without_seeing_each_other_are_told_how_to_finish(team):
+    team.create_key()
+    words = team.replace_carol()
+    team.show(team.uploads())
+    team.approve(words, "bob", "dave")
+    team.show(None)
+    assert "Finish the change of members:\n             renclave approve" in team.run("alice", "status", code=None)
+    assert "The change is approved" in team.approve(words, "alice")
+
+
+def test_a_withdrawn_proposal_leaves_the_others_inboxes(team):
+    team.create_key().replace_carol()
+    assert "renclave approve" in team.run("bob", "inbox")
+    team.run("alice", "ceremony", "forget", "--yes")
+    assert "renclave approve" not in team.run("bob", "inbox")
+
+
+def test_the_files_of_format_22_open(team):
+    samples = ROOT / "Tests/Vectors/files/22"
+    team.instance.stop("gateway")
+    for ending in "uploads", "uploads.copy":
+        shutil.copy(samples / "audit.jsonl.uploads", team.folder / f"audit.jsonl.{ending}")
+    team.instance.start("gateway")
+    team.instance.wait()
+    assert {each["kind"] for each in team.uploads()} == {"member_key", "caller_key", "wallet", "quorum_file"}
+    team.run("payouts", "join", "treasury", "--invitation", "-", "--words", (samples / "words").read_text(),
+             given=json.dumps(team.invitation("payouts")))
+    team.run("payouts", "wallet", "upload", samples / "hot.wallet")
