@@ -135,6 +135,10 @@ def use_inbox(company: Watched, dora: KeyHolder) -> None:
     company.call("/inbox/copy", EXCHANGES["POST /inbox/copies"]["request"]["requests"][0])
     company.call("/passkeys", PasskeyHolder("fay").entry)
     company.call("/passkeys")
+    caller = json.dumps({"public_key": "02" + "5e" * 32})
+    company.call("/uploads", {"kind": "caller_key", "name": "refunds", "content": caller})
+    EXCHANGES.pop("GET /uploads", None)
+    company.call("/uploads")
 
 
 def read_the_state(company: Watched) -> None:
