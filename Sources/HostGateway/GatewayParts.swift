@@ -140,9 +140,9 @@ extension GatewayParts {
     /// One for each port.
     func listeners() -> [Listener] {
         let context = context(for: RouteTable(routeGroups.flatMap(\.routes)))
-        let scheme = settings.lock.tls == nil ? "http" : "https"
         return settings.ports.map { port in
-            Listener(
+            let scheme = settings.lock.tls == nil && port != settings.lock.browser?.port ? "http" : "https"
+            return Listener(
                 address: settings.address, port: port, url: "\(scheme)://\(settings.shownAddress):\(port)",
                 gateway: context, eventLoopGroup: eventLoopGroup)
         }

@@ -38,7 +38,10 @@ package struct GatewaySettings: Sendable {
     ///
     /// - Throws: ``SettingsError`` for the first invalid one.
     package init(from reader: SettingsReader) throws(SettingsError) {
-        ports = try reader.value(Self.port, default: [3000])
+        let listed = try reader.value(Self.port, default: [3000])
+        lock = try LockSettings(from: reader)
+        let forBrowsers = lock.browser.map { [$0.port] } ?? []
+        ports = listed + forBrowsers.filter { !listed.contains($0) }
         address = try reader.value(Self.address, default: "127.0.0.1")
         allowedNames = try reader.value(Self.allowedNames, default: [])
         socket = try reader.value(EnclaveAddress.ofGateway, default: .standard)
@@ -55,7 +58,6 @@ package struct GatewaySettings: Sendable {
         inFlightLimit = try reader.value(Self.inFlightLimit, default: 512)
         queueLimit = try reader.value(Self.queueLimit, default: 512)
         drainTime = .milliseconds(try reader.value(Self.drainTime, default: 0))
-        lock = try LockSettings(from: reader)
         webhook = try WebhookSettings(from: reader)
         console = try ConsoleSettings(from: reader)
         network = try NetworkSettings.targets(from: reader)

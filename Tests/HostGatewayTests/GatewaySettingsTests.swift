@@ -103,7 +103,7 @@ struct GatewaySettingsTests {
             LogLevelSetting.rustLog.name, LogFormat.setting.name, NetworkSettings.interface.name,
             NetworkSettings.guest.name, NetworkSettings.gateway.name, NetworkSettings.nameServers.name,
             NetworkSettings.testAddress.name, NetworkSettings.testHostName.name, NetworkSettings.testPage.name,
-            LockSettings.copyQuota.name,
+            LockSettings.copyQuota.name, LockSettings.browserPort.name, LockSettings.browserFile.name,
         ]
         #expect(names.isSubset(of: SettingNames.all))
         #expect(

@@ -10,6 +10,8 @@ package enum SettingNames {
         "AUDIT_COPY_QUOTA_MB",
         "AUDIT_FILE",
         "AUTO_UNLOCK",
+        "BROWSER_PORT",
+        "BROWSER_TLS_FILE",
         "CONSOLE_URL",
         "DEV_ATTESTATION_ROOT_FILE",
         "DRAIN_MS",

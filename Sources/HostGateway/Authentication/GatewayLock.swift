@@ -39,6 +39,7 @@ final class GatewayLock: ServiceLifecycle.Service {
     private let logger: Logger
     private let tokens = Mutex<(bytes: [UInt8], read: Tokens)?>(nil)
     private let tls = Mutex<(files: TLSFiles, context: NIOSSLContext)?>(nil)
+    private let browserTLS = Mutex<(files: TLSFiles, context: NIOSSLContext)?>(nil)
     private let limits = Mutex<[Client: RateLimit]>([:])
 
     init(_ settings: LockSettings, logger: Logger) throws(FileProblem) {
@@ -46,11 +47,14 @@ final class GatewayLock: ServiceLifecycle.Service {
         self.logger = logger
         try readTokens()
         try readTLS()
+        try readBrowserTLS()
         _ = try PeerCredentials(settings)
     }
 
     /// For a new connection; nil without TLS.
-    var tlsContext: NIOSSLContext? { tls.withLock { $0?.context } }
+    func tlsContext(on port: UInt16) -> NIOSSLContext? {
+        port == settings.browser?.port ? browserTLS.withLock { $0?.context } : tls.withLock { $0?.context }
+    }
 
     /// In milliseconds since 1970; nil without TLS.
     var certificateEnd: Int64? { tls.withLock { $0?.files }?.certificateEnd }
@@ -125,6 +129,15 @@ final class GatewayLock: ServiceLifecycle.Service {
         logger.info("read the certificate")
     }
 
+    private func readBrowserTLS() throws(FileProblem) {
+        guard let files = try TLSFiles(forBrowsers: settings), browserTLS.withLock({ $0?.files }) != files else {
+            return
+        }
+        let context = try files.server()
+        browserTLS.withLock { $0 = (files, context) }
+        logger.info("read the certificate for browsers")
+    }
+
     /// Looks at the files twice a second. What cannot be read stays as it was.
     func run() async {
         await cancelWhenGracefulShutdown { [self] in
@@ -133,6 +146,7 @@ final class GatewayLock: ServiceLifecycle.Service {
                 var problems: [String] = []
                 do { try readTokens() } catch { problems.append("\(error)") }
                 do { try readTLS() } catch { problems.append("\(error)") }
+                do { try readBrowserTLS() } catch { problems.append("\(error)") }
                 for problem in problems where !reported.contains(problem) { logger.error("\(problem)") }
                 reported = problems
                 let now = Self.now

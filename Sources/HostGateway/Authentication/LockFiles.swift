@@ -75,21 +75,31 @@ struct Tokens: Sendable {
 private struct IdentityFiles: Equatable, Sendable {
     let certificate: [UInt8]
     private let key: [UInt8]
-    private let isForPeers: Bool
+    private let use: Use
 
-    private static func settings(isForPeers: Bool) -> (certificate: Setting<String>, key: Setting<String>) {
-        isForPeers ? (LockSettings.peerCertificate, LockSettings.peerKey) : (LockSettings.certificate, LockSettings.key)
+    enum Use {
+        case clients
+        case browsers
+        case peers
     }
 
-    init(_ paths: (certificate: String, key: String), isForPeers: Bool) throws(FileProblem) {
-        let settings = Self.settings(isForPeers: isForPeers)
+    private static func settings(for use: Use) -> (certificate: Setting<String>, key: Setting<String>) {
+        switch use {
+        case .clients: (LockSettings.certificate, LockSettings.key)
+        case .browsers: (LockSettings.browserFile, LockSettings.browserFile)
+        case .peers: (LockSettings.peerCertificate, LockSettings.peerKey)
+        }
+    }
+
+    init(_ paths: (certificate: String, key: String), for use: Use) throws(FileProblem) {
+        let settings = Self.settings(for: use)
         certificate = try settings.certificate.read(paths.certificate)
         key = try settings.key.read(paths.key)
-        self.isForPeers = isForPeers
+        self.use = use
     }
 
     func identity() throws(FileProblem) -> ([NIOSSLCertificateSource], NIOSSLPrivateKeySource) {
-        let settings = Self.settings(isForPeers: isForPeers)
+        let settings = Self.settings(for: use)
         guard !key.isEmpty, let key = try? NIOSSLPrivateKey(bytes: key, format: .pem) else {
             throw FileProblem(settings.key, "has no private key in PEM without a passphrase")
         }
@@ -99,7 +109,7 @@ private struct IdentityFiles: Equatable, Sendable {
     /// Creates the context of a configuration with this identity, which shows whether key and certificate fit.
     func context(_ configuration: TLSConfiguration) throws(FileProblem) -> NIOSSLContext {
         guard let context = try? NIOSSLContext(configuration: configuration) else {
-            let settings = Self.settings(isForPeers: isForPeers)
+            let settings = Self.settings(for: use)
             throw FileProblem(settings.key, "is not the key of the first certificate in \(settings.certificate.name)")
         }
         return context
@@ -114,7 +124,14 @@ struct TLSFiles: Equatable, Sendable {
     /// nil without TLS.
     init?(_ settings: LockSettings) throws(FileProblem) {
         guard let paths = settings.tls else { return nil }
-        own = try IdentityFiles(paths, isForPeers: false)
+        own = try IdentityFiles(paths, for: .clients)
+        clientAuthorities = try settings.clientAuthorityFile.map(LockSettings.clientAuthority.read)
+    }
+
+    /// nil without a port for browsers.
+    init?(forBrowsers settings: LockSettings) throws(FileProblem) {
+        guard let path = settings.browser?.file else { return nil }
+        own = try IdentityFiles((path, path), for: .browsers)
         clientAuthorities = try settings.clientAuthorityFile.map(LockSettings.clientAuthority.read)
     }
 
@@ -156,7 +173,7 @@ extension PeerCredentials {
                 try LockSettings.peerAuthority.certificates(LockSettings.peerAuthority.read(path)))
         }
         guard let paths = settings.peerIdentity ?? settings.tls else { return }
-        let files = try IdentityFiles(paths, isForPeers: settings.peerIdentity != nil)
+        let files = try IdentityFiles(paths, for: settings.peerIdentity == nil ? .clients : .peers)
         let (chain, key) = try files.identity()
         // A server's configuration, because that of a client would read all of the system's authorities.
         var trial = TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: key)

@@ -7,6 +7,8 @@ package import Settings
 package struct LockSettings: Sendable {
     let tokensFile: String?
     let tls: (certificate: String, key: String)?
+    /// A further port, with a certificate that browsers trust.
+    let browser: (port: UInt16, file: String)?
     let clientAuthorityFile: String?
     let peerTokenFile: String?
     let peerAuthorityFile: String?
@@ -22,6 +24,8 @@ package struct LockSettings: Sendable {
         let (certificate, key) = (try reader.optionalValue(Self.certificate), try reader.optionalValue(Self.key))
         // A missing file is reported when the others are read.
         tls = certificate ?? key ?? clientAuthorityFile == nil ? nil : (certificate ?? "", key ?? "")
+        let (port, file) = (try reader.optionalValue(Self.browserPort), try reader.optionalValue(Self.browserFile))
+        browser = port == nil && file == nil ? nil : (port ?? 3443, file ?? "")
         peerTokenFile = try reader.optionalValue(Self.peerToken)
         peerAuthorityFile = try reader.optionalValue(Self.peerAuthority)
         let peerCertificate = try reader.optionalValue(Self.peerCertificate)
@@ -47,6 +51,14 @@ package struct LockSettings: Sendable {
     /// `TLS_CLIENT_CA_FILE`.
     package static let clientAuthority = file(
         "TLS_CLIENT_CA_FILE", "Authorities in PEM; every client needs a certificate from one")
+    /// `BROWSER_TLS_FILE`.
+    package static let browserFile = file(
+        "BROWSER_TLS_FILE", "A certificate chain and its key in one PEM file, for HTTPS on BROWSER_PORT")
+    /// `BROWSER_PORT`.
+    package static let browserPort = Setting<UInt16>(
+        name: "BROWSER_PORT", summary: "A further port, which has the certificate in BROWSER_TLS_FILE",
+        allowed: "a port from 1 to 65535", defaultText: "3443",
+        parse: { SettingText.unsigned($0, in: 1...65_535).map { (port: Int) in UInt16(port) } })
     /// `PEER_TOKEN_FILE`.
     package static let peerToken = file("PEER_TOKEN_FILE", "The token that this gateway sends to PEERS")
     /// `PEER_CA_FILE`.

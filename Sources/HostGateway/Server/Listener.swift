@@ -67,7 +67,7 @@ struct Listener: Service {
         connection.closeFuture.whenComplete { [connections = gateway.connections] _ in connections.leave() }
         let conversation = HTTPConversation(gateway: gateway, on: connection.eventLoop, place: place)
         let pipeline = connection.pipeline.syncOperations
-        if let tls = gateway.lock?.tlsContext { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
+        if let tls = gateway.lock?.tlsContext(on: port) { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
         try pipeline.addHandler(RequestReader(conversation: conversation, budget: gateway.bodyBudget))
         try pipeline.addHandler(conversation)
     }

@@ -97,6 +97,12 @@ struct HostFlags: ParsableCommand {
     @Option(help: ArgumentHelp(LockSettings.key.help, valueName: "file"))
     var tlsKeyFile: String?
 
+    @Option(help: ArgumentHelp(LockSettings.browserPort.help, valueName: "port"))
+    var browserPort: String?
+
+    @Option(help: ArgumentHelp(LockSettings.browserFile.help, valueName: "file"))
+    var browserTlsFile: String?
+
     @Option(help: ArgumentHelp(WebhookSettings.url.help, valueName: "url"))
     var webhookUrl: String?
 
@@ -171,6 +177,8 @@ struct HostFlags: ParsableCommand {
             LockSettings.certificate.name: tlsCertFile,
             LockSettings.clientAuthority.name: tlsClientCaFile,
             LockSettings.key.name: tlsKeyFile,
+            LockSettings.browserPort.name: browserPort,
+            LockSettings.browserFile.name: browserTlsFile,
             WebhookSettings.url.name: webhookUrl,
             WebhookSettings.secret.name: webhookSecretFile,
             WebhookSettings.format.name: webhookFormat,

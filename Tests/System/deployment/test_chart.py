@@ -154,7 +154,8 @@ def test_values_give_every_setting_that_a_pod_can_use():
     release = Release(render(SETS["audit log and webhook"] | SETS["private root"] | SETS["production"]))
     given = {*release.settings, *Release(render(SERVER)).settings, *(one["name"] for one in release.gateway["env"]),
              *VALUES.schema["properties"]["settings"]["propertyNames"]["enum"]}
-    of_tls = {"TLS_CERT_FILE", "TLS_KEY_FILE", "TLS_CLIENT_CA_FILE", "PEER_CA_FILE", "PEER_CERT_FILE", "PEER_KEY_FILE"}
+    of_tls = {"TLS_CERT_FILE", "TLS_KEY_FILE", "TLS_CLIENT_CA_FILE", "PEER_CA_FILE", "PEER_CERT_FILE", "PEER_KEY_FILE",
+              "BROWSER_PORT", "BROWSER_TLS_FILE"}
     of_start_script = {"MACHINE_IDENTITY_FILE", "STATE_DIRECTORY"}
     assert SETTINGS - given == of_tls | of_start_script | {"ENCLAVE_USER", "RUST_LOG"}
 
