@@ -38,7 +38,7 @@ expected_files() {
     printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/{make-{users,token},rotate-log}
     printf '755 %s\n' "$1"/lib/renclave/wait-for-{clock,identity}
     printf '644 %s\n' "$1"/{lib/renclave/enclave-server.conf,share/renclave/renclave-server.policy.json}
-    printf "644 $2/%s\n" renclave-{clock,identity,rotate}.service renclave-rotate.timer
+    printf "644 $2/%s\n" renclave-{certificate,clock,identity,rotate}.service renclave-{certificate,rotate}.timer
     printf "644 $1/share/man/man1/%s.1\n" "${programs[@]}"
     printf "644 $2/%s\n" renclave-{enclave,host,network,signer@}.service nftables.service.d/renclave.conf
     printf "644 $1/share/doc/renclave/%s\n" "${documents[@]}" examples/{nitro,private-root,production,renclave}.conf
@@ -123,7 +123,8 @@ test_units() {
 test_server_units() {
     local units=$folder/server name
     mkdir -p "$units/renclave-enclave.service.d"
-    for name in renclave-{enclave,clock,identity,rotate}.service renclave-rotate.timer enclave-server.conf; do
+    for name in renclave-{enclave,certificate,clock,identity,rotate}.service renclave-{certificate,rotate}.timer \
+        enclave-server.conf; do
         sed "s,/usr/bin/,$folder/bin/,; s,/usr/lib/renclave/,$PWD/packaging/systemd/," "packaging/systemd/$name" \
             >"$units/$name"
     done

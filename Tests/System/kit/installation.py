@@ -35,6 +35,7 @@ start() {{
     }} 9>>/run/$1 &
 }}
 [[ $* != "restart renclave-enclave" ]] || {{ "$0" stop; set -- start; }}
+[[ $* != *.timer ]] || exit 0
 case $1 in
     is-active) [[ -e /run/trial ]] || runs "${{2%.service}}" ;;
     stop) rm -f /run/trial; stop renclave-host; stop renclave-enclave ;;

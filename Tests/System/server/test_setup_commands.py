@@ -40,7 +40,7 @@ def one(install):
 def test_init_gives_a_server_with_tls_tokens_and_private_invitations(one):
     shown = one.init("--no-tpm --auto-unlock --member a b c d e f g h i j --caller payouts")
     assert "Root on any approved machine can take the key alone" in shown and "or a backup has the key" in shown
-    assert "ceremony start treasury --need 6 --machine one.machine a.pub b.pub" in shown
+    assert "ceremony start treasury --need 6 --machine one.machine\n" in shown
     member, program = one.invitation("a"), one.invitation("payouts")
     assert one.information()["attestation"] == "server"
     assert [one.get(path, member)[0] for path in ("/info", "/metrics", "/readyz")] == [200, 403, 503]

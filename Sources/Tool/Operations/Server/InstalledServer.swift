@@ -4,12 +4,13 @@
 package import Contract
 package import GatewayAPI
 import GatewayAccess
+import Glibc
 import Members
 import Primitives
 package import Quorum
 package import Session
 import TAPNetwork
-import TextFormats
+package import TextFormats
 
 /// This machine's server after `renclave server init`, and what root can change about it.
 package struct InstalledServer {
@@ -18,7 +19,7 @@ package struct InstalledServer {
     private let card: PeerCard
 
     package init(in session: any ToolSession) throws(CommandFailure) {
-        try ServerFiles.lock()
+        try ServerFiles.lock(in: session)
         self.session = session
         units = try ServerUnits(in: session)
         card = try Self.card(in: session)
@@ -32,7 +33,8 @@ package struct InstalledServer {
     }
 
     static func tokens(in session: any ToolSession) throws(CommandFailure) -> TokenList {
-        TokenList(try MemberFiles.read(ServerFiles.tokens, "file of tokens", in: session))
+        if let containers = ServerContainers(in: session) { return TokenList(try containers.readTokens()) }
+        return TokenList(try MemberFiles.read(ServerFiles.tokens, "file of tokens", in: session))
     }
 
     // MARK: Invitations
@@ -47,7 +49,7 @@ package struct InstalledServer {
         var change = try ServerChange(in: session)
         let text = try card.invitation(for: name, as: role, in: &tokens)
         try change.handOut(text, as: "\(name).invitation", isSecret: true, replacing: renewing)
-        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
+        try change.write(tokens)
         try change.publish()
         return role
     }
@@ -69,8 +71,8 @@ package struct InstalledServer {
         let isNewConsole = settings["CONSOLE_URL"] != console.text
         settings["CONSOLE_URL"] = console.text
         var change = try ServerChange(in: session)
-        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
-        try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
+        try change.write(tokens)
+        try change.write(settings)
         try change.publish()
         if isNewConsole { try await units.restartGateway() }
         return token
@@ -92,7 +94,7 @@ package struct InstalledServer {
         guard tokens.has(name) else { throw Self.noToken(name) }
         tokens.revoke(name)
         var change = try ServerChange(in: session)
-        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
+        try change.write(tokens)
         try change.publish()
     }
 
@@ -121,8 +123,8 @@ package struct InstalledServer {
         let certificates = peers.map(\.certificate).joined(separator: "\n")
         var change = try ServerChange(in: session)
         try change.write(certificates, to: ServerFiles.peerCertificates, for: .everyone)
-        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
-        try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
+        try change.write(tokens)
+        try change.write(settings)
         try change.publish()
         try await units.restartGateway()
         return peers.map(\.name)
@@ -141,6 +143,45 @@ package struct InstalledServer {
         throw .failed(
             "The quorum file has no approved machine \(stranger.quoted). Nothing was changed.",
             hint: "Use the file that members approved after: renclave ceremony machines FILE --add \(stranger).machine")
+    }
+
+    // MARK: The certificate for browsers
+
+    /// Gives the gateway a copy of the operator's certificate. It restarts only if its port or host names change.
+    ///
+    /// - Parameter source: nil reads the files of the earlier call again.
+    /// - Returns: where browsers call the gateway, and when the certificate expires.
+    package func setBrowserCertificate(from source: CertificateSource?) async throws -> (url: String, end: Moment) {
+        guard let source = try source ?? CertificateSource.stored(in: session) else {
+            throw CommandFailure.misuse(
+                "This gateway has no certificate for browsers yet.", hint: "Add --certificate and --certificate-key.")
+        }
+        let certificate = try BrowserCertificate(source, preferring: card.address.gateway.host, in: session)
+        let before = try UnitSettings(ServerFiles.settings, in: session)
+        var (change, settings) = (try ServerChange(in: session), before)
+        try certificate.write(to: &change, &settings, at: card.address)
+        let needsRestart = ["BROWSER_PORT", "HOST_ALLOWED_NAMES"].contains { settings[$0] != before[$0] }
+        if needsRestart { try change.write(settings) }
+        try change.publish()
+        if needsRestart {
+            try units.followRenewals()
+            try await units.restartGateway()
+        }
+        return (certificate.url, certificate.end)
+    }
+
+    /// Closes the port for browsers, and erases the gateway's copy of the key.
+    package func removeBrowserCertificate() async throws {
+        var settings = try UnitSettings(ServerFiles.settings, in: session)
+        settings["BROWSER_PORT"] = nil
+        settings["BROWSER_TLS_FILE"] = nil
+        settings["HOST_ALLOWED_NAMES"] = card.address.name
+        var change = try ServerChange(in: session)
+        try change.write(settings)
+        try change.publish()
+        // The paths are copied for the calls.
+        for path in [ServerFiles.certificateSource, ServerFiles.browserCertificate] { unsafe unlink(path) }
+        try await units.restartGateway()
     }
 
     // MARK: The webhook
@@ -167,7 +208,7 @@ package struct InstalledServer {
         settings["WEBHOOK_FORMAT"] = url == nil ? nil : format.rawValue
         if let console { settings["CONSOLE_URL"] = console.text }
         settings["WEBHOOK_SECRET_FILE"] = url == nil ? nil : ServerFiles.webhookSecret
-        try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
+        try change.write(settings)
         try change.publish()
         try await units.restartGateway()
         return settings["CONSOLE_URL"]

@@ -54,25 +54,4 @@ package struct ServerAddress: Sendable {
         if gateway.isLoopback { return local.host }
         return gateway.host.contains(":") ? "::" : "0.0.0.0"
     }
-
-    /// Creates a certificate for this host and for loopback, and its key, both in PEM. It signs itself and can sign no
-    /// other, so a client that trusts it trusts only this gateway.
-    func newCertificate(for machine: String) throws(CommandFailure) -> (certificate: String, key: String) {
-        let names = "\(name == nil ? "IP" : "DNS"):\(gateway.host),DNS:localhost,IP:127.0.0.1"
-        let program = SystemProgram(
-            "openssl", "req", "-x509", "-config", "/dev/null", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-            "-noenc", "-keyout", "-", "-days", "3650", "-subj", "/O=renclave/OU=\(machine)",
-            "-addext", "subjectAltName=\(names)", "-addext", "basicConstraints=critical,CA:FALSE",
-            "-addext", "extendedKeyUsage=serverAuth,clientAuth")
-        let text: String
-        do {
-            text = String(decoding: try program.run(), as: UTF8.self)
-        } catch {
-            throw error.explained(hint: "Nothing was changed. The gateway's certificate needs OpenSSL 3.")
-        }
-        guard let start = text.firstRange(of: "-----BEGIN CERTIFICATE-----")?.lowerBound else {
-            throw .failed("openssl wrote no certificate. Nothing was changed.")
-        }
-        return (String(text[start...]), String(text[..<start]))
-    }
 }

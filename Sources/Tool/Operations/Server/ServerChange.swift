@@ -14,19 +14,36 @@ struct ServerChange {
         case gateway
     }
 
+    private let isContainer: Bool
     private let gatewayUser: UInt32
     /// The user who called sudo.
     private let administrator: UInt32
     private var staged: [StagedFile] = []
 
     init(in session: any ToolSession) throws(CommandFailure) {
+        let containers = ServerContainers(in: session)
+        isContainer = containers != nil
+        gatewayUser = if let containers { try containers.gatewayUser() } else { try Self.userOfUnit(in: session) }
+        administrator = session.environment("SUDO_UID").flatMap { UInt32($0) } ?? geteuid()
+    }
+
+    private static func userOfUnit(in session: any ToolSession) throws(CommandFailure) -> UInt32 {
         let users = try UnitSettings(ServerFiles.users, in: session)
         guard let user = users["ENCLAVE_ALLOWED_UIDS"].flatMap({ UInt32($0) }) else {
             throw .failed(
                 "\(ServerFiles.users) does not name the gateway's user.", hint: "Install renclave-server again.")
         }
-        gatewayUser = user
-        administrator = session.environment("SUDO_UID").flatMap { UInt32($0) } ?? geteuid()
+        return user
+    }
+
+    /// In a container, no systemd reads the settings on the gateway's behalf.
+    mutating func write(_ settings: UnitSettings) throws(CommandFailure) {
+        try write(settings.text, to: ServerFiles.settings, for: isContainer ? .gateway : .noOne)
+    }
+
+    /// In a container, `renclave token create` appends to the file as the gateway's user.
+    mutating func write(_ tokens: TokenList) throws(CommandFailure) {
+        try write(tokens.text, to: ServerFiles.tokens, for: isContainer ? .gateway : .everyone)
     }
 
     mutating func write(_ text: String, to path: String, for reader: Reader) throws(CommandFailure) {

@@ -25,6 +25,8 @@ package enum ServerFiles {
     static let users = "/etc/renclave/uids.conf"
     static let operatorToken = GatewayCredentials.installedFile
     static let peerCard = "/etc/renclave/peer"
+    /// The paths of the operator's own certificate and key, one on each line.
+    static let certificateSource = "/etc/renclave/certificate-source"
     static let dropIn = "/etc/systemd/system/renclave-enclave.service.d/server.conf"
 
     /// The gateway cannot read `/etc/renclave`.
@@ -32,6 +34,7 @@ package enum ServerFiles {
     static let tokens = "\(gatewayDirectory)/tokens"
     static let certificate = "\(gatewayDirectory)/tls.crt"
     static let certificateKey = "\(gatewayDirectory)/tls.key"
+    static let browserCertificate = "\(gatewayDirectory)/browser.pem"
     static let peerToken = "\(gatewayDirectory)/peer.token"
     static let peerCertificates = "\(gatewayDirectory)/peers.crt"
 
@@ -42,11 +45,12 @@ package enum ServerFiles {
     }
 
     /// Waits until no other command changes the installation. The lock ends with the process.
-    static func lock() throws(CommandFailure) {
+    static func lock(in session: any ToolSession) throws(CommandFailure) {
         guard geteuid() == 0 else {
             throw .failed("Only root can change this machine's services.", hint: "Run the command with sudo.")
         }
-        guard MemberFiles.exists(users), MemberFiles.exists(shippedDropIn) else {
+        let hasUnits = MemberFiles.exists(users) && MemberFiles.exists(shippedDropIn)
+        guard hasUnits || ServerInstallation(in: session).isContainer else {
             throw .failed(
                 "The services of renclave are not installed beside this tool.",
                 hint: "Install the package renclave-server of the same release, or run: sudo make install")

@@ -25,35 +25,63 @@ package struct ServerSetup {
     private let name: String
     private let identity: Identity
     private let session: any ToolSession
+    private let containers: ServerContainers?
     package var usesTPM = true
     package var unlocksItself = false
     package var mayStopEnclave = false
     package var renewsCertificate = false
     /// nil for the present address, or else the host name.
     package var address: ServerAddress?
+    /// nil keeps the present certificate for browsers, if there is one.
+    package var certificateSource: CertificateSource?
     package var invited: [(name: String, role: Role)] = []
 
     package init(name: String, identity: Identity, in session: any ToolSession) {
         self.name = name
         self.identity = identity
         self.session = session
+        containers = ServerContainers(in: session)
+    }
+
+    /// What the administrator must know afterwards.
+    package struct Outcome {
+        package let machine: Machine
+        package let gateway: GatewayAddress
+        /// The gateway's URL for browsers; nil without a certificate for them.
+        package let browserURL: String?
     }
 
     /// Writes all files, and returns when the server's enclave responds. Until it stops the services, a failure changes
-    /// nothing.
-    package func run() async throws -> (machine: Machine, address: GatewayAddress) {
-        try ServerFiles.lock()
+    /// nothing. An enclave in a container has created its own identity, and keeps running.
+    package func run() async throws -> Outcome {
+        try ServerFiles.lock(in: session)
         let units = try ServerUnits(in: session)
         let earlier = try earlierCard()
-        if !mayStopEnclave { try await units.requireNoKey() }
+        if let containers {
+            try await containers.requireEnclave(unlocksItself: unlocksItself)
+        } else if !mayStopEnclave {
+            try await units.requireNoKey()
+        }
         try ServerFiles.makeDirectory(ServerFiles.gatewayDirectory)
         var change = try ServerChange(in: session)
         let card = try writeCard(after: earlier, to: &change)
         try writeTokens(of: card, to: &change)
-        try writeSettings(for: card.address, to: &change)
-        // The identity is the last file, so a first setup that was interrupted can be repeated.
+        let browserURL = try writeSettings(for: card.address, to: &change)
+        // These two are the last files, so a first setup that was interrupted can be repeated.
+        if containers != nil { try change.write(card.text, to: ServerFiles.peerCard, for: .everyone) }
         let machine = try writeIdentity(to: &change)
 
+        if containers == nil { try install(change, for: units) } else { try change.publish() }
+        if let earlier, earlier.certificate != card.certificate || earlier.address.gateway != card.address.gateway {
+            session.reporter.remark(
+                "Note: Address or certificate have changed. Peers need the new \(name).peer, and everyone else a new "
+                    + "invitation: sudo renclave server invite NAME --renew")
+        }
+        if containers == nil { try await units.start() } else { try await units.restartGateway() }
+        return Outcome(machine: machine, gateway: card.address.gateway, browserURL: browserURL)
+    }
+
+    private func install(_ change: ServerChange, for units: ServerUnits) throws(CommandFailure) {
         try units.stop()
         if identity != .kept { _ = try ServerState.erase(in: ServerFiles.stateDirectory) }
         try ServerFiles.linkDropIn()
@@ -61,19 +89,13 @@ package struct ServerSetup {
         try units.enable()
         // The links of the units must outlast a power cut too.
         sync()
-        if let earlier, earlier.certificate != card.certificate || earlier.address.gateway != card.address.gateway {
-            session.reporter.remark(
-                "Note: Address or certificate have changed. Peers need the new \(name).peer, and everyone else a new "
-                    + "invitation: sudo renclave server invite NAME --renew")
-        }
-        try await units.start()
-        return (machine, card.address.gateway)
     }
 
     private var isRepeated: Bool { identity != .first }
 
     /// The card of a server that is set up again; nil at the first time.
     private func earlierCard() throws(CommandFailure) -> PeerCard? {
+        if containers != nil { try requireOptionsOfContainer() }
         if isRepeated { return try InstalledServer.card(in: session) }
         guard !MemberFiles.exists(ServerFiles.identity) else {
             throw .failed(
@@ -91,6 +113,30 @@ package struct ServerSetup {
         return nil
     }
 
+    private func requireOptionsOfContainer() throws(CommandFailure) {
+        guard identity != .replaced else {
+            throw .misuse(
+                "The enclave's container creates its own identity. Nothing was changed.",
+                hint: "For another one, delete its volume: see \"A lost volume\" in docs/operating/containers.md.")
+        }
+        guard identity == .first else { return }
+        guard !MemberFiles.exists(ServerFiles.peerCard) else {
+            throw .failed(
+                "This server is already set up. Nothing was changed.",
+                hint: "To change its options, add --keep-identity.")
+        }
+        guard !usesTPM else {
+            throw .misuse(
+                "Containers use no TPM. Nothing was changed.",
+                hint: "Add --no-tpm: then a copy of the enclave's volume is enough to pass for this machine.")
+        }
+        guard address != nil else {
+            throw .misuse(
+                "A container doesn't know this machine's name. Nothing was changed.",
+                hint: "Add --address with the host and port at which others reach the gateway.")
+        }
+    }
+
     private func writeCard(
         after earlier: PeerCard?, to change: inout ServerChange
     ) throws(CommandFailure) -> PeerCard {
@@ -99,14 +145,14 @@ package struct ServerSetup {
         if let earlier, earlier.address.gateway.host == address.gateway.host, !renewsCertificate {
             certificate = earlier.certificate
         } else {
-            let new = try address.newCertificate(for: name)
+            let new = try PinnedCertificate(for: name, at: address)
             try change.write(new.key, to: ServerFiles.certificateKey, for: .gateway)
             try change.write(new.certificate, to: ServerFiles.certificate, for: .everyone)
             certificate = new.certificate
         }
         let tokenHash = if let earlier { earlier.tokenHash } else { try writePeerToken(to: &change) }
         let card = PeerCard(name: name, address: address, certificate: certificate, tokenHash: tokenHash)
-        try change.write(card.text, to: ServerFiles.peerCard, for: .everyone)
+        if containers == nil { try change.write(card.text, to: ServerFiles.peerCard, for: .everyone) }
         try change.handOut(card.text, as: "\(name).peer", isSecret: false, replacing: isRepeated)
         return card
     }
@@ -117,38 +163,54 @@ package struct ServerSetup {
         return new.hash
     }
 
-    /// The tokens of a trial end, because they may have travelled without TLS.
+    /// The tokens of a trial end, because they may have travelled without TLS. A container has never been a trial.
     private func writeTokens(of card: PeerCard, to change: inout ServerChange) throws(CommandFailure) {
-        var tokens = isRepeated ? try InstalledServer.tokens(in: session) : TokenList()
+        var tokens = isRepeated || containers != nil ? try InstalledServer.tokens(in: session) : TokenList()
         let token = try tokens.create(Self.administrator, .operator)
+        let inContainer = containers.flatMap { GatewayAddress("https://127.0.0.1:\($0.port)") }
         let own = try Invitation(
-            name: Self.administrator, role: Role.operator.rawValue, address: card.address.local,
+            name: Self.administrator, role: Role.operator.rawValue, address: inContainer ?? card.address.local,
             certificate: card.certificate, token: token)
-        try change.write(token, to: ServerFiles.operatorToken, for: .noOne)
+        if containers == nil { try change.write(token, to: ServerFiles.operatorToken, for: .noOne) }
         try change.write(own.text, to: Invitation.installedFile, for: .noOne)
         for (name, role) in invited {
             let text = try card.invitation(for: name, as: role, in: &tokens)
             try change.handOut(text, as: "\(name).invitation", isSecret: true, replacing: isRepeated)
         }
-        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
+        try change.write(tokens)
     }
 
-    private func writeSettings(for address: ServerAddress, to change: inout ServerChange) throws(CommandFailure) {
+    /// - Returns: the gateway's URL for browsers, if it has one.
+    private func writeSettings(
+        for address: ServerAddress, to change: inout ServerChange
+    ) throws(CommandFailure) -> String? {
         var settings = try UnitSettings(ServerFiles.settings, in: session)
-        settings["AUTO_UNLOCK"] = String(unlocksItself)
-        settings["HOST_ADDRESS"] = address.listening
-        settings["HOST_PORT"] = String(address.port)
+        settings["HOST_PORT"] = String(containers?.port ?? address.port)
         settings["HOST_ALLOWED_NAMES"] = address.name
         settings["TLS_CERT_FILE"] = ServerFiles.certificate
         settings["TLS_KEY_FILE"] = ServerFiles.certificateKey
         settings["API_TOKENS_FILE"] = ServerFiles.tokens
-        settings["AUDIT_FILE"] = ServerFiles.auditLog
-        settings["READY_STATE"] = "ReadyToSign"
-        try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
+        // The compose file has these.
+        if containers == nil {
+            settings["AUTO_UNLOCK"] = String(unlocksItself)
+            settings["HOST_ADDRESS"] = address.listening
+            settings["AUDIT_FILE"] = ServerFiles.auditLog
+            settings["READY_STATE"] = "ReadyToSign"
+        }
+        var source = certificateSource
+        if source == nil { source = try CertificateSource.stored(in: session) }
+        var browserURL: String?
+        if let source {
+            let certificate = try BrowserCertificate(source, preferring: address.gateway.host, in: session)
+            try certificate.write(to: &change, &settings, at: address)
+            browserURL = certificate.url
+        }
+        try change.write(settings)
+        return browserURL
     }
 
     private func writeIdentity(to change: inout ServerChange) throws(CommandFailure) -> Machine {
-        if identity == .kept { return try handOutKeptMachine(to: &change) }
+        if identity == .kept || containers != nil { return try handOutKeptMachine(to: &change) }
         let new = try NewIdentity(name: name)
         try change.handOut(new.machineFile, as: "\(name).machine", isSecret: false, replacing: isRepeated)
         try change.write(new.machineFile, to: ServerFiles.machine, for: .everyone)
@@ -157,11 +219,12 @@ package struct ServerSetup {
     }
 
     private func handOutKeptMachine(to change: inout ServerChange) throws(CommandFailure) -> Machine {
-        let machine = try Machine.read(ServerFiles.machine, in: session)
+        let path = ServerInstallation(in: session).machineFile
+        let machine = try Machine.read(path, in: session)
         guard machine.name == name else {
             throw .failed("This machine's name is \(machine.name.quoted). Nothing was changed.", hint: "Use that name.")
         }
-        let text = try MemberFiles.read(ServerFiles.machine, "file", in: session)
+        let text = try MemberFiles.read(path, "file", in: session)
         try change.handOut(text, as: "\(name).machine", isSecret: false, replacing: true)
         return machine
     }

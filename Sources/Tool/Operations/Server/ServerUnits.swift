@@ -5,17 +5,20 @@ import Attestation
 import GatewayAccess
 import Session
 
-/// The systemd services of this machine's enclave and gateway.
+/// This machine's enclave and gateway, as services of systemd. In containers, only the gateway can be restarted.
 struct ServerUnits {
     private static let enclave = "renclave-enclave.service"
     private static let gateway = "renclave-host.service"
-    private static let logs = "sudo journalctl -e -u renclave-enclave -u renclave-host -u renclave-identity"
 
     private let session: any ToolSession
+    private let installation: ServerInstallation
 
     init(in session: any ToolSession) throws(CommandFailure) {
-        guard MemberFiles.isDirectory("/run/systemd/system") else {
-            throw .failed("systemd does not run here.", hint: "For a container, use --directory.")
+        installation = ServerInstallation(in: session)
+        guard installation.isContainer || MemberFiles.isDirectory("/run/systemd/system") else {
+            throw .failed(
+                "systemd does not run here.",
+                hint: "With compose, run docker/server/renclave. For another container, use --directory.")
         }
         self.session = session
     }
@@ -56,16 +59,26 @@ struct ServerUnits {
     /// Applies the gateway's settings. The enclave keeps running.
     func restartGateway() async throws {
         guard runsEnclave else { return }
-        try run(SystemProgram("systemctl", "restart", Self.gateway))
+        if let containers = ServerContainers(in: session) {
+            try await containers.restartGateway()
+        } else {
+            try run(SystemProgram("systemctl", "restart", Self.gateway))
+        }
         try await requireResponse()
     }
 
+    /// The enclave's unit starts this timer too, but may run since before the release that brought it.
+    func followRenewals() throws(CommandFailure) {
+        guard runsEnclave, !installation.isContainer else { return }
+        try run(SystemProgram("systemctl", "start", "renclave-certificate.timer"))
+    }
+
     private func requireResponse() async throws {
-        let machine = try Machine.read(ServerFiles.machine, in: session)
+        let machine = try Machine.read(installation.machineFile, in: session)
         guard try await standing(within: .seconds(120))?.attestationRoot == machine.root else {
             throw CommandFailure.failed(
                 "The change is saved, but this machine's enclave does not respond through its gateway.",
-                hint: Self.logs)
+                hint: installation.logsCommand)
         }
     }
 
@@ -95,14 +108,14 @@ struct ServerUnits {
     }
 
     private func isActive(_ unit: String) -> Bool {
-        (try? SystemProgram("systemctl", "is-active", unit).run()) != nil
+        installation.isContainer || (try? SystemProgram("systemctl", "is-active", unit).run()) != nil
     }
 
     private func run(_ program: SystemProgram) throws(CommandFailure) {
         do {
             try program.run()
         } catch {
-            throw error.explained(hint: Self.logs)
+            throw error.explained(hint: installation.logsCommand)
         }
     }
 }

@@ -18,7 +18,7 @@ struct ServerCommand: ParsableCommand {
         commandName: "server", abstract: "Set up this machine for production, as root.",
         subcommands: [
             ServerInitCommand.self, ServerInviteCommand.self, ServerPeersCommand.self, ServerWebhookCommand.self,
-            ServerForgetCommand.self,
+            ServerCertificateCommand.self, ServerForgetCommand.self,
         ])
 }
 
@@ -227,6 +227,11 @@ struct ServerForgetCommand: ToolCommand {
             }
             try Confirmation.ask(question, isGiven: yes, in: session)
             return try ServerState.erase(in: directory)
+        }
+        guard !ServerInstallation(in: session).isContainer else {
+            throw CommandFailure.failed(
+                "Only the enclave's container has its state. Nothing was changed.",
+                hint: "Delete its volume instead: see \"A lost volume\" in docs/operating/containers.md.")
         }
         let server = try InstalledServer(in: session)
         try Confirmation.ask(question, isGiven: yes, in: session)

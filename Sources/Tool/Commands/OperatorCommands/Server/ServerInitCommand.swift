@@ -48,9 +48,10 @@ struct ServerInitCommand: ToolCommand {
     @Flag(help: "Destroy the identity and its state, and create another. Members must approve the new machine.")
     var replaceIdentity = false
 
-    @Flag(help: "Replace the gateway's certificate. Everyone then needs a new invitation.")
+    @Flag(help: "Replace the certificate that invitations pin. Everyone then needs a new invitation.")
     var newCertificate = false
 
+    @OptionGroup var browsers: CertificateOptions
     @OptionGroup var stopping: StopOptions
 
     @Option(
@@ -73,7 +74,7 @@ struct ServerInitCommand: ToolCommand {
         guard !directory.isEmpty else { throw ValidationError("--directory must not be empty.") }
         guard noTpm else { throw ValidationError("--directory writes the identity unencrypted, so it needs --no-tpm.") }
         guard !autoUnlock else { throw ValidationError("With --directory, set AUTO_UNLOCK=true for the enclave.") }
-        guard address == nil, invited.isEmpty, !newCertificate, !stopping.stopEnclave else {
+        guard address == nil, invited.isEmpty, !newCertificate, browsers.source == nil, !stopping.stopEnclave else {
             throw ValidationError("--directory sets up no service, so it takes only --no-tpm and --replace-identity.")
         }
     }
@@ -90,9 +91,10 @@ struct ServerInitCommand: ToolCommand {
         setup.renewsCertificate = newCertificate
         setup.address = address.flatMap { ServerAddress($0) }
         setup.invited = member.map { (name: $0, role: Role.member) } + caller.map { (name: $0, role: Role.seed) }
-        let (machine, gateway) = try await setup.run()
-        try session.output.lines(page(of: machine, at: gateway).lines)
-        for line in [""] + warnings + [""] + nextSteps { session.output.remark(line) }
+        setup.certificateSource = browsers.source
+        let isContainer = ServerInstallation(in: session).isContainer
+        try session.output.lines(page(of: try await setup.run(), isContainer: isContainer).lines)
+        for line in [""] + warnings + [""] + nextSteps(isContainer: isContainer) { session.output.remark(line) }
         return .done
     }
 
@@ -117,14 +119,16 @@ struct ServerInitCommand: ToolCommand {
                 + "renclave ceremony start QUORUM --need 2 --machine \("\(place).machine".shellWord) MEMBER.pub...")
     }
 
-    private func page(of machine: Machine, at gateway: GatewayAddress) throws -> LabelledLines {
+    private func page(of outcome: ServerSetup.Outcome, isContainer: Bool) throws -> LabelledLines {
         var rows = LabelledLines()
         rows.add("Machine", "\(name).machine")
-        rows.add("Words", try machine.words().text)
+        rows.add("Words", try outcome.machine.words().text)
         rows.add("Hosting", level.words)
         if !keepIdentity { rows.add("Machine key", noTpm ? "on this disk, WITHOUT a TPM" : "encrypted under the TPM") }
-        rows.add("Gateway", gateway.text)
-        rows.add("Audit log", "\(ServerFiles.auditLog), a new file each month")
+        rows.add("Gateway", outcome.gateway.text)
+        if let url = outcome.browserURL { rows.add("For browsers", url) }
+        rows.add(
+            "Audit log", "\(isContainer ? "in the volume gateway-files" : ServerFiles.auditLog), a new file each month")
         rows.add("For peers", "\(name).peer")
         let invitations = (member + caller).map { "\($0).invitation" }
         if !invitations.isEmpty { rows.add("Invitations", invitations.joined(separator: " ")) }
@@ -141,7 +145,7 @@ struct ServerInitCommand: ToolCommand {
         return lines
     }
 
-    private var nextSteps: [String] {
+    private func nextSteps(isContainer: Bool) -> [String] {
         let adding = "    renclave ceremony machines --add \(name).machine"
         switch identity {
         case .kept:
@@ -151,7 +155,8 @@ struct ServerInitCommand: ToolCommand {
         case .first:
             let need = max(2, member.count / 2 + 1)
             return (member.isEmpty ? ["Invite each member: sudo renclave server invite NAME"] : []) + [
-                "Any tokens of a trial have ended. Send each invitation privately. Each member runs:",
+                (isContainer ? "" : "Any tokens of a trial have ended. ")
+                    + "Send each invitation privately. Each member runs:",
                 "    renclave join treasury --invitation NAME.invitation",
                 "Once all have joined, start a call with them, read them the words, and run:",
                 "    sudo renclave ceremony start treasury --need \(need) --machine \(name).machine",
