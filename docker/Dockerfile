@@ -92,7 +92,7 @@ COPY LICENSE THIRD-PARTY-NOTICES.md /app/
 COPY docs /app/docs
 COPY docker/scripts/ask.sh docker/scripts/check-network.sh docker/scripts/healthcheck.sh \
     docker/scripts/start-gateway.sh docker/scripts/start-server.sh docker/scripts/start-services.sh \
-    docker/scripts/rotate-log.sh docker/scripts/supervise.sh /app/scripts/
+    docker/scripts/apply-settings.sh docker/scripts/rotate-log.sh docker/scripts/supervise.sh /app/scripts/
 COPY docker/scripts/no-nitro.sh /app/bin/renclave-enclave
 
 # A gateway on loopback cannot be reached from outside the container. The documentation maps either port.
@@ -158,12 +158,13 @@ RUN cp Package.resolved /resolved.json \
     && if ! cmp Package.resolved /resolved.json; then \
         echo "The build used other versions than the resolved ones." >&2; exit 1; \
     fi
-COPY docker/scripts/sbom.py /tools/
+COPY docker/scripts/sbom.py scripts/package/server-policy.sh /tools/
 COPY --from=image /var/lib/dpkg/status /runtime-status
 RUN folder=$(swift build -c release --show-bin-path) \
-    && install -d /out/bin \
+    && install -d /out/bin /out/share/renclave \
     && install -m 0755 "$folder/renclave-enclave-dev" "$folder/renclave-enclave-server" "$folder/renclave-host" \
         "$folder/renclave" /out/bin/ \
+    && /tools/server-policy.sh /out/bin >/out/share/renclave/renclave-server.policy.json \
     && install -m 0644 Package.resolved /out/ \
     && SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH python3 /tools/sbom.py /out/bin Package.resolved /runtime-status \
         >/out/sbom.spdx.json

@@ -64,6 +64,9 @@ lay_out_prebuilt() {
     mkdir -p "$to/bin" "$context/packaging"
     install -m 0755 "$prebuilt"/renclave{,-enclave-dev,-enclave-server,-host} "$to/bin/" ||
         stop "$prebuilt lacks an executable"
+    install -d -m 0755 "$to/share" "$to/share/renclave"
+    scripts/package/server-policy.sh "$to/bin" >"$folder/policy" || stop "cannot measure renclave-enclave-server"
+    install -m 0644 "$folder/policy" "$to/share/renclave/renclave-server.policy.json"
     install -m 0644 "$resolved" "$to/Package.resolved"
     cp -r LICENSE THIRD-PARTY-NOTICES.md docs "$context/"
     cp -r docker/scripts "$context/docker/"

@@ -81,8 +81,8 @@ def promises_of_server(made: dict) -> dict[str, bool]:
     gateway, enclave = made["services"]["gateway"], made["services"]["enclave"]
     return {
         "gateway and enclave have different users": gateway["user"] != enclave["user"],
-        "the gateway mounts only the socket and its own files": gateway["volumes"] == [
-            "enclave-socket:/run/renclave:ro", "gateway-files:/var/lib/renclave"],
+        "the gateway mounts only the socket, its own files and its settings": gateway["volumes"] == [
+            "enclave-socket:/run/renclave:ro", "gateway-files:/var/lib/renclave", "server-files:/etc/renclave:ro"],
         "the gateway demands a token": "API_TOKENS_FILE" in gateway["environment"],
         "the enclave has no network": enclave.get("network_mode") == "none",
         "the enclave may lock memory": "memlock" in enclave["ulimits"],

@@ -15,4 +15,9 @@ case $address in
     ::) address='[::1]' ;;
     *:*) address="[$address]" ;;
 esac
+# "renclave server init" has turned on TLS, which the shell cannot speak. An accepted connection must do.
+if [[ -e ${SERVER_SETTINGS:-} ]]; then
+    : <>"/dev/tcp/${address//[\[\]]/}/$port"
+    exit
+fi
 exec "$(dirname "$0")/ask.sh" GET "http://$address:$port/livez" >/dev/null

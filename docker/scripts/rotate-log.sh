@@ -11,6 +11,8 @@
 # RENCLAVE_ROTATE_SPREAD   a rotation waits for a random time of up to this many seconds, 14400 by default, so that the
 #                          gateways of a fleet don't restart together
 #
+# RESTART_REQUEST          a file whose presence restarts the gateway; COMMAND must remove it
+#
 # To rotate within a few seconds, create the file "rotate-now" in the folder of AUDIT_FILE.
 set -uo pipefail
 
@@ -69,6 +71,7 @@ watch_log() {
             warn_if_nearly_full
             warn_at=$((SECONDS + warning_seconds))
         fi
+        [[ ! -e ${RESTART_REQUEST:-} ]] || kill -USR1 $$
         if [[ -e $folder/rotate-now ]] && rm "$folder/rotate-now"; then
             rotate
         elif ! is_from_earlier_month; then

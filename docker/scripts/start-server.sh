@@ -46,8 +46,17 @@ create_machine() {
     printf 'start-server: %s is a NEW machine, which members must approve. %s\n' "$name" "$(<"$machine/words")" >&2
 }
 
+# For the administrator's tool. The gateway can read this folder, but not change it.
+publish_machine() {
+    local public=${ENCLAVE_SOCKET%/*}
+    install -m 0644 <(echo "AUTO_UNLOCK=${AUTO_UNLOCK:-false}") "$public/enclave.conf"
+    install -m 0644 "$machine/certificate" "$public/machine.new"
+    mv -f "$public/machine.new" "$public/machine"
+}
+
 mkdir -p "$STATE_DIRECTORY"
 # For a pod's fsGroup, Kubernetes may open all files of a volume to the group each time it mounts it.
 chmod -R go=,g-s "$folder"
 [[ -e $machine ]] || create_machine
+[[ -z ${ENCLAVE_SOCKET:-} ]] || publish_machine
 exec renclave-enclave-server

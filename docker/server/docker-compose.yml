@@ -10,6 +10,8 @@
 #   AUTO_UNLOCK                     true stores the quorum key too; choose it before the ceremony
 #   PUBLISH_ADDRESS, PUBLISH_PORT   by default 127.0.0.1 and 3000
 #
+# The script "renclave" in this folder then runs the administrator's commands, such as "server init".
+#
 # Put further settings into docker-compose.override.yml. Another project name (-p) gives another instance, with its own
 # volumes and identity. ../docker-compose.yml explains the limits.
 
@@ -38,11 +40,13 @@ services:
       API_TOKENS_FILE: /var/lib/renclave/tokens
       AUDIT_FILE: /var/lib/renclave/audit.jsonl
       READY_STATE: ReadyToSign
+      SERVER_SETTINGS: /etc/renclave/server.conf
     ports:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:${PUBLISH_PORT:-3000}:3000"
     volumes:
       - enclave-socket:/run/renclave:ro
       - gateway-files:/var/lib/renclave
+      - server-files:/etc/renclave:ro
     depends_on:
       - enclave
     mem_limit: 256m
@@ -90,5 +94,7 @@ volumes:
   enclave-socket:
   # The identity and the state. Never copy it, and keep it out of backups.
   enclave-files:
-  # Tokens and the audit log.
+  # Tokens, TLS and the audit log.
   gateway-files:
+  # What "renclave server" has set, and the administrator's invitation.
+  server-files:

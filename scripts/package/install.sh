@@ -71,14 +71,6 @@ has_policy() {
     grep -qsF "${hash%% *}" "$policy"
 }
 
-# Prints the policy by which members' tools recognise the server's enclave of this release.
-server_policy() {
-    local enclave=$executables/renclave-enclave-server registers hash
-    registers=$(env -i "$enclave" --measurements | sed -n 's/^\(\w*\) PCR\([012]\)$/"pcr\2":"\1"/p' | paste -sd ,) &&
-        hash=$(sha256sum <"$enclave") &&
-        printf '{"measurements":[{%s}],"application_hash":"%s"}\n' "$registers" "${hash%% *}"
-}
-
 runs_systemd() {
     [[ -z $destination && $EUID -eq 0 && -d /run/systemd/system ]]
 }
@@ -90,7 +82,8 @@ install_all() {
         [[ -x $executables/$name ]] || fail "$executables/$name does not exist; run \"make build\" first"
     done
     scripts/package/manual-pages.py "$made" "${programs[@]/#/$executables/}" || exit 1
-    server_policy >"$made/renclave-server.policy.json" || fail "cannot measure renclave-enclave-server"
+    scripts/package/server-policy.sh "$executables" >"$made/renclave-server.policy.json" ||
+        fail "cannot measure renclave-enclave-server"
     while read -r folder source; do
         [[ $source == "$policy" ]] && ! has_policy || place "$folder" "$source"
     done < <(files)

@@ -20,8 +20,8 @@ def test_the_image_works_alone_behind_the_wrapper_and_with_debians_compose(guest
     assert as_root(guest, "docker/scripts/test-image.sh").endswith(" 0 failed\n")
 
 
-def test_both_compose_files_work_with_compose_5(guest):
+@pytest.mark.parametrize("script", ["test-compose.sh", "test-server.sh"])
+def test_each_compose_file_works_with_compose_5(guest, script):
     if not COMPOSE_5.exists():
         lacks_tool("only conda-forge has Compose 5; install micromamba")
-    for script in "test-compose.sh", "test-server.sh":
-        assert as_root(guest, f"RENCLAVE_COMPOSE=/srv/work/compose-5 docker/scripts/{script}").endswith(" 0 failed\n")
+    assert as_root(guest, f"RENCLAVE_COMPOSE=/srv/work/compose-5 docker/scripts/{script}").endswith(" 0 failed\n")
