@@ -10,23 +10,37 @@ import itertools
 import json
 import os
 import re
+import shlex
 import shutil
 import ssl
 import threading
 import time
 
 import pytest
+from base_chain import BASE, NORTHWIND, USDC, base_node
 from calls import payment
 from debian_guest import PATIENCE, PORT, Guest, fresh_system, leave_network, run
+from eth_account import Account
+from evm import DOLLAR
+from imported_keys import SECRET
 from instances import ROOT, ask, find_executables, wait_until
 from members import authorization
-from terminal import HIDDEN, converse
+from payer import call_data
+from readers import ASKED, QUESTION, Readers
+from terminal import converse
 
 MEMBERS = "alice", "bob", "carol"
-LIMIT, SMALL = 10**18, 10**15
-# The two payments of the page, with their fees.
-SPENT_ON_PAGE = 10**16 + (21000 + 65000) * 30 * 10**9
+LIMIT, SMALL, SPENT_ON_PAGE = 20_000 * DOLLAR, 10 * DOLLAR, 2500 * DOLLAR
 PROBLEM = "cat /run/renclave-identity/problem"
+WEBHOOK = "http://127.0.0.1:9/events"
+# The guest's shell has no terminal. This gives a command one, and confirms each of its questions.
+AT_TERMINAL = """coproc script --quiet --return --command %s /dev/null
+    process=$COPROC_PID seen=; exec 3<&"${COPROC[0]}" 4>&"${COPROC[1]}"
+    while IFS= read -rN1 letter <&3; do
+        printf %%s "$letter"; seen+=$letter
+        if [[ $seen == *%s ]]; then echo yes >&4; seen=; fi
+    done
+    wait $process"""
 
 
 def build_release(folder, suffix):
@@ -42,17 +56,13 @@ def build_release(folder, suffix):
     return folder
 
 
-class Readers:
-    """The people who follow the page. Each block of commands has a comment that says who types it."""
+class Company(Readers):
+    """The administrator types in the guest, and everyone else on this machine with the tool from the package."""
 
     def __init__(self, folder, guest):
-        self.folder, self.guest, self._began = folder, guest, time.monotonic()
-        pages = "start/production", "operating/audit-log", "operating/server-recovery", "operating/upgrade"
-        page = "".join((ROOT / f"docs/{name}.md").read_text() for name in pages)
-        self.blocks = re.findall(r"<!-- ([^\n]*) -->\n```\w+\n(.*?)```", page, re.DOTALL)
-        self.typed_by_administrator = []
-        for name in *MEMBERS, "payouts":
-            (folder / name).mkdir()
+        super().__init__(
+            folder, ["start/production", "operating/audit-log", "operating/server-recovery", "operating/upgrade"])
+        self.guest, self._began = guest, time.monotonic()
 
     def say(self, line):
         print(f"{time.monotonic() - self._began:5.0f} s  {line}", flush=True)
@@ -61,44 +71,27 @@ class Readers:
         self._tools = self.folder / release / "usr/bin"
         self.guest.type(f"rm -f ./*.deb; ln -s /srv/{release}/*.deb .")
 
-    def take(self, words):
-        """The first unused block with these words."""
-        block = next(block for block in self.blocks if words in block[1])
-        self.blocks.remove(block)
-        return block
+    def fetch(self, file, folder):
+        self.guest.fetch(file, folder)
 
-    def follow(self, words, answer=""):
-        who, commands = self.take(words)
-        if who == "administrator":
-            self.typed_by_administrator += commands.splitlines()
-            return self.guest.type(commands, answer)
-        return "".join(self.type(name, commands.replace("alice.", f"{name}.")) for name in who.split())
-
-    def type(self, name, commands):
-        """At a terminal of that person's own machine. Afterwards they pass on the files that they share."""
-        def answer(text):
-            if text.endswith(HIDDEN):
-                return f"the long passphrase of {name}"
-            return "yes" if text.endswith("Type yes to confirm: ") else None
-
-        home = self.folder / name
-        environment = {"HOME": str(home), "PATH": f"{self._tools}:/usr/bin:/bin"}
-        code, shown = converse(["bash", "-eo", "pipefail", "-c", commands], environment, home, answer)
-        with (self.folder / "people.log").open("a") as log:
-            log.write(f"{name}$ {commands}{shown}")
-        # A drill fails until enough members have answered.
-        assert code == (1 if "Can unlock  1 of 3" in shown else 0), shown
-        for file in *home.glob("*.quorum"), *home.glob("rules.json*"):
-            for other in {*MEMBERS, "payouts"} - {name}:
-                shutil.copy(file, self.folder / other)
-        return shown
+    def converse(self, name, command, answer):
+        if name != "administrator":
+            environment = {"HOME": str(self.home(name)), "PATH": f"{self._tools}:/usr/bin:/bin"}
+            return converse(["bash", "-ec", command], environment, self.home(name), answer)
+        if "ceremony start" in command:
+            command = AT_TERMINAL % (shlex.quote(command), shlex.quote(QUESTION))
+        shown = self.guest.type(f'bash -ec {shlex.quote(command)} && echo "@0" || echo "@$?"', WEBHOOK)
+        shown, _, code = shown.replace("\r", "").rpartition("@")
+        for screen in shown.split(QUESTION)[:-1]:
+            assert answer(screen + QUESTION) == "yes", f"no one has read out {ASKED.findall(screen)}"
+        return int(code), shown
 
 
 class Program:
-    """Pays through the API, and sums up what was signed."""
+    """Pays USDC through the API, and sums up what was signed."""
 
     def __init__(self, home):
-        self._key, self._nonces = home / "payouts.pem", itertools.count(2)
+        (self._key,), self._nonces = home.glob(".local/**/payouts.pem"), itertools.count(2)
         invitation = json.loads((home / "payouts.invitation").read_text())
         self._tls = ssl.create_default_context(cadata=invitation["certificate"])
         self._token = {"Authorization": f"Bearer {invitation['token']}"}
@@ -109,9 +102,10 @@ class Program:
         return json.loads(ask(PORT, "GET", "/enclave/info", None, self._token, self._tls)[2] or "{}")
 
     def pay(self, amount=SMALL):
-        """The amount includes the fee. Return "signed", or else the response."""
-        request = payment(str(amount - 21000), chainId=11155111, nonce=next(self._nonces))
-        body = json.dumps(request | {"seed_type": "hot", "seed_data": "1"}).encode()
+        """Return "signed", or else the response."""
+        data = "0x" + call_data("transfer(address,uint256)", NORTHWIND, amount).hex()
+        request = payment(0, chainId=BASE, nonce=next(self._nonces), to=USDC, data=data, gas=65_000)
+        body = json.dumps(request | {"wallet_name": "hot"}).encode()
         header = {"Authorization": authorization(self._key, self._quorum_key, "/sign", body, int(time.time() * 1000))}
         status, _, response = ask(PORT, "POST", "/sign", body, header, self._tls)
         if status != 200:
@@ -155,39 +149,34 @@ def guest(folder):
         guest.cut_power()
 
 
-def reach_first_signature(readers, guest, folder):
+def reach_first_payment(readers, node):
     readers.download("first")
     shown = readers.follow("server init")
     assert "Root on any approved machine can take the key alone" in shown
     assert "run: sudo renclave server init" in shown
-    for name in *MEMBERS, "payouts":
-        guest.fetch(f"{name}.invitation", folder / name)
+    readers.invite(*MEMBERS, "payouts")
     readers.follow("renclave join")
-    for name in MEMBERS:
-        guest.receive(folder / name / f"{name}.pub")
     readers.follow("ceremony start")
-    assert readers.typed_by_administrator[-1] in shown
-    guest.fetch("treasury.quorum", folder / "alice")
-    approved = readers.follow("renclave drill")
+    assert readers.commands[-1] in shown
+    approved = readers.follow("renclave approve")
     assert re.search("Words +(.*)", shown)[1] in approved
     assert "TRIAL" not in approved and "Not compared" not in approved
-    assert "renclave rules new" in readers.follow("renclave unlock")
-    guest.receive(folder / "alice/treasury.quorum")
-    readers.follow("rules new")
-    guest.fetch("payouts.pem", folder / "payouts")
-    rules = json.loads(guest.type("cat rules.json")) | json.loads("{" + readers.take('"budgets"')[1] + "}")
-    (folder / "alice/rules.json").write_text(json.dumps(rules))
-    readers.follow("rules approve")
-    readers.follow("rules load")
-    readers.follow("wallet sign")
-    assert "4975 USDC left" in readers.type("carol", "renclave budget show").replace(",", "")
-    assert len(readers.typed_by_administrator) == 4
-    readers.say("4 commands of the administrator: 0.01 ETH and 25 USDC are signed under budgets")
+    readers.follow("renclave unlock")
+    keystore = Account.encrypt(SECRET, "the long passphrase of payouts", iterations=2**12)
+    (readers.home("payouts") / "keystore.json").write_text(json.dumps(keystore))
+    readers.type("carol", "renclave status --words")
+    for words in "wallet import", "rules new", "inbox approve":
+        readers.follow(words)
+    readers.placeholders["NODE"] = node.url
+    assert '"INV-0001" is mined' in readers.follow("renclave send")
+    assert len(readers.commands) <= 20 and len(readers.files) == 4
+    assert "17500 USDC left" in readers.type("carol", "renclave budget show").replace(",", "")
+    readers.say("with only their invitations, they have paid 2,500 USDC from an imported key under a daily limit")
 
 
 def ask_doctor(readers, guest):
     assert "with sudo" in guest.type("renclave status", code=1)
-    readers.follow("renclave doctor", answer="http://127.0.0.1:9/events")
+    readers.follow("renclave doctor")
     report = json.loads(guest.type("sudo renclave doctor --quorum treasury.quorum --json 2>/dev/null"))
     results = {check["name"]: check["result"] for check in report["checks"]}
     assert "failure" not in results.values() and results["tpm"] == results["swap"] == "ok", report
@@ -195,6 +184,18 @@ def ask_doctor(readers, guest):
     readers.say(f"doctor: {[*results.values()].count('ok')} of {len(results)} points ok; {others}")
     for secret in "/run/credentials/renclave-enclave.service/identity", "/var/lib/renclave-enclave/state":
         assert "Permission denied" in guest.type(f"sudo -u renclave-host cat {secret}", code=1)
+
+
+def follow_renewal(readers, guest):
+    """The timer's service must work inside its sandbox."""
+    issue = ("sudo openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=test "
+             "-addext subjectAltName=DNS:vault1.example.com -keyout /root/own.key -out /root/own.crt")
+    guest.type(f"""{issue}
+        sudo renclave server certificate --certificate /root/own.crt --certificate-key /root/own.key
+        {issue}
+        sudo systemctl start renclave-certificate
+        sudo grep -qF -- "$(sudo sed -n 2p /root/own.crt)" /var/lib/renclave/browser.pem""")
+    readers.say("the gateway got the operator's certificate, and its renewal")
 
 
 def wait_for_problem(guest):
@@ -221,7 +222,7 @@ def lose_power(readers, guest, program):
 
 
 def rotate_log(readers, guest, program):
-    guest.type("systemctl is-active renclave-rotate.timer")
+    guest.type("systemctl is-active renclave-rotate.timer && systemctl is-active renclave-certificate.timer")
     enclave = program.information()["enclave_id"]
     readers.follow("renclave-rotate")
     program.wait_for_signature()
@@ -257,7 +258,7 @@ def exhaust_budget(readers, program, cuts):
         assert "over_budget" in response
     # A cut costs at most 1 % and the payment under way.
     assert LIMIT - program.spent < cuts * (LIMIT // 100 + SMALL) + SMALL
-    readers.say(f"the limit holds: {program.spent / LIMIT:.5f} of 1 ETH was signed, after {cuts} power cuts")
+    readers.say(f"the limit holds: {program.spent // DOLLAR:,} of 20,000 USDC were signed, after {cuts} power cuts")
 
 
 def move_disk(readers, guest, program):
@@ -273,23 +274,27 @@ def move_disk(readers, guest, program):
 
 
 def replace_machine(readers, guest, program, key_check):
-    guest.type("sudo renclave server init vault2 --replace-identity --auto-unlock")
+    readers.type("administrator", "sudo renclave server init vault2 --replace-identity --auto-unlock")
     assert "key_check" not in program.information()
-    guest.fetch("vault2.machine", readers.folder / "alice")
-    readers.type("alice", "renclave ceremony machines treasury.quorum --add vault2.machine --remove vault1")
-    for command in "approve treasury.quorum", "unlock treasury.quorum </dev/null --passphrase-file passphrase":
-        for name in "alice", "bob":
-            readers.type(name, f"echo the long passphrase of {name} >passphrase; renclave {command}")
+    guest.fetch("vault2.machine", readers.home("alice"))
+    readers.type("alice", "renclave ceremony machines --add vault2.machine --remove vault1")
+    readers.type("bob", "renclave approve")
+    for name in "alice", "bob":
+        # Without a terminal, it doesn't ask about the old machine's budgets.
+        readers.type(name, f"echo the long passphrase of {name} >passphrase; "
+                           "renclave unlock --passphrase-file passphrase </dev/null")
     assert program.information()["key_check"] == key_check
     readers.say("under a new identity that members approved, their shares brought the key back")
     guest.type("sudo apt purge --yes renclave-server")
     assert guest.type("sudo find /etc /var/lib -maxdepth 3 -name 'renclave*' ! -path '*/dpkg/*'") == ""
 
 
-def test_a_fresh_debian_becomes_a_server_that_outlives_power_cuts_and_an_upgrade(folder, guest):
-    readers = Readers(folder, guest)
-    reach_first_signature(readers, guest, folder)
+def test_a_fresh_debian_becomes_a_server_that_outlives_power_cuts_and_an_upgrade(folder, guest, monkeypatch):
+    readers = Company(folder, guest)
+    with base_node(monkeypatch) as node:
+        reach_first_payment(readers, node)
     ask_doctor(readers, guest)
+    follow_renewal(readers, guest)
     program = Program(folder / "payouts")
     key_check = program.information()["key_check"]
     cuts = lose_power(readers, guest, program)
