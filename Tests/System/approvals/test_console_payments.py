@@ -140,7 +140,7 @@ def test_filters_narrow_the_rows_and_the_file_and_outlast_a_refresh(browser, boo
     assert table(browser, "money") == [("1",)]
 
 
-def test_transfers_between_own_wallets_stand_apart_and_stay_out_of_the_totals(browser, books, gateway):
+def test_transfers_between_own_wallets_stand_apart_and_count_only_in_the_overall_total(browser, books, gateway):
     hot = books.members.caller(books.instance).call("/derive-address", chain="solana")["address"]
     report(gateway, signature(1, pay(1, to=hot)), signature(2, pay(2, to="Account", owner=hot)),
            signature(3, pay(4, to="Deposit"), pay(10), to_wallet={"address": "Deposit"}),
@@ -148,9 +148,10 @@ def test_transfers_between_own_wallets_stand_apart_and_stay_out_of_the_totals(br
            signature(6, pay(80), intent={"from": "To"}))
     show(browser, books)
     assert browser.texts(".totals .amount") == ["150 SOL"] and browser.text(".internal .lead") == "7 SOL on Solana"
+    assert browser.text(".overall").endswith("audit show --payments counts: 157 SOL on Solana")
     assert sorted(browser.texts(".internal .first")) == ["Deposit", "hot", "hot"]
     choose(browser, "type", "Outgoing payments")
-    assert not browser.texts(".internal")
+    assert not browser.texts(".internal") and not browser.texts(".overall")
     gateway.refusals["/wallets/address"] = 409, "older_rules"
     show(browser, books)
     assert browser.text("#view .notice", "may count as payments") and browser.texts(".totals .amount") == ["153 SOL"]

@@ -47,15 +47,28 @@ function pagedTable(lines) {
   return lines.length > 0 && draw(PAYMENT_ROWS);
 }
 
+const sumsInWords = (lines) => totalsOf(lines).slice(0, 256)
+  .map(({ sum, chain }, place) => [place > 0 && " · ", foreign(`${moneyWords(sum)} on ${chain}`)]);
+
+// `audit show` counts transfers between own wallets too. These are its totals for the assets that they move.
+function overallTotals(lines, internal) {
+  const assetOf = ({ payment, movement }) => JSON.stringify([payment.chain, payment.chainID, movement.asset]);
+  const assets = new Set(internal.map(assetOf));
+  const signed = lines.filter((line) => lookUp(TOTAL_LABELS, line.movement?.action ?? "") === "Signed");
+  const sums = sumsInWords(signed.filter((line) => assets.has(assetOf(line))));
+  return sums.length > 0 && el("p.muted.overall",
+    prose("With transfers between own wallets, as `renclave audit show --payments` counts: "), sums);
+}
+
 function paymentResults(lines, hasGaps) {
   const [internal, others] = [lines.filter((line) => line.isInternal), lines.filter((line) => !line.isInternal)];
   const heading = `${hasGaps ? "Incomplete totals" : "Totals"} of ${isNarrowed() ? "the matches" : "the month"}`;
-  const sums = totalsOf(internal).slice(0, 256).map(({ sum, chain }) => `${moneyWords(sum)} on ${chain}`);
   return [
     totalsCard(others, internal.length ? `${heading}, without transfers between own wallets` : heading),
+    overallTotals(lines, internal),
     pagedTable(others),
     internal.length > 0 && el("section.internal", el("h2", "Between own wallets"),
-      el("p.muted.lead", sums.map((sum, place) => [place > 0 && " · ", foreign(sum)])), pagedTable(internal)),
+      el("p.muted.lead", sumsInWords(internal)), pagedTable(internal)),
   ];
 }
 
