@@ -180,8 +180,8 @@ extension EVMFamily {
     var discrepancySentence: String? {
         if stored.discrepancy == .reset { return "Chain \(chainID) was reset since \(address) last sent." }
         guard stored.discrepancy == .ahead || hasUnknownInPool || !stored.suspects.isEmpty else { return nil }
-        return "\(address) has sent transactions on chain \(chainID) that this journal does not have, so the journal "
-            + "cannot know which ids they have paid."
+        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, so it cannot "
+            + "know which ids they have paid."
     }
 
     func words(for missing: NonceLedger.MissingTransactions) -> String {

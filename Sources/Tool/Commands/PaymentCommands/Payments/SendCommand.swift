@@ -157,7 +157,11 @@ struct SendCommand: ToolCommand {
     private func clear(_ obstacle: SignerRefusal, through client: SignerClient, in session: CommandSession) async throws
     {
         guard obstacle.needsConfirmation, session.input.isTerminal, !yes else { throw obstacle }
-        for line in [obstacle.sentence, SignerAccessOptions.doubt] { session.output.remark(line) }
+        let risk =
+            "If its records were lost or restored, or another signer has paid from this wallet, an id could be paid "
+            + "twice. renclave payments recover finds paid ids in the audit log. Confirm only if none of the ids that "
+            + "you will send was paid without this signer's knowledge."
+        for line in [obstacle.sentence, risk] { session.output.remark(line) }
         try Confirmation.ask("Have you checked that?", isGiven: false, in: session)
         _ = try await client.confirm(remarkingOn: session.output)
     }
