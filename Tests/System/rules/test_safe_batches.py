@@ -89,13 +89,16 @@ def kinds(intent):
 
 
 def test_the_addresses_and_chains_are_those_of_safes_deployments():
-    source = (ROOT / "Sources/Signing/Chains/EVM/TypedData/MultiSend.swift").read_text()
-    chains = re.findall(r"[0-9_]+", re.search(r"chains: \[UInt64\] = \[(.*?)\]", source, re.DOTALL)[1])
-    known = re.findall(r'"([0-9a-f]{40})": MultiSend\(version: "(.*?)"', source)
-    assert len(known) == 4 and chains
-    for address, version in known:
+    folder = ROOT / "Sources/Signing/Chains/EVM/TypedData"
+    lists = {name: re.findall(r"[0-9_]+", chains) for name, chains in re.findall(
+        r"(?s)let (\w+): \[UInt64\] = \[(.*?)\]", (folder / "MultiSendChains.swift").read_text())}
+    known = re.findall(r'"([0-9a-f]{40})": MultiSend\("(.*?)", on: MultiSendChains.(\w+)',
+                       (folder / "MultiSend.swift").read_text())
+    assert len(known) == 4 and all(lists.values())
+    for address, version, name in known:
         listed = safe_deployments[version]["MultiSendCallOnly"]
-        assert all(Web3.to_checksum_address(address) in listed[str(int(chain))] for chain in chains)
+        for chain in lists["everyVersion"] + lists[name]:
+            assert Web3.to_checksum_address(address) in listed[str(int(chain))]
     # Safe's factory derives each address from the code.
     for address, get in (V141, get_multi_send_call_only_V1_4_1_contract), (
             V150, get_multi_send_call_only_V1_5_0_contract):
@@ -163,6 +166,17 @@ def test_what_is_not_exactly_a_batch_is_a_delegate_call(safe, subtests):
     for domain in {"chainId": 324}, {"chainId": 2**64 + BASE}, {}:
         data = safe.batch(pay) | {"domain": domain | {"verifyingContract": safe.address}}
         assert kinds(safe.dry_run(data)["intent"]) == ["delegate"]
+
+
+def test_a_batch_is_read_on_each_chain_that_has_its_version(safe):
+    sei, blast, arbitrum_sepolia = 1329, 81457, 421614
+    safe.load(PAYROLL)
+    for chain, code, actions in ((sei, V141, ["pay"]), (blast, V141, ["pay"]), (arbitrum_sepolia, V141, ["pay"]),
+                                 (blast, V150, ["delegate"]), (sei, V130_EIP155, ["delegate"])):
+        data = safe.batch(entry(ANN, value=1), code=code)
+        data["domain"] = data["domain"] | {"chainId": chain}
+        run = safe.dry_run(data)
+        assert kinds(run["intent"]) == actions and run["decision"] != "sign"
 
 
 def test_without_the_word_a_batch_is_shown_but_judged_as_a_delegate_call(safe):

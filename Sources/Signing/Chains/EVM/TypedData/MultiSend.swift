@@ -16,13 +16,14 @@ package struct MultiSend: Sendable {
 
     /// Why a delegate call is not read as a batch.
     enum Obstacle: Error {
-        case unknownChain, unknownCode, notPlain, malformed, innerDelegateCall, tooManyCalls
+        case unknownChain, unknownCode, notOnChain, notPlain, malformed, innerDelegateCall, tooManyCalls
 
         /// Completes "It is no batch, because …".
         var words: String {
             switch self {
             case .unknownChain: "the enclave knows no MultiSendCallOnly on this chain"
             case .unknownCode: "that is not Safe's MultiSendCallOnly 1.3.0, 1.4.1 or 1.5.0"
+            case .notOnChain: "Safe lists no MultiSendCallOnly at that address on this chain"
             case .notPlain: "a batch has the operation 1 and the value 0"
             case .malformed: "its data is not exactly a list of calls"
             case .innerDelegateCall: "one of its calls is no plain call"
@@ -32,21 +33,10 @@ package struct MultiSend: Sendable {
     }
 
     private static let byAddress = [
-        "40a2accbd92bca938b02010e17a5b8929b49130d": MultiSend(version: "1.3.0", takesZeroForSafe: false),
-        "a1dabef33b3b82c7814b6d82a79e50f4ac44102b": MultiSend(version: "1.3.0", takesZeroForSafe: false),
-        "9641d764fc13c8b624c04430c7356c1c7c8102e2": MultiSend(version: "1.4.1", takesZeroForSafe: false),
-        "a83c336b20401af773b6219ba5027174338d1836": MultiSend(version: "1.5.0", takesZeroForSafe: true),
-    ]
-
-    /// Another chain can have other code at these addresses. These are the chains for which safe-eth-py 7.27 lists all
-    /// four, without those of ZKsync's kind, which have their own compiler.
-    private static let chains: [UInt64] = [
-        1, 10, 50, 56, 81, 100, 130, 137, 143, 146, 196, 204, 480, 677, 919, 988, 999, 1001, 1328, 1480, 1672, 1874,
-        1924, 2201, 2221, 2222, 2391, 2818, 3338, 4217, 4326, 4663, 5000, 5003, 5042, 5115, 5887, 6497, 6498, 7001,
-        8150, 8217, 8453, 9745, 9746, 10081, 10143, 11011, 13473, 13505, 16661, 23294, 23295, 25363, 28882, 36900,
-        42161, 42220, 42431, 43111, 43114, 46630, 48898, 57073, 59141, 59144, 80069, 80094, 81224, 84532, 127823,
-        167013, 222888, 534352, 560048, 656476, 747474, 808813, 936485, 5_042_002, 6_281_971, 11_142_220, 11_155_111,
-        999_999_999, 1_313_161_554,
+        "40a2accbd92bca938b02010e17a5b8929b49130d": MultiSend("1.3.0", on: MultiSendChains.version130),
+        "a1dabef33b3b82c7814b6d82a79e50f4ac44102b": MultiSend("1.3.0", on: MultiSendChains.version130ByEIP155),
+        "9641d764fc13c8b624c04430c7356c1c7c8102e2": MultiSend("1.4.1", on: MultiSendChains.version141),
+        "a83c336b20401af773b6219ba5027174338d1836": MultiSend("1.5.0", on: MultiSendChains.version150),
     ]
 
     private static let method = try? MethodSignature("multiSend(bytes)")
@@ -54,14 +44,23 @@ package struct MultiSend: Sendable {
     private static let headBytes = 85
 
     let version: String
+    private let chains: [UInt64]
+
+    private init(_ version: String, on further: [UInt64]) {
+        self.version = version
+        chains = MultiSendChains.everyVersion + further
+    }
+
     /// Whether the receiver zero stands for the Safe itself.
-    private let takesZeroForSafe: Bool
+    private var takesZeroForSafe: Bool { version == "1.5.0" }
 
     /// Whether the data begins like a list of calls.
     static func isCalled(by data: [UInt8]) -> Bool { method.map { data.starts(with: $0.selector) } ?? false }
 
-    /// Whether the enclave reads batches on this chain.
-    package static func isKnown(on chainID: Amount?) -> Bool {
+    /// Whether the enclave reads the batches of any version on this chain.
+    package static func isKnown(on chainID: Amount?) -> Bool { byAddress.values.contains { $0.isListed(on: chainID) } }
+
+    private func isListed(on chainID: Amount?) -> Bool {
         guard let chainID else { return false }
         return chainID.bitCount <= 64 && chains.contains(chainID.low)
     }
@@ -70,6 +69,7 @@ package struct MultiSend: Sendable {
     static func deployed(at address: Address, on chainID: Amount?) throws(Obstacle) -> MultiSend {
         guard isKnown(on: chainID) else { throw .unknownChain }
         guard let code = byAddress[Hex.encode(address.bytes)] else { throw .unknownCode }
+        guard code.isListed(on: chainID) else { throw .notOnChain }
         return code
     }
 
