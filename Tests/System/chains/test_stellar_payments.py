@@ -104,6 +104,23 @@ def test_a_sponsor_of_the_key_is_read_and_sponsoring_another_is_not(wallet):
     is_read_as(wallet, builder.build(), UNREAD, UNREAD, UNREAD)
 
 
+def created(account, sponsor, balance="0"):
+    builder = STELLAR.builder(source=sponsor).append_begin_sponsoring_future_reserves_op(account)
+    builder.append_create_account_op(account, balance).append_change_trust_op(asset(USDC), "1", account)
+    return builder.append_end_sponsoring_future_reserves_op(account).build()
+
+
+def test_a_sponsored_new_account_signs_its_trust_line_and_a_starting_balance_is_unread(wallet):
+    trust = action("trust", None, 10**7, USDC)
+    envelope = created(OWN, SPONSOR.public_key)
+    is_read_as(wallet, envelope, trust)
+    envelope.sign(SPONSOR)
+    is_read_as(wallet, envelope, trust)
+    is_read_as(wallet, created(OWN, SPONSOR.public_key, "1"), UNREAD, trust)
+    is_read_as(wallet, created(FRIEND, OWN, "1"), UNREAD, action("pay", FRIEND, 10**7, "coin"), UNREAD, UNREAD)
+    refuses(wallet, STELLAR, created(FRIEND, SPONSOR.public_key).to_xdr(), "foreign_key")
+
+
 def test_for_the_key_of_the_channel_the_operations_are_unread(wallet):
     envelope = STELLAR.builder().append_payment_op(FRIEND, XLM, "5", PARTNER.public_key).build()
     is_read_as(wallet, envelope, UNREAD)

@@ -15,6 +15,8 @@ struct StellarContent {
     /// The accounts for which its operations act, without sponsors.
     private(set) var actors: Set<Address> = []
     private let owner: Address
+    /// The account whose sponsorship began last, and has not ended.
+    private var sponsored: Address?
     /// Whether another account has begun to sponsor the owner.
     private var isSponsored = false
 
@@ -48,7 +50,7 @@ struct StellarContent {
             let (operation, bytes) = try reader.part(place) {
                 try $0.recording { try StellarOperation(type: type, &$0) }
             }
-            if !operation.beginsSponsoring { actors.insert(actor) }
+            recordActor(of: operation, source: actor)
             if isForOther {
                 add(operation, of: actor, place: place, bytes: bytes)
             } else {
@@ -57,6 +59,18 @@ struct StellarContent {
         }
         effects.actions += memo
         _ = try reader.choice("extension", among: 0...0)
+    }
+
+    /// A sponsor usually creates the account too, and that operation then counts as the new account's.
+    private mutating func recordActor(of operation: StellarOperation, source: Address) {
+        switch operation {
+        case .beginSponsoring(let account): sponsored = account
+        case .create(let account, _) where account == sponsored: actors.insert(account)
+        case .endSponsoring:
+            sponsored = nil
+            actors.insert(source)
+        default: actors.insert(source)
+        }
     }
 
     /// Reads the only operation, and the resources after it.
@@ -87,19 +101,24 @@ struct StellarContent {
             why: "with minSeqNum, the account's sequence jumps to \(sequence); a high one locks the account for good")
     }
 
-    /// The key may be a signer of the other account too. Only a sponsor of the owner is read: that moves nothing.
+    /// The key may be a signer of the other account too. So only what moves nothing is read: sponsoring the owner, and
+    /// creating its account with no balance.
     private mutating func add(_ operation: StellarOperation, of other: Address, place: String, bytes: [UInt8]) {
-        guard case .beginSponsoring(let sponsored) = operation, sponsored == owner else {
-            return effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
+        switch operation {
+        case .beginSponsoring(owner):
+            isSponsored = true
+            effects.details.append(Detail("Sponsor", "\(other) holds the reserves of what \(owner) adds"))
+        case .create(owner, let balance) where isSponsored && balance.amount == .zero:
+            effects.details.append(Detail("New account", "\(other) creates \(owner), with no balance"))
+        default: effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
         }
-        isSponsored = true
-        effects.details.append(Detail("Sponsor", "\(other) holds the reserves of what \(owner) adds"))
     }
 
     private mutating func add(_ operation: StellarOperation, type: UInt32, place: String, bytes: [UInt8]) throws {
         switch operation {
-        case .pay(let money, let receiver, let remark):
-            try effects.pay(money, to: receiver, place: place, remark: remark)
+        case .pay(let money, let receiver): try effects.pay(money, to: receiver, place: place)
+        case .create(let receiver, let money):
+            try effects.pay(money, to: receiver, place: place, remark: ", a new account")
         case .trade(let most, let receiver, let least):
             effects.trades = true
             try effects.pay(most, to: receiver, place: place, remark: ", at most, for at least \(least)")

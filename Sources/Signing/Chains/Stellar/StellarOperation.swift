@@ -6,7 +6,9 @@ import Intent
 
 /// What one operation does. Nothing states its length, so even those that stay unread are passed field by field.
 enum StellarOperation {
-    case pay(Money, to: Address, remark: Wording)
+    case pay(Money, to: Address)
+    /// A payment that creates its recipient's account.
+    case create(Address, with: Money)
     case trade(most: Money, to: Address, least: Money)
     case trust(limit: Money)
     case handOver(to: Address?, Wording, hasOtherSettings: Bool)
@@ -24,18 +26,14 @@ enum StellarOperation {
         if case .handOver = self { true } else { false }
     }
 
-    var beginsSponsoring: Bool {
-        if case .beginSponsoring = self { true } else { false }
-    }
-
     init(type: UInt32, _ reader: inout TransactionReader) throws {
         switch type {
         case 0: // CreateAccount
             let receiver = try reader.stellarAccount()
-            self = .pay(Money(try reader.stellarAmount(), .coin), to: receiver, remark: ", a new account")
+            self = .create(receiver, with: Money(try reader.stellarAmount(), .coin))
         case 1: // Payment
             let receiver = try reader.muxedAccount()
-            self = .pay(try reader.money(), to: receiver, remark: "")
+            self = .pay(try reader.money(), to: receiver)
         case 2, 13: // PathPaymentStrictReceive and PathPaymentStrictSend
             self = .trade(most: try reader.money(), to: try reader.muxedAccount(), least: try reader.money())
             _ = try reader.array(atMost: 5) { try $0.stellarAsset() }
