@@ -175,6 +175,12 @@ def test_the_tool_exports_the_phrase_that_it_imported(run):
                          "--manifest trial.quorum --json").stdout
 
 
+def test_an_export_opens_with_the_quorum_file_of_the_environment(shared, run):
+    run("wallet export old.wallet --recipient alice.pub --save-request request >answer")
+    command = "renclave wallet open answer --key keys/renclave/trial/alice.secret --request request --json"
+    assert PHRASE in shared.run(shared.instance.url, f"RENCLAVE_QUORUM=trial.quorum {command}").stdout
+
+
 def test_the_commands_of_the_trial_work(trial, instance):
     address, signed = trial.follow(instance.url, "docs/start/trial.md").split()
     assert Account.recover_transaction(signed) == address

@@ -11,7 +11,9 @@ package import Session
 package struct EnclaveProofOptions: ParsableArguments {
     @Option(
         name: [.long, .customLong("quorum")],
-        help: ArgumentHelp("Your quorum file, or your own copy of the manifest.", valueName: "file"),
+        help: ArgumentHelp(
+            "Your quorum file or manifest. (default, except in seed generate: RENCLAVE_QUORUM, else your profile's)",
+            valueName: "file"),
         completion: .file())
     package var manifest: String?
 
@@ -33,13 +35,19 @@ package struct EnclaveProofOptions: ParsableArguments {
         }
     }
 
-    /// Refuses a command line that says nothing about the enclave.
-    package func demand() throws {
-        guard isGiven else {
-            throw ValidationError(
-                "Name your own copy of the manifest with --manifest, or your quorum file with --quorum, so that the "
-                    + "enclave can be verified. For experiments, --insecure-development verifies nothing.")
-        }
+    /// Fails early if neither the options, the environment nor the profile says anything about the enclave.
+    package func demand(in session: CommandSession) throws(CommandFailure) {
+        guard !insecureDevelopment, try path(in: session) == nil else { return }
+        throw .misuse(
+            "Name your quorum file with --quorum or in RENCLAVE_QUORUM, or your own copy of the manifest with "
+                + "--manifest, so that the enclave can be verified.",
+            hint: "For experiments, --insecure-development verifies nothing.")
+    }
+
+    /// An experiment may be with another enclave than that of the user's own quorum file.
+    private func path(in session: CommandSession) throws(CommandFailure) -> String? {
+        if isGiven { return manifest }
+        return try QuorumOptions.ownPath(in: session)
     }
 
     /// The user's own manifest, and how to recognise its enclaves.
@@ -49,7 +57,7 @@ package struct EnclaveProofOptions: ParsableArguments {
         in session: CommandSession
     ) throws(CommandFailure) -> (manifest: CheckedManifest?, trust: EnclaveTrust?) {
         if insecureDevelopment { session.output.remark("Warning: Nothing is verified. Others may know this phrase.") }
-        guard let manifest else { return (nil, nil) }
+        guard let manifest = try path(in: session) else { return (nil, nil) }
         let offered = try OfferedManifest.read(manifest, in: session)
         let own = try offered.checked()
         guard !insecureDevelopment else { return (own, nil) }

@@ -17,8 +17,8 @@ package struct SeedOpenCommand: ToolCommand {
             FILE is the answer of POST /generate-seed to a request with "recipient", and --key its secret key. The \
             answer's proof is compared with --request and with the key in an attestation document, which is verified: \
             the tool reads --document, or asks the gateway for a new one. The document must be of an enclave with \
-            exactly --manifest, your own copy. Without --root and --policy, the trusted root is that of AWS Nitro \
-            Enclaves.
+            exactly the manifest in your own quorum file. Without --root and --policy, the trusted root is that of \
+            AWS Nitro Enclaves.
             renclave seed derive makes the key and the request, and opens the answer, in one step.
             """
     )
@@ -58,7 +58,6 @@ package struct SeedOpenCommand: ToolCommand {
         guard misplaced.isEmpty else {
             throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
         }
-        try proof.demand()
         guard request != nil || proof.insecureDevelopment else {
             throw ValidationError("Name the file with the request that you sent with --request: the proof covers it.")
         }
@@ -68,6 +67,7 @@ package struct SeedOpenCommand: ToolCommand {
     }
 
     package func run(in session: CommandSession) async throws -> CommandStatus {
+        try proof.demand(in: session)
         try MemberFiles.demandOneStandardInput([file, key, passphraseFile, request, document] + proof.files)
         let answer = try SealedAnswer(MemberFiles.read(file, "answer", in: session))
         if let trust = try proof.read(in: session).trust, let request {

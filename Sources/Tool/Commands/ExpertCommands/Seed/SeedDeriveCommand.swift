@@ -72,10 +72,10 @@ struct SeedDeriveCommand: ToolCommand {
         guard misplaced.isEmpty else {
             throw ValidationError("There is an unexpected argument. If a text has spaces, put it in quotation marks.")
         }
-        try proof.demand()
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        try proof.demand(in: session)
         try MemberFiles.demandOneStandardInput(proof.files + approval + memberKey)
         if !memberKey.isEmpty { try Confirmation.demandPossible(isGiven: yes, in: session) }
         let address = try gateway.address(in: session)
