@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Intent
+package import Intent
 package import Networks
 package import Rules
 
@@ -12,12 +12,14 @@ package struct KnownChain: Sendable {
         package let symbol: String
         package let contract: String
         /// The same for every token in the table.
-        package let decimals = 6
+        package let decimals = KnownChain.stablecoinDecimals
     }
 
+    fileprivate static let stablecoinDecimals = 6
+
     package let network: Network
-    /// nil outside the EVM.
-    package let chainID: UInt64?
+    /// nil on a network without chain ids.
+    package let chainID: ChainID?
     /// The symbol of its coin.
     package let coin: String
     /// In whole coins: a fee that a usual payment of a token stays below, and a budget for the fees of a day.
@@ -25,12 +27,12 @@ package struct KnownChain: Sendable {
     package let tokens: [Token]
 
     private init?(
-        _ name: String = "ethereum", id: UInt64? = nil, coin: String, fees: (String, String), usdc: String? = nil,
-        usdt: String? = nil
+        _ name: String = "ethereum", id: UInt64? = nil, textID: String? = nil, coin: String, fees: (String, String),
+        usdc: String? = nil, usdt: String? = nil
     ) {
         guard let network = Network(named: name) else { return nil }
         self.network = network
-        chainID = id
+        chainID = id.map { .number(Amount($0)) } ?? textID.map(ChainID.text)
         self.coin = coin
         self.fees = fees
         tokens = [("USDC", usdc), ("USDT", usdt)].compactMap { symbol, contract in
@@ -66,33 +68,68 @@ package struct KnownChain: Sendable {
             usdt: "Es9vMFrzaCERmJfrF4H2FYD4KCoNkY11McCe8BenwNYB"),
         // A call's whole `fee_limit` counts.
         KnownChain("tron", coin: "TRX", fees: ("160", "1600"), usdt: "TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t"),
+        // These are from Circle too: circle.com/blog/aptos-migration-guide, and on github.com/circlefin,
+        // stablecoin-sui at d0904ae (packages/usdc/Move.lock) and noble-cctp at a5c2d9d.
+        KnownChain(
+            "aptos", id: 1, coin: "APT", fees: ("0.1", "1"),
+            usdc: "0xbae207659db88bea0cbead6da0ed00aac12edcdda169e591cd41c94180b46f3b"),
+        KnownChain(
+            "sui", coin: "SUI", fees: ("0.1", "1"),
+            usdc: "0xdba34672e30cb065b1f93e3ab55318768fd6fef66c15942c9f7cb846e2f900e7::usdc::USDC"),
+        // To the enclave, ATOM is the coin of every chain of `cosmos`. Noble's fees are in USDC, within its budget.
+        KnownChain("cosmos", textID: "noble-1", coin: "ATOM", fees: ("0.1", "1"), usdc: "uusdc"),
     ]
 
-    fileprivate static let all = rows.compactMap(\.self)
+    static let all = rows.compactMap(\.self)
 
     /// - Parameter chainID: nil outside the EVM.
     package static func find(_ network: Network, chainID: UInt64?) -> KnownChain? {
-        all.first { $0.network == network && $0.chainID == chainID }
+        find(network, on: chainID.map { .number(Amount($0)) })
+    }
+
+    /// - Parameter chain: nil for the main chain of a network that is neither the EVM nor `cosmos`.
+    package static func find(_ network: Network, on chain: ChainID?) -> KnownChain? {
+        let isMain = chain == nil && !network.family.hasManyCoins && !network.family.standsForOtherChains
+        return all.first { $0.network == network && (isMain || $0.chainID == chain) }
     }
 
     /// The token with a symbol, in any case.
     package func token(_ symbol: String) -> Token? { tokens.first { $0.symbol == symbol.uppercased() } }
 
-    /// Such as `Base` or `solana`.
-    package var name: String { EVMChain.all.first { $0.identifier == chainID }?.name ?? network.name }
+    /// Such as `Base`, `solana` or `noble-1`.
+    package var name: String {
+        if case .text(let identifier) = chainID { return identifier }
+        return chainID?.knownName(on: network) ?? network.name
+    }
 }
 
 extension SigningRules {
     /// Where `assets` differs from the table: whole sentences, each beginning with `Warning:` or `Note:`.
     package var assetRemarks: [String] {
         names.assets.compactMap { asset in
-            let network = Network(named: asset.network)
-            return network.flatMap { KnownChain.find($0, chainID: asset.chainID?.number?.asUInt64) }?.remark(on: asset)
+            guard let network = Network(named: asset.network) else { return nil }
+            if let known = KnownChain.find(network, on: asset.chainID) { return known.remark(on: asset) }
+            // The decimals of such a network's tokens can't be wrong.
+            guard network.family.tokenDecimals == nil else { return nil }
+            let chain = ChainWord(network, chainID: asset.chainID)
+            return KnownChain.remark(onUnlisted: asset, subject: "\(asset.symbol) on \(chain)")
         }
     }
 }
 
 extension KnownChain {
+    /// For a token that is not in the table, but has a stablecoin's symbol, or one such as `USDC.e`.
+    fileprivate static func remark(onUnlisted asset: Names.KnownAsset, subject: String) -> String? {
+        let symbol = String(asset.symbol.prefix { $0 != "." })
+        guard asset.contract != nil, let token = all.lazy.compactMap({ $0.token(symbol) }).first else { return nil }
+        guard asset.decimals != token.decimals else {
+            return "Note: The tool knows no \(subject). Check its contract and decimals yourself."
+        }
+        return "Warning: \(subject) has \(asset.decimals) decimals here, but \(token.symbol) usually has "
+            + "\(token.decimals). Check them with its issuer: with OTHER DECIMALS than the token's, every limit and "
+            + "amount is wrong."
+    }
+
     fileprivate func remark(on asset: Names.KnownAsset) -> String? {
         let symbol = asset.symbol.uppercased()
         let subject = "\(asset.symbol) on \(name)"
@@ -107,7 +144,7 @@ extension KnownChain {
                 + "not \(listed.contract)."
         }
         guard let listed = tokens.first(where: { $0.contract == contract }) else {
-            return isKnownToken ? "Note: The tool knows no \(subject). Check its contract and decimals yourself." : nil
+            return Self.remark(onUnlisted: asset, subject: subject)
         }
         if listed.decimals != asset.decimals {
             return "Warning: \(subject) has OTHER DECIMALS than its issuer lists: \(asset.decimals), "

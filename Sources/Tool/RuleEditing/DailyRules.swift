@@ -23,6 +23,8 @@ package struct DailyRules {
         package var token: String?
         /// For a token that the tool does not know.
         package var contract: (address: String, decimals: Int)?
+        /// The coin's symbol on an EVM chain that the tool does not know; nil for that of the network.
+        package var coin: String?
         package var dailyFees: String?
         /// nil for the derived wallets of the type `hot`.
         package var wallet: Names.KnownWallet?
@@ -50,11 +52,11 @@ package struct DailyRules {
 
     /// - Parameter label: for the names of the budgets, such as `agent on Base`; nil in a new document.
     package init(_ terms: Terms, label: String? = nil) throws(CommandFailure) {
-        let (network, known) = (terms.network, KnownChain.find(terms.network, chainID: terms.chainID?.number?.low))
+        let (network, known) = (terms.network, KnownChain.find(terms.network, on: terms.chainID))
         if let own = terms.wallet?.onlyNetwork, own != network {
             throw .failed("This wallet is an imported key for \(own.name), and cannot sign for \(network.name).")
         }
-        let coin = known?.coin ?? network.coin.symbol
+        let coin = known?.coin ?? terms.coin ?? network.coin.symbol
         let token = try Self.token(in: terms, on: known, beside: coin)
         func limit(_ amount: String, _ symbol: String) -> (symbol: String, text: String) {
             (symbol, amount.hasSuffix(" \(symbol)") ? amount : "\(amount) \(symbol)")
@@ -94,7 +96,7 @@ package struct DailyRules {
     ) throws(CommandFailure) -> (symbol: String, contract: String, decimals: Int)? {
         guard let symbol = terms.token else { return nil }
         if let contract = terms.contract { return (symbol, contract.address, contract.decimals) }
-        if symbol.uppercased() == coin { return nil }
+        if symbol.uppercased() == coin.uppercased() { return nil }
         if let listed = known?.token(symbol) { return (listed.symbol, listed.contract, listed.decimals) }
         let others = known?.tokens.map(\.symbol) ?? []
         throw .failed(
@@ -134,11 +136,13 @@ package struct DailyRules {
             }
 
             """
+        let rules: SigningRules
         do {
-            _ = try SigningRules(Array(text.utf8))
+            rules = try SigningRules(Array(text.utf8))
         } catch {
             throw inTermsOfOptions(error as? RequestError)
         }
+        if let pitfall = rules.pitfalls.first { throw pitfall.objection }
         return text
     }
 
@@ -210,14 +214,27 @@ package struct DailyRules {
     }
 
     /// The asset and the chain, such as `USDC on Base`.
-    package var subject: String {
-        "\(limits[0].symbol) on \(known?.name ?? terms.chainID.map { "chain \($0)" } ?? terms.network.name)"
+    package var subject: String { "\(limits[0].symbol) on \(chainName)" }
+
+    var chainName: String { known?.name ?? ChainWord(terms.network, chainID: terms.chainID).description }
+
+    /// A warning if only the author vouches for the token's decimals; whole sentences.
+    package var remarks: [String] {
+        guard let token, terms.contract != nil, terms.network.family.tokenDecimals == nil else { return [] }
+        let isListed = known?.tokens.contains { $0.contract.lowercased() == token.contract.lowercased() } ?? false
+        guard !isListed else { return [] }
+        return [
+            "Warning: The tool can't verify that \(subject) has \(token.decimals) decimals. Check them with its "
+                + "issuer: each one too many makes the real limit ten times higher."
+        ]
     }
 
     /// The author has written options, not fields.
     private func inTermsOfOptions(_ refusal: RequestError?) -> CommandFailure {
         let options = [
-            ("budgets[0]", "--daily"), ("budgets[1]", "--daily-fees"), ("assets[0].symbol", "--token"),
+            ("budgets[0]", "--daily"), ("budgets[1]", "--daily-fees"),
+            ("assets[0].symbol", token == nil ? "--coin" : "--token"),
+            ("assets[1].symbol", "--coin"),
             ("assets[0].contract", "--contract"), ("assets[0].decimals", "--decimals"), ("addresses", "--to"),
             ("rules[0].to", "--to"), ("wallets", "--wallet"),
         ]
@@ -232,7 +249,8 @@ package struct DailyRules {
 
     /// What the document permits, with every default that was chosen; labels and texts.
     package func summary(caller: String, approvals: Int) -> [(String, String)] {
-        let chain = (known?.name ?? terms.network.name) + (terms.chainID.map { " (chain \($0))" } ?? "")
+        let title = terms.chainID?.knownName(on: terms.network) ?? terms.network.name
+        let chain = title + (terms.chainID.map { " (chain \($0))" } ?? "")
         let fees =
             limits.count == 1 ? "included" : "up to \(limits[1].text) in any \(Self.window); --daily-fees sets this"
         let listed = receivers.map { $0.name?.quoted ?? $0.address }.joined(separator: ", ")

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ABI
 import Chains
 import Contract
 package import Intent
 import Members
-package import Networks
+import Networks
 import Quorum
-import RuleAnalysis
+package import RuleAnalysis
 import Rules
 package import Session
 package import TextFormats
@@ -19,37 +18,59 @@ extension RulesDraft {
     /// Names an address, and lists it in rules.
     ///
     /// - Parameters:
-    ///   - network: nil for the only one of the rules' networks that has such addresses.
+    ///   - given: nil for the chain in the address's prefix, or else the only network of the rules with such addresses.
     ///   - closesOpenRules: whether rules that pay anyone without approvals get a list too.
     package mutating func addReceiver(
-        _ name: String, address: String, memo: String?, on network: Network?, to choice: Choice, closesOpenRules: Bool
+        _ name: String, address: String, memo: String?, on given: ChainWord?, to choice: Choice, closesOpenRules: Bool
     ) throws(CommandFailure) {
-        let network = try self.network(of: address, given: network)
+        let (name, pasted) = (name.trimmed, try PastedAddress(address, on: given))
+        let network = try self.network(of: pasted.text, given: pasted.chain?.network)
+        let chain = pasted.chain ?? ChainWord(network)
+        if chain.chainID != nil, choice == .fitting { try requireRule(for: chain) }
+        try addEntry(of: name, address: pasted.text, memo: memo, on: network)
+        let chosen = try places(choice) { rule in
+            // A rule for sweeps must not begin to pay customers' deposits to a supplier.
+            guard rule.isFor(chain), rule.paysReceivers(on: network), rule.receivers.payees != [] else { return false }
+            return rule.receivers.payees != nil || closesOpenRules && rule.approvals == 0
+        }
+        try requireAlike(chosen.filter { before.rules[$0].receivers.payees != nil }, in: ["to"], choice)
+        if let other = chosen.first(where: { !before.rules[$0].isFor(chain) }) {
+            throw .failed("The rule \(names(of: [other])) is not for \(chain).")
+        }
+        add(name, to: "to", of: chosen)
+        let wider = chosen.filter { chain.chainID != nil && before.rules[$0].chainIDs.identifiers?.count ?? 1 > 1 }
+        if !wider.isEmpty {
+            remarks.append("Warning: \(name.quoted) can now also be paid on the other chains of \(names(of: wider)).")
+        }
+        let open = openRules(on: network).filter { !chosen.contains($0) && before.rules[$0].isFor(chain) }
+        guard !open.isEmpty else { return }
+        remarks.append(
+            "Note: ANYONE can still be paid without approvals, under \(names(of: open)). "
+                + "To pay only listed recipients, run the command again with --only.")
+    }
+
+    func requireRule(for chain: ChainWord) throws(CommandFailure) {
+        guard !before.rules.contains(where: { $0.isFor(chain) }) else { return }
+        throw .failed(
+            "No rule is for \(chain). Nothing was written.",
+            hint: "Check the chain. To pay on a new one, run renclave rules add limit first.")
+    }
+
+    /// Gives an address its name, unless the document has done so.
+    private mutating func addEntry(
+        of name: String, address: String, memo: String?, on network: Network
+    ) throws(CommandFailure) {
+        let payee = network.payee(address, mayBeOfOtherChain: true)
+        if let payee, let pitfall = before.pitfall(ofRecipient: payee.address, on: network) { throw pitfall.objection }
         if let known = before.names.addresses.first(where: { $0.name == name && $0.network == network.name }) {
-            let payee = network.payee(address, mayBeOfOtherChain: true)
             guard known.address == payee?.address, known.memo == memo.map({ Array($0.utf8) }) ?? payee?.memo else {
                 throw .failed(
                     "\(name.quoted) already stands for \(Payee(known.address, memo: known.memo)).",
-                    hint: "Choose another name, or remove that receiver.")
+                    hint: "Choose another name, or remove that recipient.")
             }
         } else {
             text.append(.address(address, named: name, memo: memo, on: network), to: "addresses")
         }
-        let chosen = try places(choice) { rule in
-            // A rule for sweeps must not begin to pay customers' deposits to a supplier.
-            guard rule.paysReceivers(on: network), rule.receivers.payees != [] else { return false }
-            return rule.receivers.payees != nil || closesOpenRules && rule.approvals == 0
-        }
-        try requireAlike(chosen.filter { before.rules[$0].receivers.payees != nil }, in: ["to"], choice)
-        if let other = chosen.first(where: { before.rules[$0].kind.network != network }) {
-            throw .failed("The rule \(names(of: [other])) is not for \(network.name).")
-        }
-        add(name, to: "to", of: chosen)
-        let open = openRules(on: network).filter { !chosen.contains($0) }
-        guard !open.isEmpty else { return }
-        remarks.append(
-            "Note: ANYONE can still be paid without approvals, under \(names(of: open)). "
-                + "To pay only listed receivers, run the command again with --only.")
     }
 
     /// The rules that pay anyone without approvals.
@@ -76,17 +97,6 @@ extension RulesDraft {
         throw .failed(
             "The address fits \(fitting.isEmpty ? "none" : "several") of the chains in these rules.",
             hint: "Name its chain with --chain.")
-    }
-}
-
-extension Rule {
-    /// Whether its `to` is about who is paid, and not about spenders, validators, code or called contracts.
-    fileprivate func paysReceivers(on network: Network) -> Bool {
-        guard kind.network == network, kind.handOver == nil, !kind.permitsUnread else { return false }
-        guard receivers.role != .calledContracts, !features.permitted.contains(.staking) else { return false }
-        if kind.transactions.signature?.canonical.hasPrefix("approve(") == true { return false }
-        if kind.allowed.contains(.sign(.transaction)) { return kind.transactions.isPayment }
-        return kind.typedData.hasLimits && (kind.isForSafe || kind.primaryType?.hasSuffix("WithAuthorization") == true)
     }
 }
 

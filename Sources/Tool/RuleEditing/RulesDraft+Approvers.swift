@@ -28,7 +28,6 @@ extension RulesDraft {
         _ name: String, _ credential: Credential, passkeys: Int?, to choice: Choice
     ) throws(CommandFailure) {
         let chosen = try places(choice) { $0.approvals > 0 && $0.kind.allowed.isDisjoint(with: [.export, .delegate]) }
-        try requireAlike(chosen, in: ["approvers"], choice)
         if chosen.isEmpty { remarks.append("Note: No rule counts the approvals of \(name.quoted) yet.") }
         switch credential {
         case .known: break
@@ -40,6 +39,11 @@ extension RulesDraft {
         nameKeyOfMember(name)
         if let passkeys { setPasskeys(passkeys, in: chosen) }
         try list(name, in: chosen)
+        let alone = chosen.filter { before.rules[$0].approvals == 1 && !list("approvers", of: $0).isEmpty }
+        guard choice == .fitting, !alone.isEmpty, alone.count < chosen.count else { return }
+        remarks.append(
+            "Warning: One approval is enough in \(names(of: alone)), so \(name.quoted) can approve there alone. To "
+                + "undo that: renclave rules remove approver \(name.shellWord) --rule NAME")
     }
 
     /// Lets a person freeze with their key or passkey, or ends that.

@@ -16,6 +16,13 @@ extension RulesDraft {
     package mutating func setBudget(
         _ amount: String, _ symbol: String, window: String?, name: String?, for choice: Choice
     ) throws(CommandFailure) {
+        if let unread = try places(choice, fitting: { _ in false }).first(where: { before.rules[$0].kind.permitsUnread }
+        ) {
+            throw .failed(
+                "The rule \(names(of: [unread])) permits transactions that the enclave doesn't read, so no budget "
+                    + "can count it.",
+                hint: "For approved payments within a budget: renclave rules add limit --approvals NUMBER")
+        }
         let limit = JSONValue.string("\(amount) \(symbol)")
         guard let budget = try budget(symbol, window: window, name: name),
             let entry = text.entry(in: "budgets", budget.name)

@@ -10,17 +10,30 @@ import Rules
 package import Session
 package import TextFormats
 
+/// The approvals that each payment within a limit needs.
+package struct LimitApprovals {
+    let count: Int
+    /// Empty for the people who approve under the other rules.
+    let approvers: [String]
+
+    package init(count: Int, approvers: [String]) {
+        self.count = count
+        self.approvers = approvers
+    }
+}
+
 extension RulesDraft {
-    /// Adds a rule that pays one asset within budgets of its own, with all that it names. Members approve the rest,
+    /// Adds a rule that pays one asset within budgets of its own, with all that it names. People approve the rest,
     /// unless a rule with approvals is already for this caller, wallet and chain.
     ///
     /// - Parameters:
     ///   - name: of the rule, and the label of `daily`.
     ///   - entry: for `callers`; nil if the document has the caller.
+    ///   - approvals: nil if the rule pays without any.
     package mutating func addLimit(
-        _ daily: DailyRules, named name: String, caller: String, entry: JSONValue?
+        _ daily: DailyRules, named name: String, caller: String, entry: JSONValue?, approvals: LimitApprovals? = nil
     ) throws(CommandFailure) {
-        guard let manifest else { throw .misuse("Name your quorum file with --quorum.") }
+        guard let members = manifest?.manifestSet else { throw .misuse("Name your quorum file with --quorum.") }
         guard !before.rules.contains(where: { $0.name == name }) else {
             throw .failed(
                 "The rule \(name.quoted) already exists.",
@@ -31,29 +44,54 @@ extension RulesDraft {
         func rule(_ name: String, _ conditions: [JSONMember]) -> JSONValue {
             .object([JSONMember(name: "name", value: .string(name))] + daily.subjects(caller: caller) + conditions)
         }
-        // The first rule that matches decides, so the new one must come before one that asks people.
-        let asking = try places(.fitting) { $0.approvals > 0 && $0.isFor(caller, daily.terms) }
-        let paying = try places(.fitting) { $0.approvals == 0 && $0.isFor(caller, daily.terms) && $0.mayPay(daily) }
-        if !paying.isEmpty {
+        let usual = UsualApprovers(in: before, of: caller, members: members)
+        let limit = rule(name, daily.conditions + (approvals.map { fields(of: $0, usual: usual) } ?? []))
+        let own = try places(.fitting) { $0.isFor(caller, daily.terms) }
+        let paying = own.filter { before.rules[$0].approvals == 0 && before.rules[$0].mayPay(daily) }
+        if approvals == nil, !paying.isEmpty {
             remarks.append(
                 "Warning: \(caller) can already pay this under \(names(of: paying)), and the new limit ADDS to that. "
                     + "To change a limit instead, use renclave rules budget.")
         }
-        if let first = asking.first {
-            text.insert(rule(name, daily.conditions), before: ["rules", .element(first)])
-            remarks.append("Note: The new rule stands before \(names(of: asking)), and pays without approvals.")
-        } else {
-            let approved = [
-                JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network)),
-                JSONMember(name: "approvals", value: .number(manifest.manifestSet.threshold)),
-            ]
-            text.append(rule(name, daily.conditions), to: "rules")
-            text.append(rule("\(name), all else", approved), to: "rules")
+        // The first rule that matches decides, so the new one must come before one that asks more of people.
+        let asking = own.filter {
+            before.rules[$0].kind.reliesOnApprovers || before.rules[$0].approvals > approvals?.count ?? 0
         }
+        if let first = asking.first {
+            text.insert(limit, before: ["rules", .element(first)])
+            let outcome =
+                approvals == nil ? "pays without approvals" : "payments beyond its budgets are still decided there"
+            remarks.append("Note: The new rule stands before \(names(of: asking)), and \(outcome).")
+        } else {
+            let fallback = unusedName("anything else on \(daily.chainName)")
+            let allows = JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network))
+            text.append(limit, to: "rules")
+            text.append(rule(fallback, [allows] + usual.fields), to: "rules")
+            remarks += usual.leftOut.map {
+                "Note: \($0.quoted) approves under only some rules, so not under the new \(fallback.quoted). To "
+                    + "change that: renclave rules add approver \($0.shellWord) --rule \(fallback.shellWord)"
+            }
+        }
+    }
+
+    /// People who are named for a limit may use their passkeys, because its budgets bound what those can approve.
+    private func fields(of approvals: LimitApprovals, usual: UsualApprovers) -> [JSONMember] {
+        let named = approvals.approvers
+        let withPasskey = before.approvers.count { $0.passkey != nil && named.contains($0.name) }
+        return UsualApprovers.fields(
+            approvals: approvals.count, names: named.isEmpty ? usual.names : named,
+            passkeys: min(approvals.count, named.isEmpty ? usual.passkeys : withPasskey))
+    }
+
+    /// A number tells rules apart, and stays true when their callers and wallets change.
+    private func unusedName(_ name: String) -> String {
+        let candidates = [name] + (0...before.rules.count).map { "\(name) (\($0 + 2))" }
+        return candidates.first { candidate in !before.rules.contains { $0.name == candidate } } ?? name
     }
 
     /// Adds what the new rules refer to.
     mutating func addVocabulary(of daily: DailyRules, callerEntry: JSONValue?) throws(CommandFailure) {
+        remarks += daily.remarks
         if let callerEntry { text.append(callerEntry, to: "callers") }
         if let wallet = daily.terms.wallet { try addEntry(of: wallet) }
         for asset in daily.assets where !hasAsset(asset, in: daily.terms) { text.append(asset, to: "assets") }

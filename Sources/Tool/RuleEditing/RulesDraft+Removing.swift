@@ -3,9 +3,9 @@
 
 import GatewayAccess
 import Intent
-package import Networks
+import Networks
 import Quorum
-import RuleAnalysis
+package import RuleAnalysis
 import Rules
 package import Session
 import TextFormats
@@ -25,10 +25,25 @@ extension RulesDraft {
         }
     }
 
-    /// Removes a receiver by its name or its address, however a rule spells it.
+    /// Removes a recipient by its name or its address, however a rule spells it.
     ///
-    /// - Parameter network: nil for all.
+    /// - Parameter chain: nil for all. If other EVM chains have rules too, those keep the recipient.
     package mutating func removeReceiver(
+        _ given: String, on chain: ChainWord?, _ removal: Removal
+    ) throws(CommandFailure) {
+        let isName = before.names.addresses.contains { $0.name == given }
+        // A prefix doesn't narrow a removal: the address goes wherever it is listed.
+        let meant = isName ? given : (try? PastedAddress(given, on: chain))?.text ?? given.trimmed
+        guard let chain, removal.choice == .fitting,
+            before.rules.contains(where: { $0.kind.network == chain.network && !$0.isFor(chain) })
+        else { return try removeRecipient(meant, on: chain?.network, removal) }
+        try requireRule(for: chain)
+        let own = before.rules.filter { $0.isFor(chain) }.map(\.name)
+        try removeRecipient(meant, on: chain.network, Removal(from: .named(own), removesRules: removal.removesRules))
+        remarks.append("Note: The rules for other chains than \(chain) are unchanged.")
+    }
+
+    private mutating func removeRecipient(
         _ given: String, on network: Network?, _ removal: Removal
     ) throws(CommandFailure) {
         let (names, networks) = (before.names, network.map { [$0] } ?? Network.all)

@@ -67,6 +67,7 @@ package struct RulesDraft {
                 let ending = new.validUntil == old.validUntil ? [] : new.objectionsToEnd(in: session)
                 return ending + new.objections(toDraftUnder: manifest)
                     + new.weakerPairs(since: old).prefix(1).map(\.objection)
+                    + new.pitfalls(since: old).prefix(1).map(\.objection)
             }
         } catch {
             let outcome = CommandFailure.Detail(label: "note", text: "This would be the result. Nothing was written.")
@@ -97,6 +98,18 @@ extension SigningRules {
         let known = Set(old.weakerPairs)
         return weakerPairs.filter { !known.contains($0) }
     }
+}
+
+extension SigningRules {
+    /// The same holds for these.
+    fileprivate func pitfalls(since old: SigningRules) -> [Pitfall] {
+        let known = Set(old.pitfalls)
+        return pitfalls.filter { !known.contains($0) }
+    }
+}
+
+extension Pitfall {
+    var objection: CommandFailure { .failed(sentence, hint: hint) }
 }
 
 extension WeakerPair {

@@ -3,6 +3,7 @@
 
 import Intent
 import Networks
+import RuleAnalysis
 import RuleEditing
 import Rules
 import Session
@@ -73,7 +74,7 @@ struct RandomEdit {
         case .addReceiver:
             let (network, (name, byte)) = (try terms().network, any([("Ann", UInt8(0x11)), ("Ben", 0x22)]))
             try draft.addReceiver(
-                name, address: Self.address(byte, on: network), memo: nil, on: network, to: choice,
+                name, address: Self.address(byte, on: network), memo: nil, on: ChainWord(network), to: choice,
                 closesOpenRules: any([false, true]))
         case .addApprover:
             let name = any(["dora", "erik"])

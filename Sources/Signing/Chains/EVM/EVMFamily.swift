@@ -12,7 +12,14 @@ import Wallets
 struct EVMFamily: ChainFamily {
     func address(of key: ExtendedKey) throws -> Address { try EthereumAddress(of: key).neutral }
 
-    func address(in node: JSONNode) throws(RequestError) -> Address { try EthereumAddress(node).neutral }
+    func address(in node: JSONNode) throws(RequestError) -> Address {
+        guard try node.utf8().isAlphanumeric() else {
+            throw node.refusal(
+                .badEncoding, "is not an address: it has a space, a prefix such as eth:, or a dot as in an ENS name",
+                hint: "write only 0x and the 40 hexadecimal digits")
+        }
+        return try EthereumAddress(node).neutral
+    }
 
     func address(inWord word: [UInt8]) -> Address? {
         word.prefix(12).allSatisfy { $0 == 0 } ? (try? EthereumAddress(word.suffix(20)))?.neutral : nil

@@ -172,11 +172,13 @@ extension SigningRules {
                 + "so \(set.neededForGrant) of them must run \(command).")
     }
 
-    /// Sentences on assets that differ from the known ones, on wallets that cannot sign, and on rules that permit more
-    /// or less than they seem to, share operations, or can never decide.
+    /// Sentences on assets that differ from the known ones, on misleading names and recipients, on wallets that cannot
+    /// sign, and on rules that permit more or less than they seem to, share operations, or can never decide.
     package var remarks: (all: [String], areRulesReachable: Bool) {
         let review = review(quote: \.quoted)
-        return (assetRemarks + walletWarnings + review.remarks, review.areAllReachable)
+        var seen: Set<Pitfall> = []
+        let misleading = pitfalls.filter { seen.insert($0).inserted }.map { "Warning: \($0.sentence) \($0.hint)" }
+        return (assetRemarks + misleading + walletWarnings + review.remarks, review.areAllReachable)
     }
 }
 

@@ -2,8 +2,9 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-package import Networks
+import Networks
 import Protocol
+package import RuleAnalysis
 
 /// The id of a request or a proposal, as a user types it.
 package enum InboxIdentifier {
@@ -22,12 +23,22 @@ extension SeedLanguage: ExpressibleByArgument {}
 
 extension SeedStrength: ExpressibleByArgument {}
 
-extension Network: ExpressibleByArgument {
-    /// The network with this name.
+extension ChainWord: ExpressibleByArgument {
+    /// The chain with this name or id.
     package init?(argument: String) {
-        self.init(named: argument)
+        self.init(argument)
     }
 
     /// For help and completion.
-    package static var allValueStrings: [String] { all.map(\.name) }
+    package static var allValueStrings: [String] {
+        Network.all.map(\.name) + EVMChain.all.map(\.word).filter { Network(named: $0) == nil }
+    }
+}
+
+extension Array where Element: Equatable {
+    /// Refuses different values of an option that has only one. The parser alone would silently take the last.
+    package func requireOneValue(of option: String) throws {
+        guard contains(where: { $0 != first }) else { return }
+        throw ValidationError("\(option) is given several times, but this command takes one. Run it once for each.")
+    }
 }

@@ -39,16 +39,23 @@ package struct WalletNameOptions: ParsableArguments {
     package var file: String?
 
     @Option(name: .customLong("type"), help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
-    package var seedType: String?
+    var seedTypes: [String] = []
 
     @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
-    package var seedData: String?
+    var allSeedData: [String] = []
 
     @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
     package var strength: SeedStrength?
 
+    /// The value of `--type`.
+    package var seedType: String? { seedTypes.first }
+    /// The value of `--data`.
+    package var seedData: String? { allSeedData.first }
+
     /// Refuses options that are invalid, or that contradict each other.
     package func validate() throws {
+        try seedTypes.requireOneValue(of: "--type")
+        try allSeedData.requireOneValue(of: "--data")
         let isDerived = seedType != nil && seedData != nil
         guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
             throw ValidationError("Give a wallet's file or name, or a derived wallet with --type and --data.")

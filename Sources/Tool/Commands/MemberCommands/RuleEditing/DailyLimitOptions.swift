@@ -6,6 +6,7 @@ import CommandKit
 import Intent
 import Members
 import Networks
+import RuleAnalysis
 import RuleEditing
 import Rules
 import Session
@@ -23,7 +24,7 @@ struct DailyLimitOptions: ParsableArguments {
         completion: .file())
     var wallets: [String] = []
 
-    @Option(help: ArgumentHelp("A receiver. Repeat it for more. (default: anyone)", valueName: "name=address"))
+    @Option(help: ArgumentHelp("A recipient. Repeat it for more. (default: anyone)", valueName: "name=address"))
     var to: [String] = []
 
     var caller: String { asset.caller }
@@ -37,15 +38,24 @@ struct DailyLimitOptions: ParsableArguments {
     ///
     /// - Parameter names: those of the document, in which `--wallet` can be a name.
     func terms(among names: Names, in session: CommandSession) async throws -> DailyRules.Terms? {
-        guard var terms = try asset.terms() else { return nil }
+        guard var terms = try asset.terms(among: names, in: session) else { return nil }
         if let word = wallets.first, !MemberFiles.exists(word), let known = names.wallet(named: word) {
             terms.wallet = known
         } else if let word = wallets.first {
             let new = try await asset.sources(in: session).wallet(word, name: nil)
             terms.wallet = names.wallets.first(where: new.isSameWallet) ?? new
         }
-        terms.receivers = to
+        let chain = ChainWord(terms.network, chainID: terms.chainID)
+        terms.receivers = try to.map { try Self.recipient($0, on: chain, among: names) }
         return terms
+    }
+
+    /// A value of `--to`, without the spaces and the prefix that were pasted with it.
+    private static func recipient(_ given: String, on chain: ChainWord, among names: Names) throws -> String {
+        if names.addresses.contains(where: { $0.name == given }) { return given }
+        guard let mark = given.lastIndex(of: "=") else { return try PastedAddress(given, on: chain).text }
+        let address = try PastedAddress(String(given[mark...].dropFirst()), on: chain)
+        return "\(String(given[..<mark]).trimmed)=\(address.text)"
     }
 }
 
@@ -57,7 +67,7 @@ struct DailyAssetOptions: ParsableArguments {
             valueName: "name"))
     var caller = "payouts"
 
-    @Option(help: "The chain. Any other EVM chain is ethereum with --chain-id. (default: ethereum)")
+    @Option(help: "The chain. Name any other EVM chain by its id. (default: ethereum)")
     var chain: ChainWord?
 
     @Option(
@@ -66,6 +76,12 @@ struct DailyAssetOptions: ParsableArguments {
                 + "--daily, otherwise \(FirstRules.sepolia), the test network Sepolia)",
             valueName: "id"))
     var chainId: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "For an EVM chain that the tool does not know: its coin, such as xDAI. (default: ask)", valueName: "symbol")
+    )
+    var coin: String?
 
     @Option(help: ArgumentHelp("The most in any 24 hours, in whole coins or tokens.", valueName: "amount"))
     var daily: String?
@@ -99,7 +115,7 @@ struct DailyAssetOptions: ParsableArguments {
 
     /// The chain that `--chain-id` or `--chain` names, in the form of the network's ids.
     func namedChainID() throws -> ChainID? {
-        guard let chainId else { return chain?.chainID.map { ChainID.number(Amount($0)) } }
+        guard let chainId else { return chain?.chainID }
         guard let form = network.family.chainIDs, chain?.chainID == nil else {
             throw ValidationError("--chain-id is only for ethereum, aptos, cosmos and osmosis.")
         }
@@ -116,6 +132,40 @@ struct DailyAssetOptions: ParsableArguments {
             }
             return text
         }
+    }
+
+    /// The symbol of an EVM chain's coin; nil on other networks.
+    func coin(on chain: ChainID?, among names: Names, in session: CommandSession) throws(CommandFailure) -> String? {
+        guard network.family.hasManyCoins, let chain else {
+            guard coin == nil else { throw .misuse("--coin is only for an EVM chain that --chain-id names.") }
+            return nil
+        }
+        let inRules = names.assets(on: network).first { $0.contract == nil && $0.chainID == chain }?.symbol
+        if let known = KnownChain.find(network, on: chain)?.coin ?? inRules {
+            guard (coin ?? known).uppercased() == known.uppercased() else {
+                throw .misuse("The coin of this chain is \(known).", hint: "Leave out --coin.")
+            }
+            return known
+        }
+        guard let symbol = coin ?? Self.askForCoin(of: chain, in: session) else {
+            session.output.remark(
+                "Warning: The tool doesn't know the coin of chain \(chain), and ASSUMES that it is ETH. If it isn't, "
+                    + "undo this, and add --coin SYMBOL.")
+            return network.coin.symbol
+        }
+        guard (1...16).contains(symbol.count), symbol.utf8.isAlphanumeric(or: "._-") else {
+            throw .misuse("The coin's symbol must have 1 to 16 letters or digits.", hint: "Name it with --coin SYMBOL.")
+        }
+        return symbol
+    }
+
+    /// nil without a terminal.
+    private static func askForCoin(of chain: ChainID, in session: CommandSession) -> String? {
+        guard session.input.isTerminal else { return nil }
+        session.output.prompt("Symbol of the coin that pays the fees on chain \(chain), such as ETH: ")
+        let answer = try? session.input.line(limit: 256)
+        if answer == nil { session.output.endPrompt() }
+        return String(decoding: answer ?? [], as: UTF8.self).trimmed
     }
 
     func validate() throws {
@@ -141,37 +191,16 @@ struct DailyAssetOptions: ParsableArguments {
     }
 
     /// nil without `--daily`.
-    func terms() throws -> DailyRules.Terms? {
+    func terms(among names: Names, in session: CommandSession) throws -> DailyRules.Terms? {
         guard let daily else { return nil }
         try Self.requireOneReading(of: daily, in: "--daily")
         if let dailyFees { try Self.requireOneReading(of: dailyFees, in: "--daily-fees") }
         let mainChain: ChainID? = network.family.hasManyCoins ? .number(Amount(1)) : nil
         var terms = try DailyRules.Terms(daily: daily, on: network, chainID: namedChainID() ?? mainChain)
+        terms.coin = try coin(on: terms.chainID, among: names, in: session)
         terms.token = token
-        if let contract, let decimals { terms.contract = (contract, decimals) }
+        if let contract, let decimals { terms.contract = (contract.trimmed, decimals) }
         terms.dailyFees = dailyFees
         return terms
-    }
-}
-
-/// A network, or a common EVM chain by its own word.
-struct ChainWord: ExpressibleByArgument {
-    let network: Network
-    /// nil for the name of a network, also for `ethereum`.
-    let chainID: UInt64?
-
-    init?(argument: String) {
-        if let network = Network(named: argument) {
-            self.network = network
-            chainID = nil
-        } else {
-            guard let chain = EVMChain.all.first(where: { $0.word == argument }) else { return nil }
-            network = FirstRules.usualNetwork
-            chainID = chain.identifier
-        }
-    }
-
-    static var allValueStrings: [String] {
-        Network.all.map(\.name) + EVMChain.all.map(\.word).filter { Network(named: $0) == nil }
     }
 }

@@ -8,6 +8,7 @@ import Networks
 import Primitives
 import Protocol
 import Quorum
+import RuleAnalysis
 import RuleEditing
 import Rules
 import Session
@@ -39,8 +40,8 @@ struct RulesAddReceiverCommand: ToolCommand {
     @Option(help: ArgumentHelp("The memo or tag that each payment to it must carry.", valueName: "text"))
     var memo: String?
 
-    @Option(help: "The chain. Every EVM chain is ethereum. (default: the one in the rules with such addresses)")
-    var chain: Network?
+    @Option(help: "The chain. ethereum stands for every EVM chain. (default: the one with such addresses)")
+    var chain: ChainWord?
 
     @Flag(help: "Give a list also to the rules that pay anyone without approvals.")
     var only = false
@@ -115,10 +116,10 @@ struct RulesAddWalletCommand: ToolCommand {
     var name: String?
 
     @Option(help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
-    var type: String?
+    var type: [String] = []
 
     @Option(help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
-    var data: String?
+    var data: [String] = []
 
     @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
     var strength: SeedStrength?
@@ -128,6 +129,11 @@ struct RulesAddWalletCommand: ToolCommand {
     @OptionGroup var rules: RuleChoiceOptions
     @OptionGroup var edit: RulesEditOptions
 
+    func validate() throws {
+        try type.requireOneValue(of: "--type")
+        try data.requireOneValue(of: "--data")
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         let entry = try await entry(in: session)
         var draft = try edit.draft(in: session)
@@ -136,10 +142,10 @@ struct RulesAddWalletCommand: ToolCommand {
     }
 
     private func entry(in session: CommandSession) async throws -> Names.KnownWallet {
-        if let wallet, type == nil, data == nil, strength == nil {
+        if let wallet, type.isEmpty, data.isEmpty, strength == nil {
             return try await RulesSources(comparison: comparison, session: session).wallet(wallet, name: name)
         }
-        guard wallet == nil, let name, let type, let data else {
+        guard wallet == nil, let name, let type = type.first, let data = data.first else {
             throw CommandFailure.misuse(
                 "Name either the file of a wallet, or a derived wallet with --name, --type and --data.")
         }
@@ -153,25 +159,52 @@ struct RulesAddLimitCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "limit", abstract: "Let a caller pay an asset, within a daily budget of its own.",
         discussion: """
-            It takes the options of rules new, and --wallet also takes a name.
+            It takes the options of rules new, and --wallet also takes a name. With --approvals or --approver, each \
+            payment within the budget needs approvals too.
             """,
-        examples: ["renclave rules add limit --caller agent --chain base --token USDC --daily 100"])
+        examples: [
+            "renclave rules add limit --caller agent --chain base --token USDC --daily 100",
+            "renclave rules add limit --chain base --token USDC --daily 150000 --wallet hot --approver fay",
+        ])
 
     @Option(help: "The name of the rule and of its budget. (default: such as \"agent pays USDC on Base\")")
     var name: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Require this many approvals for each payment. (default: 1 with --approver, else none)", valueName: "number"
+        ))
+    var approvals: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "A person who can give them. Repeat it for more. (default: as in the other rules)", valueName: "name"))
+    var approver: [String] = []
+
     @OptionGroup var limit: DailyLimitOptions
     @OptionGroup var edit: RulesEditOptions
+
+    private var required: LimitApprovals? {
+        approvals == nil && approver.isEmpty ? nil : LimitApprovals(count: approvals ?? 1, approvers: approver)
+    }
+
+    func validate() throws {
+        guard approvals ?? 1 > 0 else {
+            throw ValidationError("--approvals must be at least 1. For none, leave it out.")
+        }
+    }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try edit.draft(in: session)
         guard let terms = try await limit.terms(among: draft.before.names, in: session) else {
             throw CommandFailure.misuse("Give the limit with --daily AMOUNT, and its chain with --chain.")
         }
-        let name = try name ?? "\(limit.caller) pays \(DailyRules(terms).subject)"
+        let subject = try DailyRules(terms).subject
+        let name = name ?? (required == nil ? "\(limit.caller) pays \(subject)" : "approved \(subject)")
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }
         let key = isKnown ? nil : try await limit.asset.sources(in: session).caller(limit.caller)
-        try draft.addLimit(DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry)
+        try draft.addLimit(
+            DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry, approvals: required)
         return try edit.finish(draft, with: key, in: session)
     }
 }

@@ -19,8 +19,8 @@ struct RulesAddDepositsCommand: ToolCommand {
             """,
         examples: ["renclave rules add deposits --chain base --token USDC --to hot --daily 100000"])
 
-    @Option(help: ArgumentHelp("The seed type of the deposit wallets.", valueName: "text"))
-    var type = "deposit"
+    @Option(help: ArgumentHelp("The seed type of the deposit wallets. (default: deposit)", valueName: "text"))
+    var type: [String] = []
 
     @Option(help: ArgumentHelp("The name of the wallet that receives the deposits.", valueName: "wallet"))
     var to: String
@@ -34,16 +34,18 @@ struct RulesAddDepositsCommand: ToolCommand {
     @OptionGroup var limit: DailyAssetOptions
     @OptionGroup var edit: RulesEditOptions
 
+    func validate() throws { try type.requireOneValue(of: "--type") }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try edit.draft(in: session)
-        guard let terms = try limit.terms() else {
+        guard let terms = try limit.terms(among: draft.before.names, in: session) else {
             throw CommandFailure.misuse("Give the most to sweep with --daily AMOUNT, and its chain with --chain.")
         }
         let name = try name ?? "sweep \(DailyRules(terms).subject)"
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }
         let key = isKnown ? nil : try await limit.sources(in: session).caller(limit.caller)
         try draft.addDeposits(
-            DepositTerms(seedType: type, destination: to, gasWallet: gasFrom ?? to),
+            DepositTerms(seedType: type.first ?? "deposit", destination: to, gasWallet: gasFrom ?? to),
             within: DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry)
         return try edit.finish(draft, with: key, in: session)
     }

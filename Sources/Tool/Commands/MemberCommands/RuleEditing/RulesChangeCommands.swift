@@ -5,6 +5,7 @@ import ArgumentParser
 import CommandKit
 import Members
 import Networks
+import RuleAnalysis
 import RuleEditing
 import Session
 import TextFormats
@@ -33,8 +34,8 @@ struct RulesRemoveCommand: ToolCommand {
     @Flag(help: "Also remove each rule whose list has no other entry, or that needs this budget.")
     var withRules = false
 
-    @Option(help: "Remove a receiver only on this network. Every EVM chain is ethereum.")
-    var chain: Network?
+    @Option(help: "Remove a recipient only on this chain. ethereum stands for every EVM chain.")
+    var chain: ChainWord?
 
     @OptionGroup var edit: RulesEditOptions
 

@@ -47,10 +47,10 @@ struct RulesNewCommand: ToolCommand {
         let (caller, network) = (limit.caller, limit.asset.network)
         let key = try await limit.asset.sources(in: session).caller(caller)
         guard let terms = try await limit.terms(among: .none, in: session) else {
-            let coin = limit.asset.chain?.chainID.flatMap { KnownChain.find(network, chainID: $0) }?.coin
+            let chainID = try limit.asset.namedChainID()
             let rules = try FirstRules(
-                for: manifest, caller: key.entry, name: caller, on: network, chainID: limit.asset.namedChainID(),
-                coin: coin, in: session)
+                for: manifest, caller: key.entry, name: caller, on: network, chainID: chainID,
+                coin: limit.asset.coin(on: chainID, among: .none, in: session), in: session)
             try write(rules.text, with: key, in: session)
             session.output.remark("Edit the limits, and add \"to\". Then run: renclave rules check \(file.shellWord)")
             return .done
@@ -60,7 +60,7 @@ struct RulesNewCommand: ToolCommand {
         let summary = rules.summary(caller: caller, approvals: manifest.manifestSet.threshold)
         try session.output.lines([""] + LabelledLines(summary).lines)
         let written = try RulesFile(file, in: session)
-        for remark in written.rules.assetRemarks { session.output.remark(remark) }
+        for remark in written.rules.assetRemarks + rules.remarks { session.output.remark(remark) }
         written.rules.remarkOnGrant(under: manifest, to: session.output)
         for line in [""] + nextSteps(paysAnyone: terms.receivers.isEmpty) { session.output.remark(line) }
         return .done
@@ -81,7 +81,7 @@ struct RulesNewCommand: ToolCommand {
 
     private func nextSteps(paysAnyone: Bool) -> [String] {
         let option = file == RulesEditOptions.usualFile ? "" : " --file \(file.shellWord)"
-        let narrowing = "To pay only listed receivers: renclave rules add receiver NAME ADDRESS --only\(option)"
+        let narrowing = "To pay only listed recipients: renclave rules add receiver NAME ADDRESS --only\(option)"
         return (paysAnyone ? [narrowing] : []) + [
             "To ask the members for their approval: renclave rules propose \(file.shellWord)"
         ]

@@ -6,6 +6,7 @@ import CommandKit
 import GatewayAccess
 import Intent
 import Networks
+import RuleAnalysis
 import Rules
 import Session
 import TextFormats
@@ -20,8 +21,8 @@ struct WalletListCommand: ToolCommand {
             """,
         examples: ["renclave wallet list --chain ethereum"])
 
-    @Option(help: "Show the addresses on this chain instead. Every EVM chain is ethereum.")
-    var chain: Network?
+    @Option(help: "Show the addresses on this chain instead. All EVM chains have the same addresses.")
+    var chain: ChainWord?
 
     @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
@@ -32,7 +33,8 @@ struct WalletListCommand: ToolCommand {
             var wallets: [ListedWallet] = []
             for source in rules.namedWallets {
                 var wallet = ListedWallet(source: source)
-                for network in chain.map({ [$0] }) ?? rules.networks(of: source) where source.hasKeys(for: network) {
+                let networks = chain.map { [$0.network] } ?? rules.networks(of: source)
+                for network in networks where source.hasKeys(for: network) {
                     wallet.addresses.append((network, try await client.firstAddress(of: source, on: network)))
                 }
                 wallets.append(wallet)

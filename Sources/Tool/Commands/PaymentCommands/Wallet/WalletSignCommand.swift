@@ -94,6 +94,7 @@ struct WalletSignCommand: ToolCommand {
             request.foreignInputs = .unmarked
             return try request.read()
         }
+        try place.requireNamedChain(in: signable.intent)
         if let hint = signable.hint {
             let words = "The message is signed as text. To sign the bytes that its digits stand for, use --message-hex"
             session.output.remark("Warning: \(kind == .message ? words : hint).")

@@ -10,6 +10,7 @@ import Networks
 import Primitives
 import Protocol
 import Quorum
+import RuleAnalysis
 import Rules
 import SecretMemory
 import Session
@@ -120,13 +121,28 @@ struct WalletPassphraseOptions: ParsableArguments {
 
 /// Which key of a wallet a command uses.
 struct ChainOptions: ParsableArguments {
-    @Option(help: "The chain. Every EVM chain is ethereum. (default: that of an imported key)")
-    var chain: Network?
+    @Option(
+        name: .customLong("chain"),
+        help: ArgumentHelp(
+            "The chain. All EVM chains have the same keys. (default: that of an imported key)", valueName: "chain"))
+    var named: ChainWord?
 
     @Option(
         name: .customLong("path"),
         help: ArgumentHelp("Such as m/44h/60h/0h/0/7. (default: the chain's first)", valueName: "path"))
     var pathText: String?
+
+    private var chain: Network? { named?.network }
+
+    /// Refuses to sign for another EVM chain than the one that `--chain` names.
+    func requireNamedChain(in intent: Intent) throws(CommandFailure) {
+        guard let named, let stated = intent.chainID else { return }
+        let own = ChainWord(intent.network, chainID: stated)
+        guard !own.agrees(with: named) else { return }
+        throw .failed(
+            "This is for \(own), but --chain names \(named). Nothing was signed.",
+            hint: "Correct its chain id, or change --chain.")
+    }
 
     func path() throws(CommandFailure) -> DerivationPath? {
         try CommandFailure.explaining { try pathText.map { try DerivationPath($0) } }

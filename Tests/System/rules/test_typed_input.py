@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The editing commands take chains, names and addresses as people type them, and keep a document consistent."""
+
+import json
+
+import pytest
+from approvers import KeyHolder, PasskeyHolder
+from terminal import run_at_terminal
+
+ANN, BEN, ZERO = ("0x" + digits * 20 for digits in ("11", "22", "00"))
+USDC, USDT = "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913", "0xdAC17F958D2ee523a2206206994597C13D831ec7"
+SUI_USDC = "0xdba34672e30cb065b1f93e3ab55318768fd6fef66c15942c9f7cb846e2f900e7::usdc::USDC"
+APTOS_USDC = "0xbae207659db88bea0cbead6da0ed00aac12edcdda169e591cd41c94180b46f3b"
+NOBLE, MEMBERS = "--chain cosmos --chain-id noble-1", ["alice", "bob", "carol"]
+ON_BASE = "--chain base --token USDC --daily 100"
+
+
+class Author:
+    """Runs `renclave rules` on the file rules.json."""
+
+    def __init__(self, trial):
+        self.trial, self.file = trial, trial.folder / "rules.json"
+
+    def says(self, command, code=0):
+        ran = self.trial.run("", f"renclave rules {command}", code)
+        return " ".join((ran.stdout + ran.stderr).split())
+
+    def starts(self, options, code=0):
+        self.file.unlink(missing_ok=True)
+        return self.says(f"new {options}", code)
+
+    def refuses(self, command, code=1):
+        before = self.file.read_bytes()
+        shown = self.says(command, code)
+        assert self.file.read_bytes() == before
+        return shown
+
+    def read(self):
+        return json.loads(self.file.read_text())
+
+    def lists(self, field):
+        return [rule.get(field) for rule in self.read()["rules"]]
+
+
+@pytest.fixture
+def author(ruled):
+    author = Author(ruled)
+    author.starts(f"{ON_BASE} --to Northwind={ANN}")
+    ruled.write("dora.pub", KeyHolder("dora").entry["public_key"])
+    ruled.write("fay.json", PasskeyHolder("fay").entry)
+    return author
+
+
+def test_a_name_that_looks_like_another_is_refused(author):
+    assert "already stands for" in author.refuses(f"add receiver 'Northwind ' {BEN}")
+    for name in "northwind", "North wind", "N\u043erthwind", "\uff2eorthwind", "USDC":
+        assert "look the same" in author.refuses(f"add receiver '{name}' {BEN} --no-rule")
+    assert "look the same" in author.refuses(f"add limit --chain base --daily 1 --to NORTHWIND={BEN}")
+    assert "different callers" in author.refuses("add caller Payouts")
+    author.says(f"add receiver ' Ali ' {BEN}; renclave rules add receiver All 0x{'33' * 20}")
+    assert author.lists("to")[0] == ["Northwind", "Ali", "All"]
+    assert "look the same" in author.starts(f"{ON_BASE} --to 'A B={ANN}' --to AB={BEN}", 1)
+
+
+def test_a_token_or_the_zero_address_is_refused_as_a_recipient(author):
+    for address, words in (ZERO, "zero address"), (USDC.lower(), "the token USDC"), (USDT, "the token USDT"):
+        assert words in author.refuses(f"add receiver Ben {address}")
+        assert words in author.refuses(f"add limit --chain base --daily 1 --to {address}")
+    for chain, zero in ("solana", "1" * 32), ("tron", "T9yD14Nj9j7xAB4dbGeiX9h8unkKHxuWwb"), ("base", ZERO):
+        assert "zero address" in author.starts(f"--chain {chain} --daily 1 --to {zero}", 1)
+
+
+def test_rules_with_such_names_and_recipients_still_load_and_change_with_a_warning(author):
+    document = author.read()
+    document["addresses"].append({"name": "Northwind ", "chain": "ethereum", "address": BEN})
+    document["rules"][0]["to"] += ["Northwind ", ZERO, USDC]
+    author.trial.write("rules.json", document)
+    shown = author.says("check rules.json")
+    for words in 'Warning: The names "Northwind" and "Northwind " look', "zero address", "the token USDC":
+        assert words in shown
+    author.says(f"budget 5 USDC; renclave rules remove receiver 'Northwind '; renclave rules remove receiver {ZERO}")
+    assert author.lists("to")[0] == ["Northwind", USDC]
+
+
+@pytest.mark.parametrize("pasted", [f" {BEN}\u00a0", f"base:{BEN}", f"eip155:8453:{BEN}", f"ethereum:{BEN}"])
+def test_an_address_is_taken_with_spaces_or_its_chains_prefix(author, pasted):
+    author.says(f"add receiver Ben '{pasted}'")
+    assert author.read()["addresses"][1]["address"] == BEN
+    author.says(f"remove receiver '{pasted}'")
+    author.starts(f"{ON_BASE} --to 'Ben ={pasted}'")
+    assert author.read()["addresses"] == [{"name": "Ben", "chain": "ethereum", "address": BEN}]
+
+
+def test_what_is_wrong_with_an_address_is_named(author):
+    for given, words in (("ben.eth", "ENS"), (f"'{BEN[:9]} {BEN[9:]}'", "a space"), (f"xyz:{BEN}", "names no chain"),
+                         (f"eth:{BEN}", "No rule is for Ethereum"), (f"oeth:{BEN} --chain base", "not for Base")):
+        assert words in author.refuses(f"add receiver Ben {given}")
+    author.trial.write("rules.json", author.file.read_text().replace(ANN, f"eth:{ANN}"))
+    assert "a prefix such as eth:" in author.says("check rules.json", 1)
+
+
+def test_a_recipient_on_one_evm_chain_joins_and_leaves_only_its_rules(author):
+    author.says("add limit --chain arbitrum --token USDC --daily 5 --to Northwind")
+    author.says(f"add receiver Ben {BEN} --chain Base")
+    assert author.lists("to") == [["Northwind", "Ben"], None, ["Northwind"], None]
+    author.says(f"add receiver Ben arb1:{BEN}; renclave rules remove receiver Northwind --chain base")
+    assert author.lists("to") == [["Ben"], None, ["Northwind", "Ben"], None]
+
+
+@pytest.mark.parametrize(("chain", "contract"), [
+    (NOBLE, "uusdc"), ("--chain sui", SUI_USDC), ("--chain aptos", APTOS_USDC)])
+def test_usdc_is_known_on_noble_sui_and_aptos(author, chain, contract):
+    assert "decimals" not in author.starts(f"{chain} --token USDC --daily 100").lower()
+    assert (author.read()["assets"][0]["contract"], author.read()["assets"][0]["decimals"]) == (contract, 6)
+    assert "OTHER DECIMALS" in author.starts(f"{chain} --token USDC --contract {contract} --decimals 18 --daily 100")
+
+
+def test_doubtful_decimals_get_a_warning_on_any_chain(author):
+    token = f"--chain-id 100 --coin xDAI --daily 100 --contract {BEN} --decimals 18 --token"
+    assert "can't verify that EURe on chain 100 has 18 decimals" in author.says(f"add limit {token} EURe")
+    for symbol in "USDC", "USDC.e":
+        assert "USDC usually has 6" in author.starts(f"{token} {symbol}")
+        assert "USDC usually has 6" in author.says("check rules.json")
+
+
+def test_the_coin_of_an_unknown_chain_is_asked_for(author):
+    assert "The coin of this chain is ETH" in author.refuses("add limit --chain base --coin xDAI --daily 1", 2)
+    assert "ASSUMES that it is ETH" in author.starts("--chain-id 100 --daily 5")
+    for options in "--chain-id 100", "--chain 100 --daily 5":
+        author.starts(f"{options} --coin xDAI")
+        assert "ETH" not in author.file.read_text()
+    assert "ASSUMES" not in author.says("add limit --chain 100 --daily 1 --name more")
+    author.file.unlink()
+    code, shown = run_at_terminal("renclave rules new --chain-id 100 --daily 5".split(), author.trial.environment(""),
+                                  author.trial.folder, [("such as ETH: ", "xDAI")])
+    assert code == 0 and author.read()["budgets"][0]["limit"] == "5 xDAI", shown
+
+
+def test_a_new_limit_keeps_the_approvers_and_its_rules_have_true_names(author):
+    author.says("add approver fay fay.json --passkeys 1")
+    for caller in "payouts", "agent":
+        author.says(f"add limit --caller {caller} --chain arbitrum --token USDC --daily 5")
+    assert author.lists("name")[2:] == ["payouts pays USDC on Arbitrum One", "anything else on Arbitrum One",
+                                        "agent pays USDC on Arbitrum One", "anything else on Arbitrum One (2)"]
+    assert author.lists("approvers") == [None, [*MEMBERS, "fay"]] * 3 and author.lists("passkeys") == [None, 1] * 3
+
+
+def test_an_approver_joins_rules_that_differ_and_a_limit_says_who_is_left_out(author):
+    author.says("add limit --chain solana --daily 5; renclave rules add approver dora --rule 'anything else'")
+    assert '"dora" approves under only some rules' in author.says("add limit --chain tron --daily 5")
+    author.says("add approver fay fay.json --passkeys 1")
+    assert author.lists("approvers")[1::2] == [[*MEMBERS, "dora", "fay"], [*MEMBERS, "fay"], [*MEMBERS, "fay"]]
+
+
+def test_a_command_gives_approvals_a_budget(author):
+    assert "add limit --approvals" in author.refuses("budget 5000 USDC --name more --rule 'anything else'")
+    author.says("add approver fay fay.json --passkeys 1")
+    author.says("add limit --chain base --token USDC --daily 5000 --approver fay")
+    rule = author.read()["rules"][1]
+    assert (rule["name"], rule["approvals"], rule["approvers"], rule["passkeys"], rule["budgets"][0]) == (
+        "approved USDC on Base", 1, ["fay"], 1, "approved USDC on Base")
+    author.says("add limit --chain base --daily 3 --approvals 1")
+    assert author.lists("approvers")[2:] == [[*MEMBERS, "fay"]] * 2
+    assert "Warning" not in author.says("check rules.json")
+    assert "can approve there alone" in author.says("add approver dora")
+
+
+def test_a_second_type_or_data_is_never_dropped(author):
+    for command in ("rules add wallet --name a", "wallet address --chain base", "seed derive"):
+        for options, repeated in ("--type a --data 43 --data 44", "--data"), ("--type a --type b --data 1", "--type"):
+            assert f"{repeated} is given several times" in author.trial.run(
+                "", f"renclave {command} {options}", 2).stderr
