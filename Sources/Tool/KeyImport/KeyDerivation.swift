@@ -41,7 +41,8 @@ struct KeyDerivation: Sendable {
         default: throw .keystoreAlgorithm
         }
         guard try parameters.keystoreNumber("dklen") >= Self.keyBytes else { throw .keystoreField("dklen") }
-        salt = try parameters.keystoreBytes("salt", count: 1...1024)
+        // Some versions of Trust Wallet Core write an empty salt.
+        salt = try parameters.keystoreBytes("salt", count: 0...1024)
     }
 
     private static func scrypt(_ parameters: JSONValue) throws(KeyFault) -> Function {

@@ -21,12 +21,14 @@ package enum KeyFault: Error, Equatable, Sendable {
 
     /// Hexadecimal digits, but not 64.
     case hexLength
-    /// A list, but not of 64 numbers from 0 to 255.
+    /// A list, but not of 32 or 64 numbers from 0 to 255.
     case keypairList
     case outOfRange
     case halvesDisagree
-    /// A hexadecimal key or a keystore, for Solana.
+    /// A keystore, for Solana.
     case notForSolana
+    /// 32 bytes for Solana, which nothing in the file tells from an address or another chain's key.
+    case mayBeSecretSeed
     /// A keypair, for another chain.
     case onlyForSolana
 
@@ -70,8 +72,15 @@ extension KeyFault {
             ("The keypair's halves disagree: the public key is not that of the secret.", Self.useOriginal)
         case .notForSolana:
             (
-                "A hexadecimal key or a keystore is for ethereum or tron, not for solana.",
+                "A keystore is for ethereum or tron, not for solana.",
                 "Change --chain, or give Solana's keypair: a list of 64 numbers, or base58."
+            )
+        case .mayBeSecretSeed:
+            (
+                "This has 32 bytes, but a Solana keypair has 64. It may be a secret seed, an address, or another "
+                    + "chain's key.",
+                "If your wallet app exported it as the private key, add --secret-seed. Never do that with an address: "
+                    + "anyone could spend from that wallet."
             )
         case .onlyForSolana: ("This is a keypair for Solana.", "Import it with --chain solana.")
         case .keystoreVersion: ("The keystore is not of version 3.", Self.exportKey)

@@ -10,6 +10,8 @@ import TextFormats
 package enum WrittenKey: ~Copyable {
     /// 32 bytes, from hexadecimal digits.
     case scalar(SecretBytes)
+    /// 32 bytes, from base58 or a list: a secret seed of Solana, or an address.
+    case seed(SecretBytes)
     /// Solana's 64 bytes: the seed, then the public key.
     case keypair(SecretBytes)
     case keystore(Keystore)
@@ -21,6 +23,7 @@ package enum WrittenKey: ~Copyable {
         guard (try? SavedText.content(of: file)) != nil else { throw .notUTF8 }
         let content = file.extracting(SavedText.trimmed(file))
         if content.begins(with: "{") { return try object(content) }
+        if let element = try onlyObject(inList: content) { return try object(content.extracting(element)) }
         let plain = try SavedValue.plain(content)
         return try plain.withBytes { plain throws(KeyFault) in
             let value = plain.extracting(SavedValue.range(in: plain))
@@ -41,12 +44,20 @@ package enum WrittenKey: ~Copyable {
 
     /// The key.
     ///
-    /// - Parameter password: called only for a keystore that fits the chain.
+    /// - Parameters:
+    ///   - isSecretSeed: whether the user has confirmed that 32 bytes for Solana are a secret seed.
+    ///   - password: called only for a keystore that fits the chain.
     /// - Throws: ``KeyFault``, or what `password` throws.
-    package consuming func key(on network: Network, password: () throws -> SecretBytes) throws -> PlainKey {
+    package consuming func key(
+        on network: Network, isSecretSeed: Bool = false, password: () throws -> SecretBytes
+    ) throws -> PlainKey {
         switch consume self {
         case .scalar(let secret):
-            try PlainKey.requireSecp256k1(network)
+            guard network.family.curve == .secp256k1 || isSecretSeed else { throw KeyFault.mayBeSecretSeed }
+            return try PlainKey(secret, on: network)
+        case .seed(let secret):
+            guard network.family.curve == .ed25519 else { throw KeyFault.address }
+            guard isSecretSeed else { throw KeyFault.mayBeSecretSeed }
             return try PlainKey(secret, on: network)
         case .keypair(let pair):
             guard network.family.curve == .ed25519 else { throw KeyFault.onlyForSolana }
@@ -68,6 +79,17 @@ package enum WrittenKey: ~Copyable {
 // MARK: - The formats
 
 extension WrittenKey {
+    /// Where the object is in a list such as `cast wallet new --json` prints; nil unless it is a list of objects.
+    private static func onlyObject(inList text: Span<UInt8>) throws(KeyFault) -> Range<Int>? {
+        guard text.begins(with: "["), text.count > 2 else { return nil }
+        let inner = SavedText.trimmed(1..<text.count - 1, of: text)
+        guard text.extracting(inner).begins(with: "{") else { return nil }
+        var (ofList, ofElement) = (JSONScanner(), JSONScanner())
+        guard (try? ofList.scan(text)) != nil else { throw .brokenJSON }
+        guard (try? ofElement.scan(text.extracting(inner))) != nil else { throw .severalValues }
+        return inner
+    }
+
     /// A keystore, or an object with a key in the clear, as `renclave wallet export --json` prints it.
     private static func object(_ text: Span<UInt8>) throws(KeyFault) -> WrittenKey {
         let keyNames = ["private_key", "privateKey"]
@@ -95,10 +117,10 @@ extension WrittenKey {
         }
         if isHex(value) { return .scalar(try scalar(value)) }
         if SavedValue.looksLikePhrase(value) { throw .phrase }
-        if value.begins(with: "[") { return .keypair(try list(value)) }
+        if value.begins(with: "[") { return try list(value) }
         if value.begins(with: "rw1_") || value.begins(with: "rk1_") { throw .sealedWallet }
         if value.has("\n") { throw .severalValues }
-        return .keypair(try base58(value))
+        return try base58(value)
     }
 
     private static func isHex(_ text: Span<UInt8>) -> Bool {
@@ -112,17 +134,21 @@ extension WrittenKey {
         var secret = try SecretBytes.zeros(PlainKey.secretBytes)
         if secret.withMutableBytes({ SavedHex.decode(digits, into: &$0) }) { return secret }
         let count = SavedHex.digitCount(digits)
+        // Java's BigInteger puts a zero byte before a number whose highest bit is set.
+        if count == 2 * PlainKey.secretBytes + 2, digits.begins(with: "00") {
+            return try scalar(digits.extracting(droppingFirst: 2))
+        }
         // Ethereum's addresses, and Tron's.
         if count == 40 || count == 42 { throw .address }
         throw count > 2 * PlainKey.secretBytes && digits.has("\n") ? .severalValues : .hexLength
     }
 
     /// A list of bytes in JSON, as `solana-keygen` writes it.
-    private static func list(_ text: Span<UInt8>) throws(KeyFault) -> SecretBytes {
+    private static func list(_ text: Span<UInt8>) throws(KeyFault) -> WrittenKey {
         var scanner = JSONScanner()
         guard (try? scanner.scan(text)) != nil else { throw .brokenJSON }
         var pair = try SecretBytes.zeros(keypairBytes)
-        try pair.withMutableBytes { pair throws(KeyFault) in
+        let count = try pair.withMutableBytes { pair throws(KeyFault) -> Int in
             var place = 0
             for index in 1..<text.count - 1 where !SavedText.isWhiteSpace(text[index]) {
                 if text[index] == UInt8(ascii: ",") {
@@ -135,22 +161,26 @@ extension WrittenKey {
                 else { throw .keypairList }
                 pair[place] = number
             }
-            guard place == keypairBytes - 1 else { throw .keypairList }
+            return place + 1
         }
-        return pair
+        if count == keypairBytes { return .keypair(pair) }
+        guard count == PlainKey.secretBytes else { throw .keypairList }
+        pair.truncate(to: count)
+        return .seed(pair)
     }
 
     /// A keypair, as wallet apps export it. Other things in base58 are told apart by their length.
-    private static func base58(_ text: Span<UInt8>) throws(KeyFault) -> SecretBytes {
+    private static func base58(_ text: Span<UInt8>) throws(KeyFault) -> WrittenKey {
         let bytes = try SecretBase58.decode(text)
         switch bytes.count {
-        case keypairBytes: return bytes
+        case keypairBytes: return .keypair(bytes)
+        case PlainKey.secretBytes: return .seed(bytes)
         // WIF without and with the mark of compression, and BIP38.
         case 37, 38, 43: throw .bitcoinKey
         // BIP32: xprv and its relatives have a zero before the key.
         case 82: throw bytes.withBytes { $0[45] == 0 } ? .bitcoinKey : .address
-        // Tron's and Bitcoin's addresses, and Solana's.
-        case 25, 32: throw .address
+        // Tron's and Bitcoin's addresses.
+        case 25: throw .address
         default: throw .unknownFormat
         }
     }

@@ -17,6 +17,7 @@ from imported_keys import ADDRESSES, SECRET, SOLANA, WRITTEN, Importer, key_id, 
 from instances import ROOT
 from json_servers import HostileGateway
 from solders.keypair import Keypair
+from solders.pubkey import Pubkey
 from terminal import run_at_terminal
 
 HEX, BASE58, PHRASE = SECRET.hex(), str(SOLANA), bip39.mnemonic_from_bytes(bytes(range(16)))
@@ -63,14 +64,15 @@ def test_the_tool_shows_the_address_of_a_key_and_warns_of_its_old_copies(importe
     assert (wallet["chain"], wallet["address"], wallet["wallet_id"], wallet["label"]) == (
         chain, ADDRESSES[chain], key_id(chain), "old")
     assert wallet["wallet"].startswith(f"rk1_{chain}_") and file.stat().st_mode & 0o777 == 0o600
-    assert f"Address    {ADDRESSES[chain]}" in ran.stdout and "Old copies of the key obey no rule" in ran.stderr
+    assert f"Address    {ADDRESSES[chain]}" in ran.stdout and "can bypass your limits" in ran.stderr
 
 
 @pytest.mark.parametrize("text", [
     f"0X{HEX.upper()}", f"\ufeff0x{HEX}\r\n", f" '{HEX}' \n\n", f"\u201c{HEX}\u201d", f"\u00a0{HEX}\u200b\r",
     f"PRIVATE_KEY=0x{HEX}\n", f'# payouts\nexport PRIVATE_KEY="0x{HEX}" # old\n', f"$env:KEY = '{HEX}';",
     f"Private key: 0x{HEX}", f'  "privateKey": "0x{HEX}",\n', f"{HEX[:60]}\n{HEX[60:]}\n",
-    json.dumps({"address": ADDRESSES["ethereum"], "private_key": HEX}, indent=2)])
+    json.dumps({"address": ADDRESSES["ethereum"], "private_key": HEX}, indent=2), f"00{HEX}", f"0x00{HEX}",
+    json.dumps([{"address": ADDRESSES["ethereum"], "private_key": f"0x{HEX}"}], indent=2)])
 def test_a_hexadecimal_key_gives_one_wallet_however_it_is_saved(importer, text):
     assert importer.wallet(text)["wallet_id"] == key_id("ethereum")
 
@@ -80,6 +82,33 @@ def test_a_hexadecimal_key_gives_one_wallet_however_it_is_saved(importer, text):
     json.dumps([*bytes(SOLANA)], indent=2).replace("\n", "\r\n")])
 def test_a_keypair_gives_one_wallet_however_it_is_saved(importer, text):
     assert importer.wallet(text, "solana")["wallet_id"] == key_id("solana")
+
+
+@pytest.mark.parametrize("text", [str(Pubkey(SECRET)), HEX, str([*SECRET])])
+def test_a_solana_secret_of_32_bytes_is_imported_only_on_request(importer, text):
+    assert "--secret-seed" in importer.refusal(text, "solana")
+    assert importer.wallet(text, "solana", options="--secret-seed")["wallet_id"] == key_id("solana")
+
+
+def test_a_keystore_may_have_an_empty_salt(importer):
+    for kdf in "scrypt", "pbkdf2":
+        keystore = changed(Account.encrypt(SECRET, "open up", kdf, 16), salt="")
+        cost = keystore["crypto"]["kdfparams"]
+        derived = hashlib.pbkdf2_hmac("sha256", b"open up", b"", 16) if kdf == "pbkdf2" else hashlib.scrypt(
+            b"open up", salt=b"", n=cost["n"], r=cost["r"], p=cost["p"], dklen=32)
+        text = Cipher(algorithms.AES(derived[:16]), modes.CTR(bytes(16))).encryptor().update(SECRET)
+        keystore = changed(keystore, cipherparams={"iv": "00" * 16}, ciphertext=text.hex(),
+                           mac=keccak(derived[16:] + text).hex())
+        assert importer.wallet(keystore, password="open up")["address"] == ADDRESSES["ethereum"]
+
+
+def test_an_evm_chain_goes_by_its_own_name_and_signs_no_other_chains_transaction(shared, importer):
+    wallet, url = importer.wallet(HEX, "base"), shared.instance.url
+    assert wallet["wallet_id"] == key_id("ethereum")
+    assert wallet["address"] in shared.run(url, f"renclave wallet address {wallet['file']} --chain base").stdout
+    file = importer.write({"chainId": 1, "nonce": 0, "gas": 21000, "gasPrice": 1, "to": wallet["address"]})
+    command = f"renclave wallet sign {wallet['file']} --chain base --transaction {file} --yes"
+    assert "This is for Ethereum, but --chain names Base" in shared.run(url, command, 1).stderr
 
 
 def test_zeros_in_front_are_part_of_a_key(importer):
@@ -139,8 +168,9 @@ BAD_KEYS = [
     (f"My keystore:\n```\n{json.dumps(SCRYPT, indent=1)}\n```", "ethereum", "other text beside the key"),
     (HEX.encode("utf-16"), "ethereum", "UTF-16"), (SECRET, "ethereum", "not UTF-8"),
     (str([*SECRET, *bytes(Keypair.from_seed(bytes(32)).pubkey())]), "solana", "halves disagree"),
-    (str([*SECRET]), "solana", "64 numbers"), (str([256, *bytes(SOLANA)[1:]]), "solana", "64 numbers"),
-    (SOLANA.to_json()[:-9], "solana", "cut or damaged"), (HEX, "solana", "not for solana"),
+    (str([*SECRET, 1]), "solana", "64 numbers"), (str([256, *bytes(SOLANA)[1:]]), "solana", "64 numbers"),
+    (SOLANA.to_json()[:-9], "solana", "cut or damaged"),
+    (json.dumps([{"private_key": HEX}] * 2), "tron", "several values"), (f"01{HEX}", "tron", "64 hexadecimal"),
     (BASE58, "ethereum", "--chain solana"), (SOLANA.to_json(), "tron", "--chain solana"),
     *((address, chain, "an address") for chain, address in ADDRESSES.items()),
     (ec.PrivateKey(SECRET).wif(), "ethereum", "Bitcoin key"), (BITCOIN.to_base58(), "ethereum", "Sweep it"),
@@ -181,7 +211,8 @@ def test_a_keystore_that_does_not_give_its_key_gets_its_own_message(offline, key
 def test_options_that_do_not_fit_a_key_are_refused(offline):
     assert "not for solana" in offline.refusal(SCRYPT, "solana")
     assert "--password-file" in offline.refusal(SCRYPT, code=2)
-    assert "every EVM chain" in offline.refusal(HEX, "base", code=2)
+    assert "every EVM chain" in offline.refusal(HEX, "gnosis", code=2)
+    assert "--chain solana" in offline.refusal(HEX, options="--secret-seed", code=2)
     for options, words in (("--passphrase-file none", "no passphrase"), ("--language czech", "for a phrase"),
                            ("--phrase-file none", "for a phrase"), ("--insecure-development", "verified enclave")):
         assert words in offline.refusal(HEX, options=options, code=2)

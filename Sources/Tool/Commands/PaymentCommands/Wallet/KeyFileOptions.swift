@@ -6,6 +6,7 @@ import CommandKit
 import Intent
 import KeyImport
 import Networks
+import RuleAnalysis
 import SecretMemory
 import Session
 import TextFormats
@@ -19,11 +20,14 @@ struct KeyFileOptions: ParsableArguments {
                 + "keypair.", valueName: "file"), completion: .file())
     var keyFile: String?
 
-    /// A text, so that the names of EVM chains get advice.
+    /// A text, so that an unknown name gets the list of importable chains.
     @Option(
-        help: "The only chain that the key signs for: ethereum (every EVM chain), tron or solana.",
+        help: "The chain of the key: an EVM chain such as base, tron or solana. An EVM key signs for all EVM chains.",
         completion: .list(Network.importable.map(\.name)))
     var chain: String?
+
+    @Flag(help: "Confirm that a Solana key of 32 bytes is a secret seed, not an address.")
+    var secretSeed = false
 
     @Option(
         help: ArgumentHelp("Read the keystore's password from a file. (default: ask)", valueName: "file"),
@@ -33,6 +37,9 @@ struct KeyFileOptions: ParsableArguments {
     func validate() throws {
         guard keyFile != nil || chain == nil && passwordFile == nil else {
             throw ValidationError("--chain and --password-file need --key-file. A phrase has keys for all chains.")
+        }
+        guard !secretSeed || chain.flatMap({ ChainWord($0) })?.network.family.curve == .ed25519 else {
+            throw ValidationError("--secret-seed needs --key-file and --chain solana.")
         }
     }
 
@@ -48,14 +55,20 @@ struct KeyFileOptions: ParsableArguments {
         let file = try MemberFiles.readSecret(keyFile, "key", in: session)
         do {
             let written = try file.withBytes { try WrittenKey.read($0) }
-            return try written.key(on: network) { try password(in: session) }
+            let key = try written.key(on: network, isSecretSeed: secretSeed) { try password(in: session) }
+            if secretSeed {
+                session.output.remark(
+                    "Warning: If \(key.address) isn't the address that your wallet app shows, the file had no secret "
+                        + "seed. Then delete the new wallet, and send nothing to it.")
+            }
+            return key
         } catch let fault as KeyFault {
             throw CommandFailure(fault)
         }
     }
 
     private func network() throws(CommandFailure) -> Network {
-        let network = chain.flatMap { Network(named: $0) }
+        let network = chain.flatMap { ChainWord($0)?.network }
         if let network, Network.importable.contains(network) { return network }
         if let network { throw .failed("A single key for \(network) cannot be imported.", hint: KeyFault.sweeping) }
         throw .misuse(
