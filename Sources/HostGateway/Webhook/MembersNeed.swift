@@ -52,7 +52,7 @@ enum MembersNeed: String, Sendable {
         }
     }
 
-    /// What each member runs.
+    /// The event's `command`, which programs read. For rules, people are told the way through the inbox instead.
     var command: String {
         switch self {
         case .locked, .grantLocked, .floorUnknown: "renclave unlock"
@@ -62,15 +62,14 @@ enum MembersNeed: String, Sendable {
         }
     }
 
-    /// The cause and the way out.
+    /// The cause and the way out. For rules that have ended, the event adds the commands.
     var words: String {
-        let load = "\(command) and renclave rules load"
-        return switch self {
+        switch self {
         case .locked:
             "The enclave is locked, and no peer has the key. Run \(command). On a server, do it within an hour of the "
                 + "restart, or members must also confirm the budgets again."
-        case .noRules: "The enclave holds no rules. Run \(load)."
-        case .rulesEnded: "The rules have ended. Give them a higher version and a later end, then run \(load)."
+        case .noRules: "The enclave holds no rules. To see your next step, run: renclave status"
+        case .rulesEnded: "The rules have ended."
         case .frozen: "Signing is frozen. Remove the cause, then run \(command)."
         case .noGrant:
             "No enclave that answers holds the grant for the budgets. Unless its holder comes back, run \(command)."

@@ -88,9 +88,11 @@ extension WebhookEvent {
             entry.because.map { "Why it waits: \($0.text)" }, entry.warning,
             "To approve: renclave inbox approve \(Hex.encode(entry.identifier))",
         ]
-        var event = WebhookEvent(
-            "approval.waiting", entry, "\(text.caller) needs \(needed) by \(until), under the rule \"\(text.rule)\".",
-            end: end.compactMap(\.self))
+        let head: [String?] = [
+            PaymentHeadline(of: text).map { "\($0.title): \($0.words)" },
+            "\(text.caller) needs \(needed) by \(until), under the rule \"\(text.rule)\".",
+        ]
+        var event = WebhookEvent("approval.waiting", entry, head.compactMap(\.self), end: end.compactMap(\.self))
         // Each start of a gateway tells it again. By this id, a receiver can drop the repeats.
         event.identifier = "msg_\(Hex.encode(entry.identifier))" + (entry.rules.map { "v\($0.version)" } ?? "")
         return event
@@ -98,22 +100,22 @@ extension WebhookEvent {
 
     static func approved(_ entry: InboxEntry) -> WebhookEvent {
         let names = entry.signatures.map(\.name).joined(separator: ", ")
-        return WebhookEvent("approval.approved", entry, "Approved by \(names). \(entry.text.caller) can ask again.")
+        return WebhookEvent("approval.approved", entry, ["Approved by \(names). \(entry.text.caller) can ask again."])
     }
 
     static func rejected(_ entry: InboxEntry) -> WebhookEvent {
         let (name, reason) = (entry.rejection?.name ?? "", entry.rejection?.reason ?? "")
-        return WebhookEvent("approval.rejected", entry, "Rejected by \(name): \"\(reason)\"")
+        return WebhookEvent("approval.rejected", entry, ["Rejected by \(name): \"\(reason)\""])
     }
 
     static func signed(_ entry: InboxEntry) -> WebhookEvent {
         WebhookEvent(
-            "approval.signed", entry, "Signed for \(entry.text.caller).",
+            "approval.signed", entry, ["Signed for \(entry.text.caller)."],
             end: entry.transaction.map { ["Transaction: \($0)"] } ?? [])
     }
 
     /// The end of a long summary has the warnings, the totals and the fee.
-    private init(_ type: String, _ entry: InboxEntry, _ head: String, end: [String] = []) {
+    private init(_ type: String, _ entry: InboxEntry, _ head: [String], end: [String] = []) {
         let text = entry.text
         let summary = text.summary.suffix(Self.mostLines).map { "\($0.label): \($0.text)" }
         let cut = text.summary.count > Self.mostLines ? ["(The inbox has further lines.)"] : []
@@ -121,7 +123,7 @@ extension WebhookEvent {
         let note = text.note.map { ["The caller's note, unchecked: \"\($0)\""] } ?? []
         self.init(
             type, about: .request(entry.identifier),
-            lines: [[head], cut, summary, identifier, note, end].flatMap(\.self),
+            lines: [head, cut, summary, identifier, note, end].flatMap(\.self),
             data: [
                 "request": .hex(entry.identifier), "caller": .string(text.caller), "rule": .string(text.rule),
                 "payment_id": text.paymentID.map(JSONValue.string),
@@ -166,15 +168,19 @@ extension WebhookEvent {
 
     static func membersNeeded(_ need: MembersNeed, on host: String) -> WebhookEvent {
         WebhookEvent(
-            "members.needed", lines: ["On \(host), members are needed.", need.words],
+            "members.needed",
+            lines: ["On \(host), members are needed.", need.words] + (need == .rulesEnded ? howToRenew : []),
             data: ["host": .string(host), "cause": .string(need.rawValue), "command": .string(need.command)])
     }
 
     static func rulesEnding(_ ending: RulesEnding, on host: String) -> WebhookEvent {
         WebhookEvent(
-            "rules.ending", lines: [ending.warning],
+            "rules.ending", lines: [ending.sentences] + howToRenew,
             data: ["host": .string(host), "valid_until_ms": .number(ending.end.milliseconds)])
     }
+
+    /// Each command has its own line, because an inert line has no `&&`.
+    private static var howToRenew: [String] { ["To renew them, a member runs:"] + RulesEnding.renewal }
 
     static func auditUnwritable(on host: String) -> WebhookEvent {
         WebhookEvent(
@@ -193,7 +199,7 @@ extension WebhookEvent {
     static func waiting(_ proposal: RulesProposal) -> WebhookEvent {
         // What permits more must not be cut off.
         let changes = proposal.changes.filter(\.permitsMore) + proposal.changes.filter { !$0.permitsMore }
-        var lines = ["\(proposal.proposer) proposes version \(proposal.version) of the rules."]
+        var lines = ["\(proposal.proposer) proposes new rules."]
         if let note = proposal.note { lines.append("The note, unchecked: \"\(note)\"") }
         lines += changes.prefix(mostLines).map {
             "\($0.permitsMore ? "PERMITS MORE" : "Change"), unchecked: \($0.text)"
@@ -204,15 +210,15 @@ extension WebhookEvent {
 
     static func approved(_ proposal: RulesProposal, by member: String) -> WebhookEvent {
         let count = proposal.approvals.count
-        let head = "\(member) has approved version \(proposal.version) of the rules."
+        let head = "\(member) has approved the rules that \(proposal.proposer) proposes."
         let next = count < proposal.needed ? [howToApprove(proposal)] : []
         return WebhookEvent(
-            "proposal.approved", proposal, [head, "It has \(count) of \(proposal.needed) approvals."] + next)
+            "proposal.approved", proposal, [head, "The proposal has \(count) of \(proposal.needed) approvals."] + next)
     }
 
     static func loaded(_ proposal: RulesProposal) -> WebhookEvent {
         let names = proposal.approvals.map(\.given.memberAlias).joined(separator: ", ")
-        let head = "Version \(proposal.version) of the rules is in force, approved by \(names)."
+        let head = "The rules that \(proposal.proposer) proposed are active, approved by \(names)."
         return WebhookEvent("proposal.loaded", proposal, [head]).repeatable(for: proposal)
     }
 

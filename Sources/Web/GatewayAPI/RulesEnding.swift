@@ -6,6 +6,8 @@ package import TextFormats
 /// Rules that end within two weeks. The tool and the gateway's events warn of them in the same words.
 package struct RulesEnding: Equatable, Sendable {
     private static let day: Int64 = 86_400_000
+    /// The commands with which a member proposes the active rules with a later end.
+    package static let renewal = ["renclave rules get --force", "renclave rules renew", "renclave rules propose"]
 
     /// When they end.
     package let end: Moment
@@ -21,10 +23,14 @@ package struct RulesEnding: Equatable, Sendable {
         daysLeft = (validUntil - now.milliseconds) / Self.day
     }
 
-    /// What will happen, and what to do before.
-    package var warning: String {
+    /// What will happen.
+    package var sentences: String {
         let time = daysLeft == 0 ? "a day" : "\(daysLeft + 1) days"
-        return "The rules end within \(time), at \(end.text). Then nothing is signed. Give them a higher version and a "
-            + "later end, then run renclave rules approve and renclave rules load."
+        return "The rules end within \(time), at \(end.text). Then nothing is signed."
+    }
+
+    /// What will happen, and what to do before, for a terminal.
+    package var warning: String {
+        "\(sentences) To renew them, a member runs: \(Self.renewal.joined(separator: " && "))"
     }
 }

@@ -9,14 +9,17 @@ from instances import wait_until
 from signer_process import running_signer
 from tokens import require_tokens
 
+RENEWAL = "renclave rules get --force", "renclave rules renew", "renclave rules propose"
+
 
 def causes(fleet):
     return [event["data"]["cause"] for event in fleet.events.of("members.needed")]
 
 
-def needs(fleet, cause, reason, command):
+def needs(fleet, cause, reason, command, hint=None):
     event = fleet.events.wait("members.needed", cause=cause)
-    assert "members are needed" in event["text"] and command in event["text"] and event["data"]["command"] == command
+    assert "members are needed" in event["text"] and (hint or command) in event["text"]
+    assert event["data"]["command"] == command
     assert command in fleet.members.caller(fleet.instances[-1]).refuses(reason, "/sign", **ether(1, 0))["hint"]
 
 
@@ -60,7 +63,7 @@ def test_each_step_after_a_crash_is_told_once(trial, stack):
     needs(fleet, "locked", "wrong_state", "renclave unlock")
     for name in "alice", "bob":  # on machines that have never seen the rules
         trial.run(instance.url, f"XDG_STATE_HOME=$PWD/new renclave unlock trial.quorum --as {name}")
-    needs(fleet, "no_rules", "rules_required", "renclave rules approve")
+    needs(fleet, "no_rules", "rules_required", "renclave rules approve", hint="run: renclave status")
     assert "renclave rules approve" in trial.run(instance.url, "renclave status").stdout
     trial.run(instance.url, "renclave rules load rules.json")
     needs(fleet, "no_grant", "no_grant", "renclave budget grant")
@@ -72,7 +75,7 @@ def test_each_step_after_a_crash_is_told_once(trial, stack):
 def test_the_end_of_the_rules_and_of_their_grant_are_told(trial, stack):
     fleet = BudgetFleet(trial, stack, 1, seconds=20)
     instance, = fleet.instances
-    needs(fleet, "rules_ended", "rules_expired", "renclave rules approve")
+    needs(fleet, "rules_ended", "rules_expired", "renclave rules approve", hint="\n".join(RENEWAL))
     fleet.members.load(instance, PAYOUTS, assets=ASSETS, budgets=[DAILY])  # without the renewal
     needs(fleet, "grant_ended", "no_grant", "renclave budget grant")
     for name in "alice", "bob":
@@ -86,11 +89,13 @@ def test_the_tool_and_an_event_warn_of_rules_in_their_last_two_weeks(trial, stac
     assert "The rules end within" not in load(fleet.members, instance, PAYOUTS, valid_until=after(days=15))
     for span, words in ({"days": 13.5}, "within 14 days"), ({"hours": 16}, "within a day"):
         warning = f"The rules end {words}"
-        assert warning in load(fleet.members, instance, PAYOUTS, valid_until=after(**span))
+        shown = load(fleet.members, instance, PAYOUTS, valid_until=after(**span))
+        assert warning in shown and " && ".join(RENEWAL) in shown
         for command in "status", "rules show":
             assert warning in trial.run(instance.url, f"renclave {command}").stderr
         wait_until("the event", lambda warning=warning: warning in str(fleet.events.of("rules.ending")), 0.05)
     assert len(fleet.events.of("rules.ending")) == 2 and not causes(fleet)
+    assert fleet.events.of("rules.ending")[0]["text"].endswith("\n".join(RENEWAL))
 
 
 def test_behind_tokens_a_locked_enclave_tells_callers_and_members_to_unlock(trial, instance, members):

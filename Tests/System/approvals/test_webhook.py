@@ -74,6 +74,7 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
     event = receiver.take("approval.waiting")
     assert event["data"] == {"request": waiting, "caller": "payouts", "rule": "large", "flexible_id": "invoice-1",
                              "payment_id": "@all"}
+    assert re.fullmatch(r"Payment: [\d.]+ .* to 0x1{40}", event["text"].splitlines()[0]), event["text"]
     assert 'payment id, unchecked: "·all"' in event["text"]
     assert f"renclave inbox approve {waiting}" in event["text"] and "to 0x" + "11" * 20 in event["text"]
     assert not re.search(r"[<>@#*`\[\]|/\u202e]|\.\w*[a-z]", event["text"]), event["text"]
