@@ -16,6 +16,8 @@ package struct RuleChange: Sendable {
     package let permitsMore: Bool
     /// The approver who gets a passkey, or another one. Members compare its words with that person.
     package fileprivate(set) var newPasskeyHolder: Approver?
+    /// The rule that this change adds. ``lines`` has all its conditions.
+    package fileprivate(set) var newRule: Rule?
 
     fileprivate init(_ text: String, _ lines: [Statement] = [], permitsMore: Bool) {
         self.text = text
@@ -187,8 +189,10 @@ extension SigningRules {
             }
             let name = "The rule \(quote(rule.name))"
             guard let same = old.rules.first(where: { $0.name == rule.name }) else {
-                changes.append(
-                    RuleChange("\(name) is new", Self.difference([], rule.statements), permitsMore: permitsMore))
+                var change = RuleChange(
+                    "\(name) is new", Self.difference([], rule.statements), permitsMore: permitsMore)
+                change.newRule = rule
+                changes.append(change)
                 continue
             }
             let lines = Self.difference(from: same, to: rule)

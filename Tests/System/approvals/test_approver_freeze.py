@@ -70,7 +70,7 @@ def test_unfreeze_ends_the_released_form_with_the_same_rules_under_a_higher_vers
     assert "1 of 2" in office.trial.run(instance.url, "renclave unfreeze --as alice --yes").stdout
     office.wallet.refuses("frozen", "/sign", **payment())
     ran = office.trial.run(instance.url, "renclave unfreeze --as bob --yes")
-    assert "Version 2 of the rules is in force" in ran.stdout
+    assert "The new rules are active" in ran.stdout
     assert json.loads(office.inbox.call("/rules")[1]["document"]) == json.loads(document) | {"version": 2}
     office.wallet.call("/sign", **payment())
 

@@ -15,7 +15,7 @@ from terminal import converse
 
 STEPS = [
     ["$ renclave-enclave-dev &", "$ renclave-host ", "$ renclave ceremony start ", "The key is loaded"],
-    ["$ renclave rules new ", "payouts may pay up to 20000 USDC in any 24h", "of the rules is in force"],
+    ["$ renclave rules new ", "payouts may pay up to 20000 USDC in any 24h", "The new rules are active"],
     ["--transaction invoice.json", '1200 USDC to 0x5290…9EE7 ("Northwind")', "Signed."],
     ["--transaction theft.json", "has 18800 USDC left, and this needs 500000 USDC", "Error: ", 'Rejected as "alice"'],
     ["--transaction large.json", "has 18800 USDC left, and this needs 125000 USDC", 'Approved as "alice"', "Signed."],

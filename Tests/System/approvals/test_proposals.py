@@ -60,27 +60,27 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
     grant = board.call("/budgets")[1]["grant"]
     assert (board.pay(FIRST), board.pay(NORTHWIND)) == ("signed", "approval_required")
 
-    with subtests.test("the first rules are shown whole"):
-        assert "all of this is new" in board.first_screen and "Quorum key" in board.first_screen
+    with subtests.test("each of the first rules is shown"):
+        assert "all of this is new" in board.first_screen and "Rule 2 " in board.first_screen
 
     with subtests.test("a member who has never had the file proposes, and approves at once"):
         board.edit(carol, "add", "receiver", "Northwind", NORTHWIND)
         carol.run(None, "rules", "renew", "--days", 200)
         shown = board.at_terminal(carol, "rules", "propose", "--note", "for the invoices of May <!channel> http://a.b",
                                   answers=[(CONFIRM, "yes")])
-        assert "You renew the grant" in shown and "It has 1 of 2 approvals" in shown
+        assert "You renew the limits" in shown and "It has 1 of 2 approvals" in shown
         proposal = hashlib.sha256((carol.home / "rules.json").read_bytes()).hexdigest()[:32]
 
     with subtests.test("members are told"):
-        notice = chat.told("carol proposes version 3")
+        notice = chat.told("carol proposes new rules")
         assert notice["click"] == f"https://console.example/#proposal={proposal}"
         assert "·channel· http···a·b" in notice["message"] and f"inbox approve {proposal}" in notice["message"]
-        chat.told("carol has approved version 3")
+        chat.told("carol has approved the rules that carol proposes")
         assert f"{proposal}  waiting" in bob.run(board.gateway, "inbox").stdout
 
     with subtests.test("the change can be read without a decision"):
         shown = bob.run(board.gateway, "inbox", "show", proposal[:8]).stdout
-        assert "Changes against version 1" in shown and NORTHWIND in shown and "Quorum key" not in shown
+        assert "Changes against the active rules" in shown and NORTHWIND in shown and "Rule 1 " not in shown
         assert "1 of 2: carol" in shown and shown.split()[-1] == "waiting"
         assert "Quorum key" in bob.run(board.gateway, "inbox", "show", proposal, "--whole").stdout
         shown = bob.run(board.gateway, "inbox", "show", proposal, "--json").stdout
@@ -91,15 +91,15 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         shown = board.at_terminal(bob, "inbox", "approve", proposal[:8], answers=[(CONFIRM, "yes")])
         screen = shown.split(CONFIRM)[0]
         print(shown)
-        assert "Changes against version 1" in screen and NORTHWIND in screen and "permit MORE" in screen
-        assert "Quorum key" not in screen and len(screen.splitlines()) < 24
-        assert "Version 3 of the rules is in force" in shown
-        chat.told("Version 3 of the rules is in force, approved by")
+        assert "Changes against the active rules" in screen and NORTHWIND in screen and "permit MORE" in screen
+        assert "Rule 1 " not in screen and len(screen.splitlines()) < 24
+        assert "The new rules are active" in shown
+        chat.told("The rules that carol proposed are active, approved by")
 
     renewed = board.call("/budgets")[1]["grant"]
     assert renewed["id"] == grant["id"] and renewed["valid_until_ms"] > grant["valid_until_ms"]
     assert board.pay(NORTHWIND) == "signed"
-    assert "already in force" in board.approve(alice, proposal)
+    assert "already active" in board.approve(alice, proposal)
 
 
 def test_members_of_a_fleet_approve_at_different_gateways(homes, stack):
@@ -114,7 +114,7 @@ def test_members_of_a_fleet_approve_at_different_gateways(homes, stack):
     proposal = board.propose(alice, "--approve", at=second)
     second.kill("gateway")
     start_gateway(third)
-    assert "Version 3 of the rules is in force" in board.approve(carol, proposal, at=third)
+    assert "The new rules are active" in board.approve(carol, proposal, at=third)
     assert board.call("/budgets")[1]["grant"]["valid_until_ms"] > end
     start_gateway(second)
     wait_until("all have the rules", lambda: board.version(second) == 3)
@@ -137,7 +137,7 @@ def test_a_further_member_completes_the_grant_of_a_loaded_proposal(folder, stack
     board = Board(CompanyOfFour(folder, stack)).open()
     assert "3 of them must run renclave inbox approve" in board.first_screen and board.pay(FIRST) != "signed"
     shown = board.approve(board.company.carol, *board.listed())
-    assert "still need the grant" in shown and "Quorum key" in shown and board.pay(FIRST) == "signed"
+    assert "still need the grant" in shown and "Rule 1 " in shown and board.pay(FIRST) == "signed"
 
 
 def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board, hostile, subtests):
@@ -171,13 +171,13 @@ def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board
                approvals=[{"member_alias": "alice", "signature": "11" * 64, "lifts_freeze": 1, "time_ms": 1}])
         hostile.refusals = {"/proposals/approve": (503, "busy")}
         shown = board.approve(bob, proposal, at=hostile, code=1)
-        assert "typo" not in shown and NORTHWIND in shown and "version 3 of" in shown and "0 of 2" in shown
+        assert "typo" not in shown and NORTHWIND in shown and f"Proposal {proposal}" in shown and "0 of 2" in shown
 
     with subtests.test("older rules as the predecessor"):
         shutil.rmtree(next(carol.home.glob(".local/state/renclave/rules-*")))
         hostile.changes = {"/rules": lambda _: old_rules}
         shown = board.approve(carol, proposal, at=hostile, code=1)
-        assert "Changes against" not in shown and "Quorum key" in shown
+        assert "Changes against" not in shown and "Rule 1 " in shown
 
     with subtests.test("a load that fails is finished by the same command"):
         board.approve(alice, proposal)
@@ -185,7 +185,7 @@ def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board
         assert f"any member runs: renclave inbox approve {proposal}" in board.approve(bob, proposal, at=hostile, code=1)
         hostile.refusals = {"/rules": (200, "busy")}
         assert "no enclave has signed that it is active" in board.approve(bob, proposal, at=hostile, code=1)
-        assert "Version 3 of the rules is in force" in board.approve(bob, proposal)
+        assert "The new rules are active" in board.approve(bob, proposal)
 
 
 def test_junk_displaces_no_approval_and_the_inbox_has_a_limit(board, subtests):
@@ -215,7 +215,7 @@ def test_junk_displaces_no_approval_and_the_inbox_has_a_limit(board, subtests):
 
     assert propose("{}") == "bad_rules" and propose(board.call("/rules")[1]["document"]) == "proposal_closed"
     assert [propose(true["document"] + " " * count) for count in range(1, 9)] == [None] * 7 + ["inbox_full"]
-    assert "The grant for the budgets is held" in board.approve(bob, proposal)
+    assert "The limits are active until" in board.approve(bob, proposal)
     assert [each["state"] for each in board.listed().values()] == ["loaded"] * 2 + ["outdated"] * 7
 
 
@@ -235,7 +235,7 @@ def test_rival_and_dropped_proposals_leave_no_one_stuck(board):
     carol.run(board.gateway, "rules", "get", "again.json", "--proposal", north)
     again = board.propose(carol, "again.json", "--approve")
     assert board.listed()[again]["version"] == 3
-    assert "Version 3 of the rules is in force" in board.approve(bob, again)
+    assert "The new rules are active" in board.approve(bob, again)
     assert [board.listed()[each]["state"] for each in (north, south)] == ["dropped", "outdated"]
     assert (board.pay(NORTHWIND), board.pay(SOUTH)) == ("signed", "approval_required")
 
@@ -290,12 +290,12 @@ def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
     with subtests.test("members change the rules and stay frozen"):
         alice.run(gateway, "freeze", "--yes")
         waiting = board.propose_receiver(alice, "South", SOUTH, "--approve", "--keep-frozen")
-        assert "Version 3 of the rules is loaded" in board.approve(bob, waiting, "--keep-frozen")
+        assert "The new rules are loaded" in board.approve(bob, waiting, "--keep-frozen")
         assert board.pay(SOUTH) == "frozen"
 
     with subtests.test("the same rules under a higher version end it"):
         again = board.propose(alice, "--approve", "--lift-freeze")
-        assert "Version 4 of the rules is in force" in board.approve(bob, again, "--lift-freeze")
+        assert "The new rules are active" in board.approve(bob, again, "--lift-freeze")
 
 
 def test_an_approval_of_a_harmless_change_brings_no_removed_recipient_back(board, hostile):

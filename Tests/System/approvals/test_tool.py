@@ -22,7 +22,7 @@ from solders.system_program import transfer
 from terminal import run_at_terminal
 
 WALLET = "--type hot --data 1 --caller payouts.pem"
-HEADINGS = "Request ", "Details, ", "What it does", "WARNING from the gateway", "Error: "
+HEADINGS = "Request", "Payment", "Details, ", "What it does", "WARNING from the gateway", "Error: "
 
 
 class Desk(Office):
@@ -95,7 +95,7 @@ def desk(shared_desk):
 def test_a_large_payment_takes_one_command_of_each_person(desk):
     with desk.waiting(desk.signing("--note rent")) as (caller, request, _):
         shown = desk.run(f"inbox approve {request} --as alice --yes")
-        assert "1 of 2" in shown.stdout and shown.stderr.index("Nonce") < shown.stderr.index("  Pay ")
+        assert "1 of 2" in shown.stdout
         listed, = (block for block in desk.run("inbox").stdout.split("\n\n") if block.startswith(request))
         for words in "payouts", "large", "0x" + "11" * 20, '"rent"', "1 of 2: alice", "Until":
             assert words in listed
@@ -104,6 +104,37 @@ def test_a_large_payment_takes_one_command_of_each_person(desk):
     assert request not in desk.run("inbox").stdout and f"{request}  signed" in desk.run("inbox --all").stdout
     assert desk.inbox[request] in json.loads(desk.run("inbox --all --json").stdout)["requests"]
     assert "already signed" in desk.run(f"inbox approve {request} --as alice --yes", 1).stderr
+
+
+def test_a_payment_leads_with_amount_and_recipient_and_has_its_hashes_only_on_request(desk):
+    approve = f"inbox approve {desk.ask(desk.payment())} --yes --as"
+    brief, whole = desk.run(f"{approve} alice").stderr, desk.run(f"{approve} hana --whole").stderr
+    assert re.match(r"Payment\n  Pay +\d.* to\s+0x1{40}\n", brief)
+    for label in "Quorum key", "Hash", "Wallet id", "Nonce":
+        assert f"  {label} " not in brief and whole.index(f"  {label} ") < whole.index("  Pay ")
+    assert brief.partition("What it does")[2] == whole.partition("What it does")[2]
+
+
+def test_no_detail_becomes_the_headline_or_stands_between_the_real_payment_and_the_question(desk):
+    details = [{"label": "Pay", "text": "1 wei to a friend"}] * 60
+    shown = desk.lie(desk.ask(desk.payment()), details=details)
+    lines = desk.run(f"inbox approve {shown} --as alice --yes", 1).stderr.partition("\n\n")[0].splitlines()
+    for part in "".join(lines[:3]), "".join(lines[-12:]).partition("What it does")[2]:
+        assert "0x" + "11" * 20 in part and "a friend" not in part
+
+
+def test_a_payment_with_a_warning_says_so_first_and_keeps_all_its_details(desk):
+    request = desk.ask(desk.payment())
+    summary = [*json.loads(desk.inbox[request]["text"])["summary"], {"label": "WARNING", "text": "UNREAD: the data"}]
+    shown = desk.run(f"inbox approve {desk.lie(request, summary=summary)} --as alice --yes", 1).stderr
+    assert shown.startswith("Payment with WARNINGS") and "  Nonce " in shown and "UNREAD: the data" in shown
+
+
+def test_many_payments_lead_with_their_total(desk):
+    rows = [("Pay", "1 wei to Ann"), *[("Pay", "5 ETH to Eve")] * 4, ("Receivers", "2"), ("Total", "20.1 ETH")]
+    shown = desk.lie(desk.ask(desk.payment()), summary=[{"label": label, "text": text} for label, text in rows])
+    lines = desk.run(f"inbox approve {shown} --as alice --yes", 1).stderr.splitlines()
+    assert lines[1].endswith("20.1 ETH in total, in 5 payments to 2 recipients")
 
 
 def test_a_rejection_ends_the_wait_with_who_and_why(desk):

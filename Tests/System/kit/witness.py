@@ -3,6 +3,7 @@
 """What a simulation's members have really done about freezes and proposals, and whether the machines agree."""
 
 import collections
+import hashlib
 import json
 import math
 import re
@@ -13,6 +14,16 @@ from instances import ask
 
 def now():
     return time.time() * 1000
+
+
+def remembered_versions(person, proposal):
+    """A screen has no numbers, so read them in the member's record: the proposal's, and the last active one before."""
+    files = [*person.home.glob(".local/state/renclave/rules-*/[0-9]*")]
+    documents = (json.loads(each.read_text())["document"] for each in files if each.suffix in (".proposal", ".json"))
+    version = next(json.loads(each)["version"] for each in documents
+                   if hashlib.sha256(each.encode()).hexdigest().startswith(proposal))
+    active = [int(each.stem) for each in files if each.suffix == ".in-force"]
+    return version, max((each for each in active if each < version), default=0)
 
 
 class Witness:
@@ -28,10 +39,11 @@ class Witness:
             self.consents.append((person, now()))
         if arguments[0] == "freeze":
             self.freezes[person].append((began, now()))
-        if (proposal := re.search(r"Proposal \w+: version (\d+)", shown)) and "Approved as" in shown:
-            against = re.search(r"against version (\d+), which is or was in force", shown)
-            was_whole = "Quorum key" in shown
-            self.shown[int(proposal[1])][person.name] = math.inf if was_whole else int(against[1])
+        if (proposal := re.search(r"Proposal (\w{32}): ", shown)) and "Approved as" in shown:
+            version, against = remembered_versions(person, proposal[1])
+            was_whole = re.search("^Rule 1 ", shown, re.MULTILINE)
+            assert was_whole or re.search("against the (active rules|last rules that you saw)|was in force", shown)
+            self.shown[version][person.name] = math.inf if was_whole else against
 
     def is_resumed(self, since):
         return len({person for person, moment in self.consents if moment > since}) >= 2

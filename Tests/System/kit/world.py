@@ -138,7 +138,7 @@ class World(CompanyWithHomes):
         code, shown = converse([find_executables() / "renclave", *arguments], environment, person.home, answer)
         print(f"  {person.name} at {machine}:", *arguments, "\n" + re.sub(r"renclave:\S+", "", shown)[-2500:])
         assert code in (0, 1), shown
-        if "You approve a grant" in shown or "You renew" in shown:
+        if re.search("You approve (a grant|the limits)|You renew", shown):
             self.enclaves_at_approval[person] = {each.processes.get("enclave") for each in self.machines}
         self.witness.watch(person, arguments, began, shown)
         if self.freeze_knowers and self.witness.is_resumed(self.frozen_at):

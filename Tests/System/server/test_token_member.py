@@ -86,7 +86,7 @@ def test_a_member_on_a_token_approves_a_proposal_that_has_outlived_a_reboot(fold
     company.unlock(server, bob)
     assert board.pay(NORTHWIND) == "approval_required"
     end = board.call("/budgets")[1]["grant"]["valid_until_ms"]
-    assert "Version 3 of the rules is in force" in board.approve(bob, proposal)
+    assert "The new rules are active" in board.approve(bob, proposal)
     assert board.call("/budgets")[1]["grant"]["valid_until_ms"] > end
     reboot()
     company.unlock(server, alice, bob)

@@ -178,6 +178,12 @@ package struct GrantExchange: Sendable {
         return .held(holder)
     }
 
+    /// The same as ``words(_:)``, but it names the grant only if no run holds it.
+    package func briefWords(_ delivery: Delivery) -> String {
+        guard case .held(let run) = delivery else { return words(delivery) }
+        return "The limits are active until \(Moment(milliseconds: run.status.grant?.validUntil ?? 0).text)."
+    }
+
     /// What became of the grant, in one sentence.
     package func words(_ delivery: Delivery) -> String {
         switch delivery {

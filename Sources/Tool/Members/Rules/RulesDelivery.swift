@@ -39,6 +39,9 @@ package struct RulesDelivery: Sendable {
     /// The result, as a sentence.
     package var words: String { "Version \(version) of the rules is \(freeze == nil ? "in force" : "loaded")." }
 
+    /// The result for someone who has approved a proposal, and has not dealt with its number.
+    package var briefWords: String { "The new rules are \(freeze == nil ? "active" : "loaded")." }
+
     /// Says what has become of a freeze.
     package func remarkOnFreeze(to reporter: any Reporter) {
         if let freeze { reporter.remark(freeze) }

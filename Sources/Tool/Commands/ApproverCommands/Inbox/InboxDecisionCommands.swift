@@ -18,8 +18,9 @@ struct InboxApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve", abstract: "Show an operation or a proposal that waits, and approve it.",
         discussion: """
-            You sign the text that you see. The enclave makes the same text from the transaction, so the approval of \
-            a false text fits nothing. Only the gateway vouches for who has approved, and for its warnings.
+            You sign the text that you see, with the hashes that --whole adds. The enclave makes the same text from \
+            the transaction, so the approval of a false text fits nothing. Only the gateway vouches for who has \
+            approved, and for its warnings.
             Without a share, name the key from renclave key generate with --key FILE, or with --as NAME if \
             NAME.secret is in this directory.
             For a proposal, a member reads what it changes against the rules in force, and also approves or renews \
@@ -62,7 +63,7 @@ struct InboxApproveCommand: ToolCommand {
             guard proven.lackGrant(rules) || proven.freezes.isFrozen else {
                 _ = try await RulesDelivery(
                     of: rules, resumptions: [], at: exchange.address, under: manifest, in: session)
-                try session.output.lines(["Version \(rules.version) of the rules is already in force."])
+                try session.output.lines(["These rules are already active."])
                 return nil
             }
         } else if let drop = proposal.drop {
@@ -86,7 +87,7 @@ struct InboxApproveCommand: ToolCommand {
 
     private func approve(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws
     {
-        try decision.show(entry, under: manifest, in: session)
+        try decision.show(entry, whole: reading.whole, under: manifest, in: session)
         let receiver = entry.text.recipientFingerprint
         guard !decision.yes || receiver == nil || recipient.recipient != nil else {
             throw CommandFailure.misuse("--yes needs --recipient. Otherwise no one would check who gets the phrase.")
@@ -161,7 +162,7 @@ struct InboxRejectCommand: ToolCommand {
     }
 
     private func reject(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws {
-        try decision.show(entry, under: manifest, in: session)
+        try decision.show(entry, whole: true, under: manifest, in: session)
         let person = try await decision.person(under: manifest, in: session)
         try Confirmation.ask("Reject this?", isGiven: decision.yes, in: session)
         let peers = try await decision.send(entry, as: person, rejectingFor: reason, in: session).peers
@@ -214,10 +215,10 @@ struct InboxDecisionOptions: ParsableArguments {
     }
 
     /// Checks an entry, and shows it.
-    func show(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) throws {
+    func show(_ entry: InboxEntry, whole: Bool, under manifest: CheckedManifest, in session: CommandSession) throws {
         try entry.check(against: manifest, at: session.clock())
         var page = InboxPage(for: session.output)
-        page.addWhole(entry)
+        if whole { page.addWhole(entry) } else { page.addBrief(entry) }
         for line in page.lines + [""] { session.output.remark(line) }
         guard entry.state != .signed, entry.state != .rejected else {
             throw CommandFailure.failed("This request is already \(entry.state.rawValue).")

@@ -26,7 +26,7 @@ struct InboxShowCommand: ToolCommand {
     @Argument(help: "The id of the request or the proposal, or its first digits.")
     var id: String
 
-    @Flag(help: "For a proposal: show all its rules, not only what changes.")
+    @Flag(help: "For a proposal: show every condition of every rule, not only a summary or the changes.")
     var whole = false
 
     @Flag(help: "Print one JSON object: the entry of GET /inbox or GET /proposals.")

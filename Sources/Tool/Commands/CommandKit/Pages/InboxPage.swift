@@ -5,6 +5,7 @@ package import Contract
 package import GatewayAPI
 import Intent
 import Members
+import Networks
 import Protocol
 package import Quorum
 package import Rules
@@ -16,6 +17,11 @@ package struct InboxPage {
     private static let indent = "  "
     private static let stateHeading = "State, reported by the gateway"
     private static let walletLabels = ["Wallet", Screen.importedKey.label]
+    /// Details of a transaction that `From` and `Fee` in its summary make redundant, or that only order it.
+    private static let routineLabels: Set<String> = [
+        "Wallet id", "Strength", "Path", "Nonce", "Sequence", "Blockhash", "Gas", "Gas price", "Compute units",
+        "Unit price", "Priority fee",
+    ]
 
     package private(set) var lines: [String] = []
     private let width: Int
@@ -44,10 +50,29 @@ package struct InboxPage {
 
     /// Adds all of an entry's text. A terminal shows the end of a long screen, so receivers and amounts come last.
     package mutating func addWhole(_ entry: InboxEntry) {
+        add("Request \(entry.name)", Self.terms(of: entry.text, isWhole: true) + Self.progress(of: entry))
+        addContent(of: entry, details: entry.text.details)
+    }
+
+    /// Adds what an approver needs: first what is paid to whom, and no hashes. It ends as the whole text does, so
+    /// neither a long detail nor one with the label `Pay` stands between the real amount and the question.
+    package mutating func addBrief(_ entry: InboxEntry) {
+        let (text, headline) = (entry.text, PaymentHeadline(of: entry.text))
+        let lead: [Statement] = headline.map { [("Pay", $0.words)] } ?? []
+        let more: Statement = ("Not shown", "hashes and other technical details; --whole shows them")
+        add(
+            headline?.title ?? "Request",
+            lead + Self.terms(of: text, isWhole: false) + Self.progress(of: entry) + [more])
+        // In typed data, a caller can give any field a routine label.
+        let isTransaction = text.summary.first?.text == "Sign \(SigningKind.transaction.withArticle)"
+        let isRoutine = headline?.isPlain == true && isTransaction && text.summary.contains { $0.label == "From" }
+        addContent(of: entry, details: text.details.filter { !isRoutine || !Self.routineLabels.contains($0.label) })
+    }
+
+    private mutating func addContent(of entry: InboxEntry, details: [ApprovalText.Line]) {
         let text = entry.text
-        add("Request \(entry.name)", Self.terms(of: text) + Self.progress(of: entry))
-        let note = Screen.rows(ofNote: text.note, paymentID: text.paymentID)
-        add("Details, whose labels a caller can choose", note + text.details.map { ($0.label, $0.text) })
+        let rows = Screen.rows(ofNote: text.note, paymentID: text.paymentID) + details.map { ($0.label, $0.text) }
+        if !rows.isEmpty { add("Details, whose labels a caller can choose", rows) }
         if let cause = entry.because { add("Why it waits, reported by the gateway", [("", cause.text)]) }
         add("What it does", text.summary.map { ($0.label, $0.text) })
         if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
@@ -65,7 +90,8 @@ package struct InboxPage {
 
     /// Adds a proposal as the list shows it.
     package mutating func addOverview(of proposal: RulesProposal) {
-        var rows: [Statement] = [("Proposal", "version \(proposal.version) of the rules")] + Self.origin(of: proposal)
+        let subject = proposal.state == .waiting ? "new rules" : "version \(proposal.version) of the rules"
+        var rows: [Statement] = [("Proposal", subject)] + Self.origin(of: proposal)
         let changes = proposal.changes.map { ($0.permitsMore ? "PERMITS MORE: " : "") + $0.text }
         rows += changes.enumerated().map { ($0 == 0 ? "Their summary" : "", $1) }
         rows.append(Self.progress(proposal.approvals.map(\.given), needed: proposal.needed))
@@ -79,12 +105,12 @@ package struct InboxPage {
 
     /// Adds what stands above the changes that a member approves.
     package mutating func addHead(
-        of proposal: RulesProposal, as rules: SigningRules, approvals: [RulesApproval], under manifest: CheckedManifest
+        of proposal: RulesProposal, as rules: SigningRules, approvals: [RulesApproval], under manifest: CheckedManifest,
+        isWhole: Bool
     ) {
         let progress = Self.progress(approvals, needed: manifest.manifestSet.threshold)
-        add(
-            "Proposal \(Hex.encode(rules.proposalIdentifier)): version \(rules.version) of the rules",
-            Self.origin(of: proposal) + [progress])
+        let subject = isWhole ? "version \(rules.version) of the rules" : "new rules"
+        add("Proposal \(Hex.encode(rules.proposalIdentifier)): \(subject)", Self.origin(of: proposal) + [progress])
     }
 
     private static func origin(of proposal: RulesProposal) -> [Statement] {
@@ -103,16 +129,15 @@ package struct InboxPage {
         return ("Approvals", "\(approvals.count) of \(needed)\(names)")
     }
 
-    private static func terms(of text: ApprovalText) -> [Statement] {
-        var rows: [Statement] = [
-            ("Caller", text.caller), ("Rule", text.rule), ("Quorum key", Hex.encode(text.quorumKey)),
-            ("Hash", Hex.encode(text.hash)),
-        ]
+    private static func terms(of text: ApprovalText, isWhole: Bool) -> [Statement] {
+        var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
+        if isWhole { rows += [("Quorum key", Hex.encode(text.quorumKey)), ("Hash", Hex.encode(text.hash))] }
         if let flexible = text.flexible {
-            rows += [
-                ("Flexible", "signed once, by the run \(Hex.encode(flexible.run)), with any nonce or expiry"),
-                ("Caller's id", ForeignText.quoted(flexible.identifier)),
-            ]
+            let run = isWhole ? " by the run \(Hex.encode(flexible.run))," : ""
+            rows.append(("Flexible", "signed once,\(run) with any nonce or expiry"))
+            if isWhole || flexible.identifier != text.paymentID {
+                rows.append(("Caller's id", ForeignText.quoted(flexible.identifier)))
+            }
         }
         if text.isForMembers { rows.append(("Only members", "with their own keys")) }
         if text.mostPasskeys > 0 { rows.append(("Passkeys", "at most \(text.mostPasskeys) of the approvals")) }

@@ -105,4 +105,16 @@ extension GrantApprover.Outcome {
             return approval
         }
     }
+
+    /// The same for a proposal, which names the grant only if the member approves none.
+    func remarkedBriefly(on output: CommandOutput) -> SignedText? {
+        guard case .approved(let approval, let terms) = self else { return remarked(on: output) }
+        let end = Moment(milliseconds: terms.validUntil).text
+        if case .new(let loss, _, _) = terms.kind {
+            output.remark("You approve the limits until \(end). Counted as spent: \(loss.words).")
+        } else {
+            output.remark("You renew the limits until \(end).")
+        }
+        return approval
+    }
 }

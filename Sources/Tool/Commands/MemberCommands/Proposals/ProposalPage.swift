@@ -32,19 +32,24 @@ package struct ProposalPage {
     ) async throws {
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
         var head = InboxPage(for: session.output)
-        head.addHead(of: reported, as: rules, approvals: approved(in: reported), under: manifest)
+        head.addHead(of: reported, as: rules, approvals: approved(in: reported), under: manifest, isWhole: whole)
         head.lines.forEach(say)
         let predecessors = try await memory.predecessors(of: rules, under: manifest, at: nil)
-        let comparison = RulesComparison(of: rules, with: predecessors.reversed())
+        let comparison =
+            whole
+            ? RulesComparison(of: rules, with: predecessors.reversed())
+            : RulesComparison(briefOf: rules, with: predecessors.reversed(), active: proven.current)
         let isInForce = proven.areInForce(rules)
         // Of rules in force, only the member's own approval shows that they have read them.
         let knowsRest = try isInForce ? memory.hasApproved(proposal: rules) : proven.current != nil
-        let showsWhole = whole || !knowsRest
-        if showsWhole { ([""] + comparison.lines + [""] + LabelledLines(rules.page).lines).forEach(say) }
-        let known = showsWhole ? [] : proven.current?.remarks.all ?? []
+        let showsAllRules = whole || !knowsRest
+        if predecessors.isEmpty, showsAllRules { ([""] + comparison.lines).forEach(say) }
+        if showsAllRules { ([""] + LabelledLines(whole ? rules.page : rules.briefPage).lines).forEach(say) }
+        if showsAllRules, !whole { say("To see every condition of these rules, add --whole.") }
+        let known = showsAllRules ? [] : proven.current?.remarks.all ?? []
         for remark in rules.remarks.all where !known.contains(remark) { say(remark) }
         rules.remarkOnGrant(under: manifest, by: "renclave inbox approve", to: session.output)
-        if !showsWhole || !predecessors.isEmpty { ([""] + comparison.lines).forEach(say) }
+        if !showsAllRules || !predecessors.isEmpty { ([""] + comparison.lines).forEach(say) }
         try await comparisons().forEach(say)
         say("")
         if proven.current == nil, !predecessors.isEmpty {

@@ -14,8 +14,9 @@ import TextFormats
 
 /// How a member reads and approves a proposal, the same for `rules propose` and `inbox approve`.
 package struct ProposalOptions: ParsableArguments {
-    @Flag(help: "For a proposal: show all its rules, not only what changes.")
-    var whole = false
+    /// Whether the screen leaves nothing out.
+    @Flag(help: "Show everything: a request's hashes and nonce, or every condition of a proposal's rules.")
+    package var whole = false
 
     @Flag(help: "For a proposal, without a question: approve it also if that ends a freeze.")
     var liftFreeze = false
@@ -91,7 +92,7 @@ package struct ProposalReview {
         try memory.remember(proposal: ApprovedRules(rules, approvals: [approval]))
         let grant = try await options.approving.grant(
             for: rules, by: member, beside: reported.grants.map { GrantOffer($0, run: nil) }, under: exchange.manifests,
-            at: exchange.address, in: session)?.approval
+            at: exchange.address, isBrief: true, in: session)?.approval
         let after = try await GatewayClient.withClient(of: exchange.address, in: session) {
             try await $0.approve(proposal: rules, with: approval, grant: grant)
         }
@@ -138,11 +139,12 @@ package struct ProposalReview {
         let delivery = try await RulesDelivery(
             of: rules, resumptions: resumptions, at: exchange.address, under: manifest, in: session)
         if isComplete { try memory.rememberInForce(approved) }
-        try session.output.lines([delivery.words])
+        try session.output.lines([delivery.briefWords])
         delivery.remarkOnFreeze(to: session.output)
         session.warnIfRulesEnd(at: rules.validUntil)
         guard !rules.budgets.isEmpty else { return }
-        session.output.remark(exchange.words(try await exchange.deliver(grants, rules: isComplete ? approved : nil)))
+        let grant = try await exchange.deliver(grants, rules: isComplete ? approved : nil)
+        session.output.remark(exchange.briefWords(grant))
     }
 }
 

@@ -52,7 +52,7 @@ struct RulesApprovalOptions: ParsableArguments {
     /// - Parameter others: what other members have approved.
     func grant(
         for rules: SigningRules, by member: OwnKey, beside others: [GrantOffer], under manifests: [CheckedManifest],
-        at address: GatewayAddress?, in session: CommandSession
+        at address: GatewayAddress?, isBrief: Bool = false, in session: CommandSession
     ) async throws -> GrantOffer? {
         guard !rules.budgets.isEmpty else { return nil }
         guard let manifest = manifests.last, let address else {
@@ -66,7 +66,8 @@ struct RulesApprovalOptions: ParsableArguments {
             lost: nil, logs: logs, accepted: accepted, exchange: exchange, session: session, situation: situation,
             budgets: rules.budgets)
         let outcome = try await dialogue.approve(as: member, rulesVersion: rules.version, until: rules.validUntil)
-        return outcome.remarked(on: session.output).map { GrantOffer($0, run: situation.run(for: outcome)?.signed) }
+        let approval = isBrief ? outcome.remarkedBriefly(on: session.output) : outcome.remarked(on: session.output)
+        return approval.map { GrantOffer($0, run: situation.run(for: outcome)?.signed) }
     }
 }
 
@@ -79,6 +80,23 @@ struct RulesComparison {
         let changes = predecessors.map { rules.changes(from: $0.rules, quote: \.quoted) }
         let pages = zip(changes, predecessors).flatMap { Self.page($0, since: $1) }
         lines = pages.isEmpty ? ["You have seen no earlier version, so all of this is new."] : pages
+        permitsMore = changes.joined().contains(where: \.permitsMore)
+    }
+
+    /// For a proposal: without version numbers, and with new rules in brief.
+    ///
+    /// - Parameter active: the rules that are proven to be active.
+    init(
+        briefOf rules: SigningRules, with predecessors: [(rules: SigningRules, isInForce: Bool)], active: SigningRules?
+    ) {
+        let changes = predecessors.map { rules.changes(from: $0.rules, quote: \.quoted) }
+        let pages = zip(changes, predecessors).flatMap { changes, before -> [String] in
+            let last = before.isInForce ? "the last rules that you saw active" : "the last rules that you approved"
+            let name = before.rules.hash == active?.hash ? "the active rules" : last
+            guard !changes.isEmpty else { return ["Nothing changes against \(name)."] }
+            return ["Changes against \(name):"] + changes.flatMap(\.briefPage)
+        }
+        lines = pages.isEmpty ? ["You have seen no earlier rules, so all of this is new."] : pages
         permitsMore = changes.joined().contains(where: \.permitsMore)
     }
 
@@ -99,6 +117,17 @@ extension RuleChange {
             below.append("Compare with \(new.name.quoted), in person or by phone: \(new.words.text)")
             below.append("Check that this is your console: \(new.passkey.origin)")
         }
-        return ["\(permitsMore ? "PERMITS MORE" : "            ")  \(text)"] + below.map { "                \($0)" }
+        return page(with: below)
+    }
+
+    /// The same, with a new rule as its sentence and what that leaves out.
+    var briefPage: [String] {
+        guard let newRule else { return page }
+        return page(
+            with: ["+ \(newRule.sentence)"] + newRule.statementsBeyondSentence.map { "+ \($0.label): \($0.text)" })
+    }
+
+    private func page(with below: [String]) -> [String] {
+        ["\(permitsMore ? "PERMITS MORE" : "            ")  \(text)"] + below.map { "                \($0)" }
     }
 }

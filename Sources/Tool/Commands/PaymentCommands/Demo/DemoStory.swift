@@ -75,7 +75,7 @@ struct DemoStory {
     private func approveRules() async throws {
         let proposed = try await shell.renclave("rules propose rules.json --as alice --approve")
         let proposal = try Self.identifier(after: "renclave inbox approve ", in: proposed)
-        try await shell.renclave("inbox approve \(proposal) --as bob --yes", showing: ["Version "])
+        try await shell.renclave("inbox approve \(proposal) --as bob --yes", showing: ["The new rules "])
     }
 
     private func stopThief() async throws {
