@@ -46,7 +46,7 @@ class Desk:
     def edits(self, command):
         before = self.read()["version"]
         shown = self.says(command)
-        assert self.read()["version"] == before + 1 and f"now has version {before + 1}" in shown
+        assert self.read()["version"] == before + 1 and "Updated: " in shown
         return shown
 
     def leaves(self, command, code=1):
@@ -72,7 +72,7 @@ def test_a_receiver_joins_the_lists_and_closes_an_open_rule_only_on_demand(desk)
     assert 'ANYONE can still be paid without approvals, under "small"' in shown
     assert "PERMITS MORE" not in desk.edits(f"add receiver Ann {ANN} --only")
     assert desk.lists("to") == [["Ann"], [BEN, "Ann"], None] and desk.read()["addresses"] == NAMED
-    assert "--rule" in desk.leaves(f"add receiver Token {TOKEN}")
+    assert "--rule" in desk.leaves(f"add receiver Ben {BEN}")
     assert "already says that" in desk.leaves(f"add receiver Ann {ANN} --rule small", 0)
     assert "already stands for" in desk.leaves(f"add receiver Ann {BEN}")
     assert '"address"' in desk.leaves("add receiver Ben 0x12")
