@@ -164,7 +164,7 @@ struct RulesAddLimitCommand: ToolCommand {
             """,
         examples: [
             "renclave rules add limit --caller agent --chain base --token USDC --daily 100",
-            "renclave rules add limit --chain base --token USDC --daily 150000 --wallet hot --approver fay",
+            "renclave rules add limit --chain base --daily 50 --approver fay",
         ])
 
     @Option(help: "The name of the rule and of its budget. (default: such as \"agent pays USDC on Base\")")
