@@ -180,8 +180,8 @@ let tool: [Target] = [
     .module(
         "Tool/Members",
         [
-            "Attestation", "AuditLog", "AuditReader", "CPKCS11", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
-            "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+            "Attestation", "AuditLog", "AuditReader", "CPKCS11", "CRecovery", "Chains", "Contract", "GatewayAPI",
+            "GatewayAccess", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
             "SecretMemory", "Session", "TextFormats", "Wallets",
         ], optimized: .never),
     .module(

@@ -83,7 +83,7 @@ test_ceremony() {
     local name compared=() start=(ceremony start treasury --need 2 --machine /run/renclave/machine)
     for name in alice bob; do
         run "$name joins" as "$name" join treasury --invitation "../admin/$name.invitation" --no-passphrase
-        compared+=(--words "$(shown Words)")
+        compared+=(--words "$name=$(shown Words)")
     done
     says "status tells the administrator the next command" "sudo renclave ${start[*]}" "$(admin status 2>&1 </dev/null)"
     run "… which works" admin "${start[@]}" "${compared[@]}" --json

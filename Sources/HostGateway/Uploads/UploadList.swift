@@ -14,7 +14,7 @@ struct UploadList {
 
         init(for kind: Upload.Kind) {
             switch kind {
-            case .quorumFile: (count, countPerSender, bytes) = (16, 2, 1 << 20)
+            case .quorumFile: (count, countPerSender, bytes) = (16, 1, 1 << 20)
             case .memberKey: (count, countPerSender, bytes) = (256, 16, 1 << 18)
             case .callerKey, .wallet: (count, countPerSender, bytes) = (64, 16, 1 << 18)
             }
@@ -24,20 +24,24 @@ struct UploadList {
     /// The oldest first.
     private(set) var all: [Upload] = []
 
-    /// Adds an upload, in place of its sender's earlier one with that kind and name. If there is no room, that sender's
-    /// oldest ones are removed first, and then anyone's. Senders keep their originals, and can upload them again.
+    /// Adds an upload, in place of its sender's earlier one with that kind and name. A sender who has too many loses
+    /// their oldest. If the room is full, the largest goes, so no one can push out the others with a few large ones.
     mutating func add(_ upload: Upload) {
         all.removeAll { $0.hasPlace(of: upload) }
         all.append(upload)
         let room = Room(for: upload.kind)
-        removeOldest(while: { $0.count > room.countPerSender }) { $0.kind == upload.kind && $0.sender == upload.sender }
-        removeOldest(while: { $0.count > room.count || $0.map(\.json.count).reduce(0, +) > room.bytes }) {
-            $0.kind == upload.kind
+        func places(_ isMeant: (Upload) -> Bool = { _ in true }) -> [Int] {
+            all.indices.filter { all[$0].kind == upload.kind && isMeant(all[$0]) }
         }
-    }
-
-    private mutating func removeOldest(while isFull: ([Upload]) -> Bool, among isMeant: (Upload) -> Bool) {
-        while isFull(all.filter(isMeant)), let oldest = all.firstIndex(where: isMeant) { all.remove(at: oldest) }
+        let own = places { $0.sender == upload.sender }
+        if own.count > room.countPerSender { all.remove(at: own[0]) }
+        if places().count > room.count { all.remove(at: places()[0]) }
+        while true {
+            let sizes = places().map { (place: $0, bytes: all[$0].json.count) }
+            guard sizes.map(\.bytes).reduce(0, +) > room.bytes, let largest = sizes.max(by: { $0.bytes < $1.bytes })
+            else { return }
+            all.remove(at: largest.place)
+        }
     }
 
     /// Whether its sender has uploaded the same before.

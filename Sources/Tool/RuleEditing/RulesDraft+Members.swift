@@ -19,7 +19,11 @@ extension RulesDraft {
         for name in new { add(name, to: "approvers", of: listingAll) }
         for (name, key) in present.people {
             guard let entry = text.entry(in: "approvers", name), text.has(entry + ["member"]) else { continue }
+            guard !before.approvers.contains(where: { $0.member == key.fingerprint }) else { continue }
             text.set("member", to: .hex(key.fingerprint), in: entry)
+            remarks.append(
+                "Warning: \(name.quoted) has a new key, and keeps their passkey. If that may be stolen too, replace it: "
+                    + "renclave rules add approver \(name.shellWord) --new-passkey")
         }
         for name in before.departedApprovers(among: present) {
             try removeApprover(name, Removal(from: .fitting, removesRules: false))

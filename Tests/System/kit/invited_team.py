@@ -60,7 +60,7 @@ class Team:
 
     def start(self, *members, code=0):
         shown = self.run("root", "ceremony", "start", "treasury", *members, "--need", 2, "--json", "--machine",
-                         self.instance.machine_file, *words_option(*(self.words[name] for name in members)), code=code)
+                         self.instance.machine_file, *words_option(*(f"{name}={self.words[name]}" for name in members)), code=code)
         return shown if code else json.loads(shown)["words"]
 
     def approve(self, words, *names, code=0):

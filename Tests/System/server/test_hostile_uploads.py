@@ -33,6 +33,10 @@ def test_a_swapped_public_key_stops_the_ceremony_and_an_invitation_alone_makes_n
     team.join("carol", "eve")
     team.swap("member_key", "bob", team.content("member_key", "eve"))
     assert 'the words of the key of "bob"' in team.start("bob", "alice", code=1)
+    keys = {name: team.content("member_key", name) for name in MEMBERS}
+    team.show([each | {"content": keys[{"alice": "bob", "bob": "alice"}[each["name"]]]}
+               for each in team.uploads() if each["name"] in MEMBERS[:2]])
+    assert 'the words of the key of "alice"' in team.start("alice", "bob", code=1), "words count only for their owner"
     team.show(None)
     start = "ceremony", "start", "treasury", "--need", 2, "--machine", team.instance.machine_file
     assert "there is no terminal" in team.run("root", *start, *MEMBERS, code=2)
@@ -84,6 +88,7 @@ def test_a_swapped_caller_or_wallet_does_not_get_into_the_rules(team, stranger):
     other, own = (json.loads(team.content("wallet", name)) for name in ("other", "hot"))
     for content, finding in ((other, 'the address of the wallet "hot"'),
                              (other | {"public_key": own["public_key"]}, "damaged wallet"),
+                             (own | {"public_key": own["public_key"][:-4] + "00" + own["public_key"][-2:]}, "damaged"),
                              (other | {"public_key": None}, 'the words of the wallet "hot"')):
         team.swap("wallet", "hot", json.dumps(content))
         assert finding in team.run("alice", *LIMIT, *compared, code=1)
@@ -153,9 +158,30 @@ def test_a_damaged_share_from_the_gateway_is_replaced_at_the_next_drill(team):
     first, second, _ = quorum["splits"][0]["encrypted_shares"]
     first["encrypted_quorum_key_share"] = second["encrypted_quorum_key_share"]
     team.show_file(quorum)
+    team.gateway.refusals["/enclave/change-members"] = 503, "unavailable"
     team.run("alice", "drill", code=1)
     team.show(None)
+    assert "restart" not in team.run("root", "status", code=None), "only one new share is known to open"
     assert "Your key opens your share" in team.run("alice", "drill")
+    assert "Restart the enclave" in team.run("root", "status", code=None)
+
+
+def test_a_member_cannot_block_her_removal_with_proposals_or_large_uploads(team):
+    team.create_key()
+    quorum = json.loads(team.file("carol").read_text())
+    quorum["manifests"].append(json.loads(json.dumps(quorum["manifests"][0])) | {"manifestSetApprovals": []})
+    quorum["manifests"][1]["manifest"]["namespace"]["nonce"] = "1000001"
+    blocking = team.people["carol"].home / "blocking.quorum"
+    blocking.write_text(json.dumps(quorum))
+    shown = team.run("carol", "approve", blocking, "--words", "none", code=1)
+    team.run("carol", "approve", blocking, "--words", shown.split("Words")[1].splitlines()[0].strip())
+    team.call("carol", "/uploads", {"kind": "quorum_file", "name": "treasury", "content": blocking.read_text()})
+    words = team.replace_carol()
+    for sender in "eve", "dave":
+        team.call(sender, "/uploads", {"kind": "quorum_file", "name": "treasury", "content": '"' * 262_144})
+    assert team.run("bob", "status", code=None).count("renclave approve --proposal") == 2
+    assert "The change is approved" in team.approve(words, "bob", "dave")
+    assert "renclave approve" not in team.run("alice", "status", code=None)
 
 
 def test_a_signer_follows_no_release_that_its_members_have_not_approved(team):

@@ -30,9 +30,9 @@ def test_uploads_are_limited_in_size_and_number_and_a_caller_can_push_out_nothin
     for number in range(70):
         upload(team, "payouts", "wallet", f"w{number}", "x" * 2048)
     assert [each["name"] for each in team.uploads()] == ["treasury", "alices", *(f"w{n}" for n in range(54, 70))]
-    for sender in MEMBERS:
-        for name in "one", "two", "three":
-            upload(team, sender, "quorum_file", name, "x" * 262_144)
+    for sender in "bob", "carol", "dave", "eve", "root":
+        upload(team, sender, "quorum_file", "large", "x" * 262_144)
+    assert team.content("quorum_file", "treasury") == "{}"
     assert sum(len(each["content"]) for each in team.uploads() if each["kind"] == "quorum_file") <= 2**20
 
     for name, kinds in ("prometheus", {"quorum_file"}), ("payouts", {"quorum_file", "wallet"}):
@@ -115,6 +115,26 @@ def test_members_who_approve_without_seeing_each_other_are_told_how_to_finish(te
     team.show(None)
     assert "Finish the change of members:\n             renclave approve" in team.run("alice", "status", code=None)
     assert "The change is approved" in team.approve(words, "alice")
+
+
+def test_the_new_shares_come_from_the_enclave_again_if_its_response_was_lost(team):
+    words = team.create_key().replace_carol()
+    team.gateway.changes["/enclave/change-members"] = lambda _: {}
+    team.approve(words, "bob", "dave")
+    assert "lacks the new shares" in team.run("alice", "ceremony", "members", "--need", 3, "--yes", code=1)
+    team.gateway.changes.clear()
+    assert team.quorum_words("alice") == words
+    assert "Your key opens your share" in team.run("dave", "drill", code=None)
+
+
+def test_two_members_who_propose_at_the_same_time_see_both_proposals(team):
+    team.create_key()
+    team.show(team.uploads())
+    words = team.propose("alice", "members", "--remove", "carol")
+    team.propose("bob", "members", "--need", 3)
+    team.show(None)
+    assert "renclave approve --proposal" in team.run("bob", "status", code=None)
+    assert "The change is approved" in team.approve(words, "bob")
 
 
 def test_a_withdrawn_proposal_leaves_the_others_inboxes(team):

@@ -12,7 +12,19 @@ package protocol ManifestFollower: Sendable {
     /// Trust in the enclaves of the newest wanted manifest that follows the present one; nil if there is none.
     func trust(
         after present: CheckedManifest, at gateway: GatewayClient, where isWanted: (CheckedManifest) -> Bool
-    ) async -> EnclaveTrust?
+    ) async -> LaterTrust?
+}
+
+/// Trust under a later manifest, which is adopted only once the enclave has shown that it is that far.
+package struct LaterTrust: Sendable {
+    let trust: EnclaveTrust
+    let record: @Sendable () -> Void
+
+    /// - Parameter record: called when it is adopted.
+    package init(_ trust: EnclaveTrust, record: @escaping @Sendable () -> Void) {
+        self.trust = trust
+        self.record = record
+    }
 }
 
 /// An ``EnclaveTrust`` that advances when the enclave shows a later release or later members. It never goes back.
@@ -39,8 +51,13 @@ package final class FollowedTrust: Sendable {
             return try await current.liveKey(in: document, nonce: nonce)
         } catch {
             let claimed = (try? AttestationDocument(parsing: document))?.userData
-            await advance(at: gateway) { $0.hash == claimed }
-            return try await current.liveKey(in: document, nonce: nonce)
+            guard let later = await follower?.trust(after: manifest, at: gateway, where: { $0.hash == claimed }) else {
+                // Another call may have advanced meanwhile.
+                return try await current.liveKey(in: document, nonce: nonce)
+            }
+            let key = try await later.trust.liveKey(in: document, nonce: nonce)
+            adopt(later)
+            return key
         }
     }
 
@@ -57,9 +74,17 @@ package final class FollowedTrust: Sendable {
     }
 
     private func advance(at gateway: GatewayClient, to isWanted: (CheckedManifest) -> Bool) async {
-        guard let later = await follower?.trust(after: manifest, at: gateway, where: isWanted) else { return }
-        trust.withLock { trust in
-            if later.manifest.manifest.namespace.nonce > trust.manifest.manifest.namespace.nonce { trust = later }
+        if let later = await follower?.trust(after: manifest, at: gateway, where: isWanted) { adopt(later) }
+    }
+
+    private func adopt(_ later: LaterTrust) {
+        let isNew = trust.withLock { trust in
+            guard later.trust.manifest.manifest.namespace.nonce > trust.manifest.manifest.namespace.nonce else {
+                return false
+            }
+            trust = later.trust
+            return true
         }
+        if isNew { later.record() }
     }
 }

@@ -68,6 +68,26 @@ package struct EnclaveMeeting: Sendable {
             ])
     }
 
+    /// Whether the enclave holds the file's key, and has split it more often than the file knows.
+    func isAhead(of file: QuorumFile) -> Bool {
+        standing.key?.fingerprint == Hex.encode(file.genesis.manifest.quorumKey.fingerprint)
+            && standing.memberChanges > file.present.shares.commitments.epoch
+    }
+
+    /// The enclave's last change of members, whose response may have been lost. The quorum key's signature proves it.
+    ///
+    /// The enclave that made a change repeats its response before it looks at any approval. But the call requires one.
+    func lastChange() async throws(CommandFailure) -> (manifest: ManifestEnvelope, shares: SplitShares) {
+        let envelope = try await OfferedManifest.held(by: client, PresentMembers.call).envelope
+        let unused = ChangeMembersRequest.Approval(
+            role: 0, memberAlias: "none", signature: [UInt8](repeating: 0, count: 64))
+        let request = ChangeMembersRequest(
+            manifestEnvelope: envelope.json.compact(), approvals: [unused], validUntil: 0, commitments: nil)
+        let answer = try await client.call(ChangeMembers.call, request.json)
+        guard answer.status == 200 else { throw answer.refusal(from: client.address) }
+        return (envelope, try SplitShares(answer.body))
+    }
+
     /// Checks that an enclave with the key has the members of a file. One that is behind is told of the change.
     package func requireMembers(of file: QuorumFile) async throws(CommandFailure) {
         if let difference = try await tellMembers(of: file)?.difference(from: file.present.manifest.checked) {

@@ -31,21 +31,40 @@ extension QuorumFile {
         for answer in related(copies).flatMap(\.drills) where !drills.contains(answer) { try? add(answer) }
     }
 
-    /// Adds the newest open proposal among the copies, with all its approvals. A proposal counts only if a present
-    /// member has approved it, so a gateway can't make one up.
-    package mutating func addProposal(from copies: [QuorumFile], at now: Moment) {
-        for copy in related(copies).sorted(by: { $0.newest.checked.nonce < $1.newest.checked.nonce }) {
-            var candidate = self
-            let offered = copy.newest
-            let isLater = offered.checked.nonce > newest.checked.nonce
-            guard isLater || offered.checked.hash == newest.checked.hash else { continue }
-            try? candidate.add(offered.envelope)
-            if let change = copy.pendingChange, !change.approvals.isEmpty {
+    /// This file without its proposals.
+    package var settled: QuorumFile { through(present.manifest.checked) }
+
+    /// One file for each open proposal in this one and the copies, with all its approvals, the oldest first.
+    ///
+    /// A proposal counts only if a present member has approved it, so a gateway can't make one up. None replaces another,
+    /// so a member can't block their own removal.
+    package func proposals(among copies: [QuorumFile], at now: Moment) -> [QuorumFile] {
+        let (base, sources) = (settled, related([self] + copies))
+        var found: [QuorumFile] = []
+        for source in sources where source.newest.checked.nonce > base.newest.checked.nonce {
+            let hash = source.newest.checked.hash
+            var candidate = base
+            for same in sources { if let known = same.manifest(withHash: hash) { try? candidate.add(known.envelope) } }
+            for change in sources.compactMap(\.pendingChange) where change.change == source.pendingChange?.change {
                 candidate.add(ApprovedChange(change.change), change.approvals)
             }
-            if candidate.openProposal(at: now)?.checked.hash == offered.checked.hash { self = candidate }
+            guard candidate.openProposal(at: now)?.checked.hash == hash else { continue }
+            // The same change of members can come with several deadlines, whose approvals don't add up.
+            if let place = found.firstIndex(where: { $0.newest.checked.hash == hash }) {
+                if found[place].progressOfChange < candidate.progressOfChange { found[place] = candidate }
+            } else {
+                found.append(candidate)
+            }
         }
+        return found.sorted { $0.newest.checked.nonce < $1.newest.checked.nonce }
     }
+
+    private var progressOfChange: (Int, UInt64) {
+        (pendingChange?.approvals.count ?? 0, pendingChange?.change.validUntil ?? 0)
+    }
+
+    /// The first digits of the newest manifest's hash, by which a member chooses among proposals.
+    package var proposalName: String { String(Hex.encode(newest.checked.hash).prefix(8)) }
 
     private func related(_ copies: [QuorumFile]) -> [QuorumFile] {
         copies.filter { $0.genesis.manifest.hash == genesis.manifest.hash }
@@ -83,21 +102,20 @@ extension QuorumFile {
     /// Whether enough present members, and all who join, have approved a change of members.
     package var hasAllApprovalsOfChange: Bool { pendingChange != nil && awaitedApprovers.isEmpty }
 
-    /// The files that the copies add up to, one for each quorum key, the last upload's first. Nothing vouches for them
-    /// until a person has compared their words.
-    package static func unconfirmed(in copies: [QuorumFile], at now: Moment) -> [QuorumFile] {
+    /// The settled files that the copies add up to, one for each genesis, the last upload's first. Nothing vouches for
+    /// them until a person has compared their words.
+    package static func unconfirmed(in copies: [QuorumFile]) -> [QuorumFile] {
         var files: [QuorumFile] = []
-        for copy in copies.reversed() where !files.contains(where: { !$0.related([copy]).isEmpty }) {
+        for copy in copies.reversed() where !files.contains(where: { $0.genesis.json == copy.genesis.json }) {
             guard var file = try? QuorumFile(copy.genesis, []) else { continue }
             file.follow(copies)
-            file.addProposal(from: copies, at: now)
             files.append(file)
         }
         return files
     }
 
     /// Whether a key belongs to a member of any manifest in the file.
-    package func knows(_ key: QuorumPublicKey) -> Bool { manifests.contains { $0.checked.shareSet.keys.contains(key) } }
+    package func knows(_ key: QuorumPublicKey) -> Bool { confirmed.contains { $0.checked.shareSet.keys.contains(key) } }
 }
 
 extension QuorumFile {

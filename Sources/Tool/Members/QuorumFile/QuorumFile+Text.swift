@@ -85,8 +85,11 @@ extension QuorumFile {
     /// Saves what was added since the file was read, and keeps what others added meanwhile. A ceremony of an earlier
     /// release stays as it is; the result is a quorum file beside it.
     ///
+    /// - Parameter keepingProposals: false to drop those that only the file on the disk has.
     /// - Returns: the path of the quorum file.
-    package mutating func save(to source: String, in session: any ToolSession) throws(CommandFailure) -> String {
+    package mutating func save(
+        to source: String, keepingProposals: Bool = true, in session: any ToolSession
+    ) throws(CommandFailure) -> String {
         guard !MemberFiles.isStandardInput(source) else {
             throw .failed("The quorum file cannot be saved to standard input. Nothing was saved.", hint: "Name a file.")
         }
@@ -94,7 +97,10 @@ extension QuorumFile {
         let lock = try FileLock(directoryOf: path)
         defer { lock.release() }
         var merged = self
-        if MemberFiles.exists(path) { try merged.add(QuorumFile.read(path, in: session)) }
+        if MemberFiles.exists(path) {
+            let stored = try QuorumFile.read(path, in: session)
+            try merged.add(keepingProposals ? stored : stored.settled)
+        }
         merged.document = document
         try StagedFile(merged.text.span, for: path, mode: 0o644).publish(replacing: MemberFiles.exists(path))
         if isEarlier { session.reporter.remark("Use \(path) from now on. It has everything from \(source).") }

@@ -113,8 +113,8 @@ package struct RulesRestoring: Sendable {
         if let voided = freezes.openVoidedVersion, try memory.highestInForce <= voided { return freezes }
         guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {
             guard standing.rulesVersion == nil, !standing.signsEverything, !freezes.isFrozen else { return freezes }
-            session.reporter.remark("Note: The enclave signs nothing until it has rules: renclave rules load FILE")
-            session.reporter.suggest("To write the first ones: renclave rules new --quorum QUORUM.quorum")
+            session.reporter.remark("Note: The enclave signs nothing until it has rules.")
+            session.reporter.suggest("To see your next step, run: renclave status")
             return freezes
         }
         let offered = await offers(of: client).filter {

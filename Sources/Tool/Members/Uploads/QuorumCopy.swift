@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 package import GatewayAccess
+import Protocol
 import Quorum
 package import Session
 import TextFormats
@@ -11,10 +12,13 @@ import TextFormats
 /// A user's own quorum file, kept up to date through a gateway. The file on the disk gains only what its members have
 /// signed, or what this user has approved.
 package struct QuorumCopy: Sendable {
-    /// With the open proposal, if there is one.
     package var file: QuorumFile
     package let path: String
     package private(set) var uploads: Result<Uploads, CommandFailure>
+    /// The same file with each of the open proposals.
+    package private(set) var proposals: [QuorumFile] = []
+    /// Whether the enclave has changed its members, and no one has its new shares to give.
+    package private(set) var lacksNewShares = false
     private let address: GatewayAddress
     private let session: any ToolSession
 
@@ -24,14 +28,45 @@ package struct QuorumCopy: Sendable {
         let stored = try QuorumFile.read(path, in: session)
         await self.init(stored, at: path, through: address, in: session)
         guard case .success(let uploads) = uploads else { return }
-        let copies = uploads.quorumFiles
+        let (copies, profiles) = (uploads.quorumFiles, Profiles(in: session))
         file.follow(copies)
         // A caller's file advances only when its enclave does: see `QuorumFollower`.
-        if uploads.user?.role != .seed, file.text != stored.text { saveOrWarn() }
-        // That restores what a gateway has lost, and what an interrupted command hasn't sent.
-        let isOwn = (try? Profiles(in: session).current())?.quorum?.path == path && uploads.user?.role != .seed
-        if isOwn, !uploads.all.map(\.content).contains(content) { try? await upload(notice: nil) }
-        file.addProposal(from: copies, at: session.clock())
+        if (try? profiles.invitation(for: address))?.role != Role.seed.rawValue {
+            await fetchLostShares()
+            if file.text != stored.text { saveOrWarn() }
+            // That restores what a gateway has lost, and what an interrupted command hasn't sent.
+            let isOwn = (try? profiles.current())?.quorum?.path == path
+            if isOwn, !uploads.all.map(\.content).contains(content) { try? await upload(notice: nil) }
+        }
+        proposals = file.proposals(among: copies, at: session.clock())
+    }
+
+    private mutating func fetchLostShares() async {
+        let isBehind = try? await GatewayClient.withClient(of: address, in: session) { [file] in
+            try await EnclaveMeeting.begin(with: $0).isAhead(of: file)
+        }
+        guard isBehind == true else { return }
+        let epoch = file.present.shares.commitments.epoch
+        if let change = await lastChange() {
+            var offered = file.settled
+            try? offered.add(change.manifest)
+            try? offered.add(change.shares)
+            file.follow([offered])
+        }
+        lacksNewShares = file.present.shares.commitments.epoch == epoch
+    }
+
+    private func lastChange() async -> (manifest: ManifestEnvelope, shares: SplitShares)? {
+        try? await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveMeeting.begin(with: $0).lastChange()
+        }
+    }
+
+    /// The number for a new manifest: above the open proposals, unless a member has chosen an absurd one.
+    package var nextNonce: UInt32 {
+        let present = file.present.manifest.checked.nonce
+        let taken = ([file] + proposals).map(\.newest.checked.nonce).filter { $0 >= present && $0 - present <= 1000 }
+        return min(taken.max() ?? present, .max - 1) + 1
     }
 
     /// A file that isn't saved yet.
@@ -88,22 +123,23 @@ package struct QuorumCopy: Sendable {
         }
     }
 
-    /// Leaves out the proposals, so that saving the file doesn't adopt one.
-    package mutating func dropProposals() { file = file.through(file.present.manifest.checked) }
+    /// Saves a file that this user has approved. Its proposal takes the place of any earlier one.
+    package mutating func saveApproval() throws(CommandFailure) {
+        _ = try file.save(to: path, keepingProposals: false, in: session)
+    }
 
     /// Removes the proposals from the file on the disk, and from this user's upload.
     package mutating func withdrawProposals() async throws {
-        dropProposals()
-        let text = file.text
-        try StagedFile(text.span, for: path, mode: 0o644).publish(replacing: true)
+        file = file.settled
+        try saveApproval()
         try await share(notice: nil)
     }
 
     /// Records that a member's key opens their present share. If this copy of the share is damaged, it takes one from
-    /// the gateway that opens.
+    /// the gateway or the enclave that opens.
     package mutating func drill(as member: OwnKey) async throws {
-        dropProposals()
-        let splits = ((try? uploads.get())?.quorumFiles ?? []).flatMap(\.splits)
+        var splits = ((try? uploads.get())?.quorumFiles ?? []).flatMap(\.splits)
+        if (try? file.checkShare(of: member)) == nil, let change = await lastChange() { splits.append(change.shares) }
         for split in splits where (try? file.checkShare(of: member)) == nil {
             var repaired = file
             repaired.replace(split)

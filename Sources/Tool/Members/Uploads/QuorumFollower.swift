@@ -37,16 +37,18 @@ package struct QuorumFollower<Choices: AttestationChoices & Sendable>: ManifestF
     /// Trust in the enclaves of the newest wanted manifest that follows the present one.
     package func trust(
         after present: CheckedManifest, at gateway: GatewayClient, where isWanted: (CheckedManifest) -> Bool
-    ) async -> EnclaveTrust? {
-        guard var later = await file(after: present, at: gateway, where: isWanted) else { return nil }
+    ) async -> LaterTrust? {
+        guard let later = await file(after: present, at: gateway, where: isWanted) else { return nil }
         let manifest = later.present.manifest.checked
         guard let release = try? ReleaseTrust(of: manifest, accepted, in: session) else { return nil }
         // The members have approved this build, which an older tool can't know.
         let vouching = accepted.policy == nil ? release.anyBuild() : release.vouching
         let trust = EnclaveTrust(vouching, manifest: manifest, confirmed: later.confirmed.map(\.checked))
-        // On Nitro, the next start would compare the saved manifest with the measurements of this tool's release.
-        if let path, manifest.level != .nitro { _ = try? later.save(to: path, in: session) }
-        session.reporter.remark("Note: Now following a change that the members have approved.")
-        return trust
+        return LaterTrust(trust) {
+            var saved = later
+            // On Nitro, the next start would compare the saved manifest with the measurements of this tool's release.
+            if let path, manifest.level != .nitro { _ = try? saved.save(to: path, in: session) }
+            session.reporter.remark("Note: Now following a change that the members have approved.")
+        }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CRecovery
 import Chains
 package import GatewayAPI
 package import GatewayAccess
@@ -115,8 +116,13 @@ package struct UploadedWallet: Sendable {
 
     private static func key(_ point: [UInt8], on network: Network) -> (publicKey: [UInt8], address: String)? {
         if network.family.curve == .ed25519 { return point.count == 32 ? (point, Base58.usual.encode(point)) : nil }
-        guard point.count == 65, point[0] == 4 else { return nil }
-        let (compressed, account) = ([2 + point[64] % 2] + point[1...32], EthereumAddress(ofPoint: Array(point[1...])))
+        guard point.count == 65 else { return nil }
+        // The ID covers only x and the parity of y, but the address covers all of y.
+        let compressed = [2 + point[64] % 2] + point[1...32]
+        var onCurve = [UInt8](repeating: 0, count: 65)
+        // The arrays have the 33 and 65 bytes that the function requires.
+        guard unsafe renclave_uncompress_key(compressed, &onCurve), onCurve == point else { return nil }
+        let account = EthereumAddress(ofPoint: Array(point[1...]))
         let text = network.name == "tron" ? Base58.usual.checked([0x41] + account.neutral.bytes) : "\(account)"
         return (compressed, text)
     }

@@ -23,7 +23,7 @@ extension Examination {
             return (.failure("Signing is frozen \(freeze).", cure: cure).reported(), unknown)
         }
         guard let end = enclave.rulesValidUntil else {
-            let cure = "Run renclave rules new, then rules approve and rules load."
+            let cure = "Members run renclave rules new, then renclave rules propose."
             return (.failure("The enclave holds no rules.", cure: cure).reported(), unknown)
         }
         let held: ApprovedRules

@@ -17,12 +17,12 @@ extension Situation {
     /// In the order in which they are best done.
     var openTasks: [OpenTask] {
         guard let quorum else { return tasksBeforeKey }
-        let approving = verifying(quorum) + approving(quorum) + admitting(to: quorum)
-        guard enclave.key != nil else { return approving + unlocking(quorum) + revoking(after: quorum) }
+        let deciding = verifying(quorum) + awaiting(quorum).flatMap(approving) + admitting(to: quorum)
+        guard enclave.key != nil else { return deciding + unlocking(quorum) + revoking(after: quorum) }
         let ruling = rulesTasks(under: quorum)
         // A restart drops rules that the present members haven't approved, and approving them counts as a drill.
         let finishing = needsNewApprovals(under: quorum) ? [] : drilling(quorum) + restarting(for: quorum)
-        return approving + ruling + revoking(after: quorum) + finishing
+        return deciding + ruling + revoking(after: quorum) + finishing
     }
 
     /// The name under which the members have joined.
@@ -50,7 +50,7 @@ extension Situation {
 
     /// A member or a caller who has no file of their own must compare its words first.
     private func verifying(_ quorum: QuorumFile) -> [OpenTask] {
-        guard !isQuorumOwn, !quorum.awaitedApprovers.contains(user.name) else { return [] }
+        guard !isQuorumOwn, !awaiting(quorum).flatMap(\.awaitedApprovers).contains(user.name) else { return [] }
         if user.role == .seed, quorum.present.manifest.missing == 0 { return [joining([user.name])] }
         guard quorum.present.manifest.checked.memberNames.contains(user.name) else { return [] }
         return [
@@ -58,21 +58,25 @@ extension Situation {
         ]
     }
 
+    /// The files whose newest manifest needs approvals: a new key, or the proposals.
+    private func awaiting(_ quorum: QuorumFile) -> [QuorumFile] {
+        changes.isEmpty && quorum.manifests.count == 1 ? [quorum] : changes
+    }
+
     private func approving(_ quorum: QuorumFile) -> [OpenTask] {
-        let isFirst = quorum.manifests.count == 1
-        guard isFirst || quorum.openProposal(at: now) != nil else { return [] }
+        let command = "renclave approve" + (changes.count > 1 ? " --proposal \(quorum.proposalName)" : "")
         guard !quorum.hasAllApprovalsOfChange else {
             let members = OpenTask.Owner.member(among: quorum.present.manifest.checked.memberNames)
-            return enclave.key == nil ? [] : [OpenTask(members, "finish the change of members", "renclave approve")]
+            return enclave.key == nil ? [] : [OpenTask(members, "finish the change of members", command)]
         }
         let awaited = quorum.awaitedApprovers
         let action = "approve \(quorum.subjectOfNewest.prefix(1).lowercased() + quorum.subjectOfNewest.dropFirst())"
-        return awaited.isEmpty ? [] : [OpenTask(.people(awaited), action, "renclave approve")]
+        return awaited.isEmpty ? [] : [OpenTask(.people(awaited), action, command)]
     }
 
     /// People who are invited, or have a new key, and whom no manifest has.
     private func admitting(to quorum: QuorumFile) -> [OpenTask] {
-        guard quorum.openProposal(at: now) == nil else { return [] }
+        guard changes.isEmpty else { return [] }
         let members = quorum.present.manifest.checked.memberNames
         let known = quorum.confirmed.flatMap(\.checked.shareSet.keys)
         let waiting = uploads.names(of: .memberKey).filter { name in
@@ -97,7 +101,7 @@ extension Situation {
         guard present.missing == 0 || quorum.manifests.count > 1 else { return [] }
         let members = present.checked.memberNames
         if let build = enclave.applicationHash, quorum.manifest(forApplication: build) == nil {
-            guard quorum.openProposal(at: now) == nil else { return [] }
+            guard changes.isEmpty else { return [] }
             return [OpenTask(.member(among: members), "propose the installed release", "renclave ceremony update")]
         }
         let missing = present.checked.shareSet.threshold - Int(enclave.sharesReceived ?? 0)
@@ -152,6 +156,13 @@ extension Situation {
             return [OpenTask(.member(among: present.memberNames), action, "renclave ceremony machines")]
         }
         let restart = enclave.place.isServer ? installation.restartCommand : nil
+        if booted.level != present.level {
+            let action = "move the key to \(present.level.words), as docs/operating/machines.md describes"
+            return [OpenTask(.administrator, action, nil)]
+        }
+        // A restart can need the new shares, so enough of them must be known to open.
+        let opened = present.memberNames.count - quorum.membersWithoutDrill.count
+        guard booted.hasMembers(of: present) || opened >= present.shareSet.threshold else { return [] }
         if !booted.hasBuild(of: present) {
             let upgrade = enclave.place.isServer ? installation.upgradeCommand : nil
             return [OpenTask(.administrator, "install the approved release, and restart", upgrade)]

@@ -26,8 +26,10 @@ package struct Situation: Sendable {
 
     let user: User
     let uploads: Uploads
-    /// With the open proposal.
+    /// Without proposals.
     let quorum: QuorumFile?
+    /// The same file with each of the open proposals.
+    let changes: [QuorumFile]
     /// Whether the user has verified that file. Otherwise it is the gateway's.
     let isQuorumOwn: Bool
     let enclave: EnclaveReport
@@ -55,10 +57,11 @@ package struct Situation: Sendable {
         self.uploads = uploads
         self.enclave = enclave
         isQuorumOwn = own != nil
-        let reported = own == nil ? QuorumFile.unconfirmed(in: uploads.quorumFiles, at: now) : []
+        let reported = own == nil ? QuorumFile.unconfirmed(in: uploads.quorumFiles) : []
         quorum =
-            own?.file ?? reported.first { enclave.manifestHash.flatMap($0.manifest(withHash:)) != nil }
+            own?.file.settled ?? reported.first { enclave.manifestHash.flatMap($0.manifest(withHash:)) != nil }
             ?? reported.first
+        changes = own?.proposals ?? quorum?.proposals(among: uploads.quorumFiles, at: now) ?? []
         let people = quorum?.manifests.flatMap(\.checked.shareSet.people) ?? []
         let alias = (try? MemberKeyring(in: session))?.entries(of: people, in: session).last?.alias
         user = User(

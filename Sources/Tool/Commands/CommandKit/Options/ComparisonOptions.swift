@@ -9,7 +9,8 @@ package import Session
 package struct ComparisonOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "In a script: eight words, or a wallet's address, as their owner read them to you. Repeat it for more.",
+            "In a script: eight words, or a wallet's address, as their owner read them to you. Repeat it for more. For "
+                + "several members, write NAME=WORDS.",
             valueName: "text"))
     package var words: [String] = []
 
@@ -22,6 +23,18 @@ package struct ComparisonOptions: ParsableArguments {
         _ spoken: SpokenWords, of subject: String, source: String, in session: CommandSession
     ) throws(CommandFailure) {
         try confirm(("words", spoken.text), matching: spoken.match, of: subject, source: source, in: session)
+    }
+
+    /// The options that speak of one member. Among several, words without a name would let a gateway swap their keys.
+    package func about(_ name: String, isAlone: Bool) throws(CommandFailure) -> ComparisonOptions {
+        var own = self
+        own.words = words.filter { $0.hasPrefix("\(name)=") }.map { String($0.dropFirst(name.count + 1)) }
+        if isAlone { own.words += words.filter { !$0.contains("=") } }
+        guard words.isEmpty || !own.words.isEmpty else {
+            throw .misuse(
+                "No --words option is for \(name.quoted).", hint: "Add --words \("\(name)=THE WORDS".shellWord)")
+        }
+        return own
     }
 
     /// Requires that the owner has the same address.

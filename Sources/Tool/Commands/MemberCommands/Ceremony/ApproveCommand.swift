@@ -34,6 +34,9 @@ struct ApproveCommand: ToolCommand {
     @Option(help: ArgumentHelp("In a script: the words that the members agreed on.", valueName: "text"))
     var words: String?
 
+    @Option(help: ArgumentHelp("If several changes wait: the one to approve, from renclave status.", valueName: "id"))
+    var proposal: String?
+
     @OptionGroup var additions: AdditionOptions
 
     @OptionGroup var accepted: AttestationOptions
@@ -77,15 +80,32 @@ extension ApproveCommand {
         if !nonces.newQuorumKey, let path = try QuorumOptions.ownPath(in: session) {
             copy = try await QuorumCopy(at: path, through: approval.address, in: session)
             _ = try copy.uploads.get()
+            copy.file = try choose(among: copy.proposals) ?? copy.file.settled
         } else {
             copy = try await firstCopy(at: approval.address, in: session)
         }
         _ = try additions.apply(to: &copy.file, in: session)
-        if copy.file.openProposal(at: session.clock()) == nil { copy.dropProposals() }
         let known = copy.file.present.manifest.checked.shareSet.set.members
         let joining = copy.file.newest.checked.shareSet.set.members.filter { !known.contains($0) }
         try SpokenWords.remark(on: joining, to: session.output)
         try await approval.approve(copy, after: consent(in: session)) { try session.output.lines([$0]) }
+    }
+
+    /// The only proposal, or the one that the options name; nil if there is none.
+    private func choose(among files: [QuorumFile]) throws -> QuorumFile? {
+        let named = files.filter { proposal == nil || $0.proposalName == proposal }
+        guard proposal == nil || !named.isEmpty else {
+            throw CommandFailure.failed("No such proposal waits for you.", hint: "Run: renclave status")
+        }
+        guard Set(named.map(\.newest.checked.hash)).count > 1 else { return named.first }
+        if let words { return try named.first { try SpokenWords(of: $0.newest.checked).match(words) } ?? named.last }
+        let choices = named.map { file in
+            let names = file.newest.approvals.map(\.member.alias.quoted).joined(separator: ", ")
+            return CommandFailure.Detail(
+                label: "\(file.subjectOfNewest), approved by \(names.isEmpty ? "no one" : names)",
+                text: "renclave approve --proposal \(file.proposalName)")
+        }
+        throw CommandFailure.refused("Several proposals wait. Choose the one that you agreed on.", details: choices)
     }
 
     /// The file of a member who has none yet. It is saved only once they have confirmed its words.
@@ -94,26 +114,34 @@ extension ApproveCommand {
             throw CommandFailure.misuse(
                 "Name the quorum file.", hint: "Or first run renclave join with --invitation NAME.invitation.")
         }
-        let offered = QuorumFile.unconfirmed(
-            in: try await Uploads(at: address, in: session).quorumFiles, at: session.clock())
+        let copies = try await Uploads(at: address, in: session).quorumFiles
+        let offered = QuorumFile.unconfirmed(in: copies)
         guard !offered.isEmpty else {
             throw CommandFailure.failed(
                 "The gateway has no quorum file yet.", hint: "To see whom you are waiting for, run: renclave status")
         }
         let keyring = try MemberKeyring(in: session)
-        let files = offered.filter {
-            own.key != nil || !keyring.entries(of: $0.approvers.flatMap(\.people), in: session).isEmpty
+        func hasOwnKey(_ file: QuorumFile) -> Bool {
+            own.key != nil || !keyring.entries(of: file.approvers.flatMap(\.people), in: session).isEmpty
         }
-        guard let first = files.first else {
+        let files = offered.flatMap { base in
+            let proposals = base.proposals(among: copies, at: session.clock()).filter(hasOwnKey)
+            return proposals.isEmpty ? [base].filter(hasOwnKey) : proposals
+        }
+        // A damaged genesis in one upload must not hide the whole one.
+        var whole: [QuorumFile] = []
+        for file in files where files.count > 1 {
+            guard let trust = try? ReleaseTrust(of: file.newest.checked, accepted, in: session),
+                (try? await file.verify(file.newest, trust, isKeyKnown: false)) != nil
+            else { continue }
+            whole.append(file)
+        }
+        guard let file = try choose(among: whole.isEmpty ? files : whole) else {
             throw CommandFailure.failed(
                 "The quorum file at the gateway doesn't have your key.",
                 hint: "If a member still has to add you, wait for that. Otherwise someone may have replaced your key: "
                     + "tell the others not to approve.")
         }
-        let agreed = try files.dropFirst().first { file in
-            try words.map(SpokenWords(of: file.newest.checked).match) ?? false
-        }
-        let file = agreed ?? first
         return await QuorumCopy(
             file, at: try QuorumCopy.path(for: file, inProfile: profile.name, session), through: address, in: session)
     }
@@ -152,11 +180,8 @@ extension ApproveCommand {
         session.output.remark("Send \(path) to all members and callers.")
         let unlock = "members run: renclave unlock \(path.shellWord)"
         let unlocksItself = present.level == .server(.unlocksItself)
-        if present.level == .nitro {
-            session.output.remark("At the Nitro enclave, \(unlock)")
-            session.output.remark("Then, on each server: sudo renclave server forget")
-        } else if present.level != before.level {
-            session.output.remark("On each machine, set AUTO_UNLOCK=\(unlocksItself) and restart. Then \(unlock)")
+        if present.level != before.level {
+            present.stepsForMove(from: before, file: " \(path.shellWord)").forEach(session.output.remark)
         } else if !present.hasBuild(of: before) {
             session.output.remark(
                 "Install the release, and restart the enclaves. "

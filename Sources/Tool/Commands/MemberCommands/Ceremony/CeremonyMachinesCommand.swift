@@ -46,13 +46,13 @@ struct CeremonyMachinesCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
         let copy = try await source.ownCopy(through: address, in: session)
-        var quorum = try copy?.file ?? QuorumFile.read(source.path(in: session), in: session)
+        var quorum = try copy?.file.settled ?? QuorumFile.read(source.path(in: session), in: session)
         let present = try quorum.presentManifest(in: session).checked
         try present.requireServer()
         guard !add.isEmpty || !remove.isEmpty else { return try await list(quorum, in: session) }
         let machines = try machines(after: present.machines, in: session)
         var manifest = present.manifest
-        manifest.namespace.nonce = try quorum.nextNonce()
+        manifest.namespace.nonce = try copy?.nextNonce ?? quorum.nextNonce()
         manifest.enclave.awsRootCertificate = machines.flatMap(\.certificate)
         let next = try quorum.propose(manifest, in: session)
         if let copy {

@@ -63,10 +63,10 @@ struct CeremonyMembersCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
         let copy = try await source.ownCopy(through: address, in: session)
-        var quorum = try copy?.file ?? QuorumFile.read(source.path(in: session), in: session)
+        var quorum = try copy?.file.settled ?? QuorumFile.read(source.path(in: session), in: session)
         let present = try await manifestToChange(in: quorum, at: address, session)
         let joining = try await NewMembers(add, in: session) { try await Uploads(at: address, in: session) }
-        let next = try next(after: present, adding: joining.all, nonce: quorum.nextNonce())
+        let next = try next(after: present, adding: joining.all, nonce: copy?.nextNonce ?? quorum.nextNonce())
         try joining.compare(by: comparison, in: session)
         try quorum.add(ManifestEnvelope(manifest: next.manifest))
         let end = session.clock().milliseconds + Limits.longestApprovalMilliseconds - Self.margin

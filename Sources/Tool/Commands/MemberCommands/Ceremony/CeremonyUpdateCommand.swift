@@ -52,17 +52,19 @@ struct CeremonyUpdateCommand: ToolCommand {
         try MemberFiles.demandOneStandardInput([source.file] + accepted.files)
         let copy =
             source.file == nil ? try await source.ownCopy(through: gateway.address(in: session), in: session) : nil
-        var quorum = try copy?.file ?? QuorumFile.read(source.path(in: session), in: session)
+        var quorum = try copy?.file.settled ?? QuorumFile.read(source.path(in: session), in: session)
         // Not the newest one, which may be a proposal for other members.
         let old = quorum.present.manifest.checked
         let build = try await build(after: old, in: session)
-        let newest = quorum.manifests.last { $0.checked.hasMembers(of: old) }?.checked
-        guard !build.isNamed(by: old), newest.map(build.isNamed) != true else {
+        let proposed = ([quorum] + (copy?.proposals ?? [])).compactMap { file in
+            file.manifests.last { $0.checked.hasMembers(of: old) }?.checked
+        }
+        guard !([old] + proposed).contains(where: build.isNamed) else {
             throw CommandFailure.failed(
                 "The file already has a manifest for this build.",
                 hint: "If members have not approved it yet, they run: renclave approve\(source.word)")
         }
-        let nonce = try quorum.nextNonce()
+        let nonce = try copy?.nextNonce ?? quorum.nextNonce()
         let manifest = try CommandFailure.making("manifest") { () throws(QuorumError) in
             try old.successor(for: build, nonce: nonce)
         }

@@ -44,7 +44,7 @@ struct NewMembers {
         let ofFiles = all.filter { member in !fetched.contains { $0.name == member.alias } }
         try SpokenWords.remark(on: ofFiles.sorted(), to: session.output)
         for member in fetched {
-            try comparison.confirm(
+            try comparison.about(member.name, isAlone: fetched.count == 1).confirm(
                 SpokenWords(of: member.key), of: "the key of \(member.name.quoted)",
                 source: "renclave join showed to \(member.name.quoted)", in: session)
         }

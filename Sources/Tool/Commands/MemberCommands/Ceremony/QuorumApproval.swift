@@ -78,18 +78,20 @@ extension QuorumApproval {
         let (keys, _) = try await sign(&copy.file, after: consent)
         let approved = copy.file.newest.checked
         try recordDrill(of: keys, in: &copy.file)
-        _ = try copy.file.save(to: copy.path, in: session)
+        try copy.saveApproval()
         try Profiles(in: session).keep(copy.path, of: approved.quorumKey)
         try await copy.share(notice: copy.file.notice)
 
         // Members in a call approve at the same time. Each uploads before they look, so one of them sees all approvals.
         let latest = try await QuorumCopy(at: copy.path, through: address, in: session)
-        if latest.file.newest.checked == approved { copy = latest }
+        if let same = (latest.proposals + [latest.file.settled]).first(where: { $0.newest.checked == approved }) {
+            copy.file = same
+        }
         if copy.file.pendingChange == nil || copy.file.hasAllApprovalsOfChange,
             try await deliver(&copy.file, savedAt: copy.path).split != nil
         {
             try recordDrill(of: keys, in: &copy.file)
-            _ = try copy.file.save(to: copy.path, in: session)
+            try copy.saveApproval()
             try await copy.share(notice: copy.file.notice)
         }
         try say("Approved as \(keys[0].alias.quoted).")
@@ -105,7 +107,9 @@ extension QuorumApproval {
     }
 
     private func tellMachines(of quorum: QuorumFile) async throws {
-        guard quorum.serverManifestBeforeFinishedChange != nil, quorum.newest.checked.level.isServer else { return }
+        guard let before = quorum.serverManifestBeforeFinishedChange else { return }
+        quorum.newest.checked.stepsForMove(from: before, file: "").forEach(session.output.remark)
+        guard quorum.newest.checked.level.isServer else { return }
         let page = MachinesPage(try await MachineDelivery(quorum, to: address, in: session))
         guard page.needsAttention else { return }
         var rows = LabelledLines()
@@ -131,6 +135,11 @@ struct AuthorOptions: ParsableArguments {
     ) async throws {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         _ = try copy.uploads.get()
+        guard !copy.lacksNewShares else {
+            throw CommandFailure.failed(
+                "The enclave has changed its members, but your quorum file lacks the new shares. Nothing was changed.",
+                hint: "Keep all enclaves running. Run renclave status with the --url of the one that made the change.")
+        }
         var copy = copy
         copy.file = quorum
         let proposal = try Proposal(quorum.newest.checked, in: copy.path)
@@ -141,6 +150,10 @@ struct AuthorOptions: ParsableArguments {
             try Confirmation.ask("Approve this change, and send it to the other members?", isGiven: yes, in: session)
         } say: { result in
             try json ? session.output.json(proposal.json) : session.output.lines([result])
+        }
+        for other in copy.proposals {
+            session.output.remark(
+                "Note: Another proposal waits too, \(other.proposalName). Yours is \(quorum.proposalName).")
         }
         session.output.remark("Read these words to each member who approves: \(proposal.words.text)")
     }
@@ -170,4 +183,18 @@ extension QuorumFile {
 
     /// For the chat.
     var notice: String { "\(subjectOfNewest): \(progress)" }
+}
+
+extension CheckedManifest {
+    /// What people must do by hand when a key on servers changes its level; empty if it doesn't.
+    ///
+    /// - Parameter file: the end of the command `renclave unlock`.
+    func stepsForMove(from before: CheckedManifest, file: String) -> [String] {
+        let unlock = "members run: renclave unlock\(file)"
+        if level == .nitro {
+            return ["At the Nitro enclave, \(unlock)", "Then, on each server: sudo renclave server forget"]
+        }
+        guard level != before.level else { return [] }
+        return ["On each machine, set AUTO_UNLOCK=\(level == .server(.unlocksItself)) and restart. Then \(unlock)"]
+    }
 }

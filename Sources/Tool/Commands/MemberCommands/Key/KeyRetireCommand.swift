@@ -72,7 +72,7 @@ extension QuorumFile {
         let nonce = present.manifest.checked.manifest.namespace.nonce
         let sets = manifests.map { (isEarlier: $0.checked.manifest.namespace.nonce < nonce, set: $0.checked.shareSet) }
         return (
-            sets.filter(\.isEarlier).flatMap(\.set.people),
+            confirmed.filter { $0.checked.nonce < nonce }.flatMap(\.checked.shareSet.people),
             sets.filter { !$0.isEarlier }.flatMap(\.set.keys)
         )
     }

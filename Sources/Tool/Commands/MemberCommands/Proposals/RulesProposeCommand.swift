@@ -62,7 +62,7 @@ struct RulesProposeCommand: ToolCommand {
         // During a freeze, the same rules are proposed under a higher version, which ends it.
         if let written, proven.areInForce(written), !proven.freezes.isFrozen {
             _ = try await RulesDelivery(of: written, resumptions: [], at: address, under: manifest, in: session)
-            try session.output.lines(["Version \(written.version) is already in force. Nothing was proposed."])
+            try session.output.lines(["These rules are already active. Nothing was proposed."])
             return .done
         }
         let others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
@@ -70,7 +70,7 @@ struct RulesProposeCommand: ToolCommand {
             if let written {
                 try numbered(written, after: others, proven, under: manifest, in: session)
             } else {
-                try await adjustedRules(after: others, proven, under: manifests, at: address, in: session)
+                try adjustedRules(after: others, proven, under: manifests, in: session)
             }
         let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
         let review = ProposalReview(
@@ -80,9 +80,7 @@ struct RulesProposeCommand: ToolCommand {
             try await $0.propose(rules, replacing: proven.current, by: name, note: note, under: manifest)
         }
         let identifier = Hex.encode(rules.proposalIdentifier)
-        try session.output.lines([
-            "Proposed version \(rules.version). Members run: renclave inbox approve \(identifier)"
-        ])
+        try session.output.lines(["Proposed. Members run: renclave inbox approve \(identifier)"])
         for other in others where other.state == .waiting && other.identifier != rules.proposalIdentifier {
             session.output.remark(
                 "Warning: The proposal \(other.name) waits too. The rules that are loaded last replace all others.")
@@ -104,26 +102,24 @@ struct RulesProposeCommand: ToolCommand {
         return written.rules
     }
 
-    /// The active rules for the present members. Earlier members have approved them, and an enclave has signed for them.
+    /// The active rules, adjusted to the present members.
     private func adjustedRules(
         after others: [RulesProposal], _ proven: ProvenRules, under manifests: [CheckedManifest],
-        at address: GatewayAddress, in session: CommandSession
-    ) async throws -> SigningRules {
+        in session: CommandSession
+    ) throws -> SigningRules {
         guard let present = manifests.last, let former = manifests.last(where: { !$0.hasMembers(of: present) }) else {
             throw CommandFailure.failed("The members have never changed. Nothing was proposed.")
         }
-        let held = await ApprovedRules.held(at: address, in: session).flatMap { held in
-            proven.wereLastActive(held.rules) && manifests.contains(where: held.isComplete) ? held.rules : nil
-        }
-        guard let active = try proven.current ?? held ?? ProvenRules.lastSeen(under: present, in: session),
-            proven.wereLastActive(active) || active.version + 1 >= proven.lowestVersion
-        else {
+        // After a restart, the enclave has no rules, and requires at least those that were active.
+        let seen = try ProvenRules.lastSeen(under: present, in: session)
+        guard let active = proven.current ?? seen.flatMap({ $0.version + 1 >= proven.lowestVersion ? $0 : nil }) else {
             throw CommandFailure.failed(
                 "Nothing proves which rules are active. Nothing was proposed.",
                 hint: "Ask a member who has approved them to run this command.")
         }
         var draft = try RulesDraft(active.bytes, path: "The document", under: present)
         try draft.replace(former.manifestSet, with: present.manifestSet)
+        draft.remarks.forEach(session.output.remark)
         return try draft.finish(lowest: proven.freeVersion(for: active, after: others, in: session), in: session)
     }
 
