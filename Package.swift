@@ -181,7 +181,8 @@ let tool: [Target] = [
         "Tool/Members",
         [
             "Attestation", "AuditLog", "AuditReader", "CPKCS11", "CRecovery", "Chains", "Contract", "GatewayAPI",
-            "GatewayAccess", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+            "GatewayAccess", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
+            "Rules",
             "SecretMemory", "Session", "TextFormats", "Wallets",
         ], optimized: .never),
     .module(

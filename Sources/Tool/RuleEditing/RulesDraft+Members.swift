@@ -9,8 +9,8 @@ package import Session
 import TextFormats
 
 extension RulesDraft {
-    /// Adjusts the lists of approvers after a change of members. Those who left are removed, with their passkeys. A rule
-    /// that listed all the earlier members lists all the present ones.
+    /// Adjusts the lists of approvers after a change of members. Those who left are removed, with their passkeys. A
+    /// rule that listed all the earlier members lists all the present ones.
     ///
     /// - Parameter earlier: the members who approved the rules.
     package mutating func replace(_ earlier: CheckedMembers, with present: CheckedMembers) throws(CommandFailure) {
@@ -22,7 +22,7 @@ extension RulesDraft {
             guard !before.approvers.contains(where: { $0.member == key.fingerprint }) else { continue }
             text.set("member", to: .hex(key.fingerprint), in: entry)
             remarks.append(
-                "Warning: \(name.quoted) has a new key, and keeps their passkey. If that may be stolen too, replace it: "
+                "Warning: \(name.quoted) has a new key, and keeps their passkey. If that may be stolen too, run: "
                     + "renclave rules add approver \(name.shellWord) --new-passkey")
         }
         for name in before.departedApprovers(among: present) {

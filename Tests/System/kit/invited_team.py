@@ -59,8 +59,9 @@ class Team:
                                                    "--json", given=json.dumps(self.invitation(name))))["words"]
 
     def start(self, *members, code=0):
+        compared = words_option(*(f"{name}={self.words[name]}" for name in members))
         shown = self.run("root", "ceremony", "start", "treasury", *members, "--need", 2, "--json", "--machine",
-                         self.instance.machine_file, *words_option(*(f"{name}={self.words[name]}" for name in members)), code=code)
+                         self.instance.machine_file, *compared, code=code)
         return shown if code else json.loads(shown)["words"]
 
     def approve(self, words, *names, code=0):

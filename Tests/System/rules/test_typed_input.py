@@ -132,8 +132,9 @@ def test_the_coin_of_an_unknown_chain_is_asked_for(author):
         assert "ETH" not in author.file.read_text()
     assert "ASSUMES" not in author.says("add limit --chain 100 --daily 1 --name more")
     author.file.unlink()
-    code, shown = run_at_terminal("renclave rules new --chain-id 100 --daily 5".split(), author.trial.environment(""),
-                                  author.trial.folder, [("such as ETH: ", "xDAI")])
+    command = ["renclave", "rules", "new", "--chain-id", "100", "--daily", "5"]
+    code, shown = run_at_terminal(command, author.trial.environment(""), author.trial.folder,
+                                  [("such as ETH: ", "xDAI")])
     assert code == 0 and author.read()["budgets"][0]["limit"] == "5 xDAI", shown
 
 

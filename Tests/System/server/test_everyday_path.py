@@ -22,8 +22,8 @@ from terminal import converse
 
 MEMBERS = "alice", "bob", "carol"
 # "run" counts as a noun.
-CONCEPTS = re.compile(r"\b(grant|(the|a|each|this|its|every) run|manifest|key check|level|version|identity|drill|profile|"
-                      r"role|derived wallet|journal)s?\b", re.IGNORECASE)
+CONCEPTS = re.compile(r"\b(grant|(the|a|each|this|its|every) run|manifest|key check|level|version|identity|drill|"
+                      r"profile|role|derived wallet|journal)s?\b", re.IGNORECASE)
 
 
 class Chat(JSONServer):

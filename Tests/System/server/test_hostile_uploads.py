@@ -53,7 +53,8 @@ def test_members_who_are_shown_different_files_read_different_words_and_keep_not
     team.join(*MEMBERS)
     words = team.start(*MEMBERS)
     for name in MEMBERS:
-        stranger.call(name, "/uploads", {"kind": "member_key", "name": name, "content": team.content("member_key", name)})
+        key = team.content("member_key", name)
+        stranger.call(name, "/uploads", {"kind": "member_key", "name": name, "content": key})
     stranger.words = team.words
     assert stranger.start(*MEMBERS) != words
     false = stranger.content("quorum_file", "treasury")

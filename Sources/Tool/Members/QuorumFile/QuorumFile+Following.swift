@@ -36,8 +36,8 @@ extension QuorumFile {
 
     /// One file for each open proposal in this one and the copies, with all its approvals, the oldest first.
     ///
-    /// A proposal counts only if a present member has approved it, so a gateway can't make one up. None replaces another,
-    /// so a member can't block their own removal.
+    /// A proposal counts only if a present member has approved it, so a gateway can't make one up. None replaces
+    /// another, so a member can't block their own removal.
     package func proposals(among copies: [QuorumFile], at now: Moment) -> [QuorumFile] {
         let (base, sources) = (settled, related([self] + copies))
         var found: [QuorumFile] = []

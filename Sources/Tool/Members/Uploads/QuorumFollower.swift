@@ -7,8 +7,8 @@ package import Session
 
 /// Lets a paying program follow a change of members or of release, from the quorum file that it already trusts.
 ///
-/// It advances only as far as the enclave has. Otherwise it would reject the old build between the approval of a release
-/// and its installation, and the old rules until the new members have approved them.
+/// It advances only as far as the enclave has. Otherwise it would reject the old build between the approval of a
+/// release and its installation, and the old rules until the new members have approved them.
 package struct QuorumFollower<Choices: AttestationChoices & Sendable>: ManifestFollower {
     private let file: QuorumFile
     private let path: String?

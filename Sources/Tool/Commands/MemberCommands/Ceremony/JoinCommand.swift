@@ -18,8 +18,8 @@ struct JoinCommand: ToolCommand {
         abstract: "Create your key as a member of a quorum, or as a paying program.",
         discussion: """
             A member's secret key stays on this machine, under a passphrase. With --invitation, the gateway gets your \
-            public key, and later commands know the gateway. Otherwise, send NAME.pub to the person who adds you. Either \
-            way, read the eight words to that person. If you run the command again, it shows the same key.
+            public key, and later commands know the gateway. Otherwise, send NAME.pub to the person who adds you. \
+            Either way, read the eight words to that person. If you run the command again, it shows the same key.
             With the invitation of a paying program, it creates the caller's key, and gets the quorum file after you \
             have compared its words with a member. Later commands use both.
             With --pkcs11, the key stays on a hardware token. Commands ask for its PIN, or read it from the file that \

@@ -31,7 +31,7 @@ struct AuditOptions: ParsableArguments {
         expecting receipts: [Receipt] = [], follows: Bool = false, period: PeriodSelection? = nil,
         checksAllCopies: Bool = false, in session: CommandSession, _ take: (AuditLine) throws -> Void
     ) async throws -> (check: AuditCheck, gaps: LogGaps) {
-        if files.isEmpty { await own.refresh(in: session) }
+        await own.refresh(in: session)
         let manifests = try own.manifests(in: session)
         guard !manifests.isEmpty else { throw QuorumOptions.missing }
         var reader = AuditLogReader(

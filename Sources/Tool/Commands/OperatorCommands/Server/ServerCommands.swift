@@ -117,6 +117,7 @@ struct ServerPeersCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        if !isAlone { await own.refresh(in: session) }
         let manifest = isAlone ? nil : try own.manifest(in: session)
         guard isAlone || manifest != nil else { throw QuorumOptions.missing }
         let names = try await InstalledServer(in: session).setPeers(files, under: manifest)

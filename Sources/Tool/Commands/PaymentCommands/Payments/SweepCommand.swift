@@ -29,8 +29,12 @@ struct SweepCommand: ToolCommand {
     @Argument(help: "The asset, by its symbol in the rules.")
     var symbol: String
 
-    @Option(help: ArgumentHelp("The seed type of the deposit wallets.", valueName: "text"))
-    var type = "deposit"
+    @Option(
+        name: .customLong("type"),
+        help: ArgumentHelp("The seed type of the deposit wallets. (default: deposit)", valueName: "text"))
+    var types: [String] = []
+
+    private var type: String { types.first ?? "deposit" }
 
     @Option(help: ArgumentHelp("The seed data of a deposit wallet. Repeat it for more.", valueName: "text"))
     var data: [String] = []
@@ -65,6 +69,7 @@ struct SweepCommand: ToolCommand {
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
+        try types.requireOneValue(of: "--type")
         guard !data.isEmpty || file != nil else { throw ValidationError("Name the deposits with --data or --file.") }
         for each in data { try WalletOptions.validate(type: type, data: each) }
     }
