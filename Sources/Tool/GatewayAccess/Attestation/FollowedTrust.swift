@@ -18,11 +18,13 @@ package protocol ManifestFollower: Sendable {
 /// Trust under a later manifest, which is adopted only once the enclave has shown that it is that far.
 package struct LaterTrust: Sendable {
     let trust: EnclaveTrust
+    let predecessor: CheckedManifest
     let record: @Sendable () -> Void
 
     /// - Parameter record: called when it is adopted.
-    package init(_ trust: EnclaveTrust, record: @escaping @Sendable () -> Void) {
+    package init(_ trust: EnclaveTrust, after predecessor: CheckedManifest, record: @escaping @Sendable () -> Void) {
         self.trust = trust
+        self.predecessor = predecessor
         self.record = record
     }
 }
@@ -78,13 +80,10 @@ package final class FollowedTrust: Sendable {
     }
 
     private func adopt(_ later: LaterTrust) {
-        let isNew = trust.withLock { trust in
-            guard later.trust.manifest.manifest.namespace.nonce > trust.manifest.manifest.namespace.nonce else {
-                return false
-            }
+        trust.withLock { trust in
+            guard trust.manifest.hash == later.predecessor.hash else { return }
             trust = later.trust
-            return true
+            later.record()
         }
-        if isNew { later.record() }
     }
 }

@@ -71,7 +71,7 @@ package struct EnclaveMeeting: Sendable {
     /// Whether the enclave holds the file's key, and has split it more often than the file knows.
     func isAhead(of file: QuorumFile) -> Bool {
         standing.key?.fingerprint == Hex.encode(file.genesis.manifest.quorumKey.fingerprint)
-            && standing.memberChanges > file.present.shares.commitments.epoch
+            && standing.memberChanges > file.epoch
     }
 
     /// The enclave's last change of members, whose response may have been lost. The quorum key's signature proves it.

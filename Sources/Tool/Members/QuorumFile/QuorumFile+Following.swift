@@ -14,22 +14,27 @@ extension QuorumFile {
     /// quorum key was split for, their approvals, and answers to drills. It adds no proposal, and never goes back.
     package mutating func follow(_ copies: [QuorumFile]) {
         let known = present.manifest.checked
+        let laterSplits = related(copies).flatMap(\.splits).filter { $0.commitments.epoch > epoch }
+        // An earlier manifest could make a later one seem to have the wrong members or level. But a change of members
+        // that an enclave has made counts, even if the old members have meanwhile approved something else.
+        func isAdmitted(_ other: CheckedManifest) -> Bool {
+            other.nonce > known.nonce || manifest(withHash: other.hash) != nil
+                || laterSplits.contains { $0.commitments.proveChange(to: other) }
+        }
         var all = self
         for copy in related(copies) {
-            for manifest in copy.manifests {
-                // An earlier manifest could make a later one seem to have the wrong members or level.
-                guard manifest.checked.nonce > known.nonce || self.manifest(withHash: manifest.checked.hash) != nil
-                else { continue }
-                try? all.add(manifest.envelope)
-            }
+            for manifest in copy.manifests where isAdmitted(manifest.checked) { try? all.add(manifest.envelope) }
             for split in copy.splits where split.json != nil { try? all.add(split) }
         }
         let confirmed = all.confirmed
-        guard confirmed.contains(where: { $0.checked.hash == known.hash }) else { return }
+        guard all.epoch > epoch || confirmed.contains(where: { $0.checked.hash == known.hash }) else { return }
         for manifest in confirmed { try? add(manifest.envelope) }
         for split in all.splits where split.json != nil { try? add(split) }
         for answer in related(copies).flatMap(\.drills) where !drills.contains(answer) { try? add(answer) }
     }
+
+    /// How often the members have changed.
+    package var epoch: UInt32 { present.shares.commitments.epoch }
 
     /// This file without its proposals.
     package var settled: QuorumFile { through(present.manifest.checked) }
@@ -59,12 +64,15 @@ extension QuorumFile {
         return found.sorted { $0.newest.checked.nonce < $1.newest.checked.nonce }
     }
 
-    private var progressOfChange: (Int, UInt64) {
-        (pendingChange?.approvals.count ?? 0, pendingChange?.change.validUntil ?? 0)
+    /// An enclave accepts only a change that starts from its newest manifest, so that comes first.
+    private var progressOfChange: (UInt32, Int, UInt64) {
+        guard let pending = pendingChange else { return (0, 0, 0) }
+        let start = manifest(withHash: pending.change.before)?.checked.nonce ?? 0
+        return (start, pending.approvals.count, pending.change.validUntil)
     }
 
     /// The first digits of the newest manifest's hash, by which a member chooses among proposals.
-    package var proposalName: String { String(Hex.encode(newest.checked.hash).prefix(8)) }
+    package var proposalName: String { String(Hex.encode(newest.checked.hash).prefix(16)) }
 
     private func related(_ copies: [QuorumFile]) -> [QuorumFile] {
         copies.filter { $0.genesis.manifest.hash == genesis.manifest.hash }
@@ -77,8 +85,14 @@ extension QuorumFile {
             (try? requireLevel(of: newest.checked)) != nil
         else { return nil }
         if let change = pendingChange {
+            guard let before = manifest(withHash: change.change.before)?.checked, newest.checked.hasBuild(of: before),
+                newest.checked.hasPlace(of: before)
+            else { return nil }
             return !change.approvals.isEmpty && (try? change.demandTime(at: now)) != nil ? newest : nil
         }
+        // No command changes both, so it was proposed beside a change that has finished, and would undo that.
+        let changesBoth = !newest.checked.hasBuild(of: present) && newest.checked.machines != present.machines
+        guard !changesBoth || newest.checked.level == .nitro else { return nil }
         return newest.checked.hasMembers(of: present) && !newest.approvals.isEmpty ? newest : nil
     }
 

@@ -46,14 +46,14 @@ package struct QuorumCopy: Sendable {
             try await EnclaveMeeting.begin(with: $0).isAhead(of: file)
         }
         guard isBehind == true else { return }
-        let epoch = file.present.shares.commitments.epoch
+        let epoch = file.epoch
         if let change = await lastChange() {
             var offered = file.settled
             try? offered.add(change.manifest)
             try? offered.add(change.shares)
             file.follow([offered])
         }
-        lacksNewShares = file.present.shares.commitments.epoch == epoch
+        lacksNewShares = file.epoch == epoch
     }
 
     private func lastChange() async -> (manifest: ManifestEnvelope, shares: SplitShares)? {
@@ -65,8 +65,10 @@ package struct QuorumCopy: Sendable {
     /// The number for a new manifest: above the open proposals, unless a member has chosen an absurd one.
     package var nextNonce: UInt32 {
         let present = file.present.manifest.checked.nonce
-        let taken = ([file] + proposals).map(\.newest.checked.nonce).filter { $0 >= present && $0 - present <= 1000 }
-        return min(taken.max() ?? present, .max - 1) + 1
+        let taken = ([file] + proposals).map(\.newest.checked.nonce)
+        var next = taken.filter { $0 >= present && $0 - present <= 1000 }.max() ?? present
+        repeat { next = min(next, .max - 1) + 1 } while taken.contains(next) && next < .max
+        return next
     }
 
     /// A file that isn't saved yet.
