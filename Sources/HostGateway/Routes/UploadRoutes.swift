@@ -33,7 +33,7 @@ struct UploadRoutes: RouteGroup {
                 hint: "use a member's token")
         }
         let event = WebhookEvent.uploaded(upload, notice: try body[UploadCalls.notice])
-        if await uploads.add(upload), let event { webhook?.send(event) }
+        if try await uploads.add(upload), let event { webhook?.send(event) }
         return .json { _ in }
     }
 }

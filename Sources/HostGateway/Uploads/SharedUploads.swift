@@ -32,10 +32,17 @@ final class SharedUploads: ServiceLifecycle.Service {
     /// Returns when the upload is on the disk. If that fails, it stays in memory.
     ///
     /// - Returns: whether it is new.
-    func add(_ upload: Upload) async -> Bool {
-        let isNew = own.withLock { list in
+    /// - Throws: if it doesn't fit beside the smaller ones. Nothing has changed then.
+    func add(_ upload: Upload) async throws -> Bool {
+        let isNew = try own.withLock { list in
             guard !list.has(upload) else { return false }
-            list.add(upload)
+            var longer = list
+            longer.add(upload)
+            guard longer.has(upload) else {
+                throw RequestError(
+                    .outOfRange, "content", "is too large for the room that is left", hint: "send a file")
+            }
+            list = longer
             return true
         }
         await save()
