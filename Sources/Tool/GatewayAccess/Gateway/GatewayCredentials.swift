@@ -30,7 +30,10 @@ package struct GatewayCredentials: Sendable {
                 throw .misuse("RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN must hold one token, and nothing else.")
             }
         }
-        installedToken = (try? MemberFiles.read(Self.installedFile, "token", in: session)).flatMap(SavedText.word)
+        // With compose, that file links into the gateway's volume, where the gateway could point it at any other.
+        if session.environment("RENCLAVE_SERVER_COMPOSE") == nil || !MemberFiles.exists(Invitation.installedFile) {
+            installedToken = (try? MemberFiles.read(Self.installedFile, "token", in: session)).flatMap(SavedText.word)
+        }
         let (authorities, chain, key) = try (
             file("RENCLAVE_CA_FILE"), file("RENCLAVE_CERT_FILE"), file("RENCLAVE_KEY_FILE")
         )

@@ -29,7 +29,8 @@ struct BrowserCertificate {
                 hint: "Name the file with the whole chain, such as certbot's fullchain.pem.")
         }
         text = [chainText, keyText].flatMap { Array($0.dropFirst(SavedText.markLength($0.span))) + [0x0A] }
-        try Self.requireKey(in: text, of: chain, from: source)
+        // The key must be in its own file, or a link in its place could hand the gateway any file of root's.
+        try Self.requireKey(in: Array(keyText.dropFirst(SavedText.markLength(keyText.span))), of: chain, from: source)
         end = try Self.end(of: leaf, in: source.certificate, at: session.clock())
         host = try Self.host(of: leaf, in: source.certificate, preferring: preferred)
         self.source = source
@@ -39,7 +40,7 @@ struct BrowserCertificate {
     private static func requireKey(
         in text: [UInt8], of chain: [NIOSSLCertificate], from source: CertificateSource
     ) throws(CommandFailure) {
-        guard let key = try? NIOSSLPrivateKey(bytes: text, format: .pem) else {
+        guard !text.isEmpty, let key = try? NIOSSLPrivateKey(bytes: text, format: .pem) else {
             throw .failed(
                 "\(source.key) has no private key in PEM, or it needs a passphrase. Nothing was changed.",
                 hint: "Name an unencrypted key, such as certbot's privkey.pem.")
