@@ -110,7 +110,7 @@ def test_a_payment_leads_with_amount_and_recipient_and_has_its_hashes_only_on_re
     approve = f"inbox approve {desk.ask(desk.payment())} --yes --as"
     brief, whole = desk.run(f"{approve} alice").stderr, desk.run(f"{approve} hana --whole").stderr
     assert re.match(r"Payment\n  Pay +\d.* to\s+0x1{40}\n", brief)
-    for label in "Quorum key", "Hash", "Wallet id", "Nonce":
+    for label in "Quorum key", "Hash", "Wallet id":
         assert f"  {label} " not in brief and whole.index(f"  {label} ") < whole.index("  Pay ")
     assert brief.partition("What it does")[2] == whole.partition("What it does")[2]
 

@@ -49,14 +49,14 @@ extension Rule {
         }
     }
 
-    /// The sentence of a rule that only pays has its assets, amounts and recipients.
+    /// The sentence of a rule that only pays has its amounts.
     private func isPartOfPayment(_ statement: Statement) -> Bool {
         guard kind.allowed == [.sign(.transaction)], kind.transactions.isPayment else { return false }
         switch statement.label {
         case "value", "tokens": return true
         case "method": return kind.transactions.isForTokens
-        case "contract": return kind.transactions.isForTokens && contract.address != nil
-        case "to": return (receivers.payees?.count ?? 0) <= Self.mostNamesInSentence
+        // The sentence has only names and symbols, which an earlier proposal can have given to any address.
+        case "to": return receivers.payees == nil
         case "also":
             return features.permitsCancelling && features.permitted.isSubset(of: features.withoutWord)
                 && !features.permitsBatches

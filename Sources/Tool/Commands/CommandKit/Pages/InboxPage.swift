@@ -17,9 +17,10 @@ package struct InboxPage {
     private static let indent = "  "
     private static let stateHeading = "State, reported by the gateway"
     private static let walletLabels = ["Wallet", Screen.importedKey.label]
-    /// Details of a transaction that `From` and `Fee` in its summary make redundant, or that only order it.
+    /// Details of a transaction that `From` and `Fee` in its summary make redundant. The nonce stays: it tells a
+    /// replacement from a second payment.
     private static let routineLabels: Set<String> = [
-        "Wallet id", "Strength", "Path", "Nonce", "Sequence", "Blockhash", "Gas", "Gas price", "Compute units",
+        "Wallet id", "Strength", "Path", "Blockhash", "Gas", "Gas price", "Compute units",
         "Unit price", "Priority fee",
     ]
 
