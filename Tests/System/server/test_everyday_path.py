@@ -10,6 +10,7 @@ import subprocess
 import pytest
 from base_chain import NORTHWIND, USDC, base_node
 from eth_account import Account
+from eth_account.hdaccount import Mnemonic
 from evm import DOLLAR
 from http_double import JSONServer
 from imported_keys import SECRET
@@ -24,6 +25,9 @@ MEMBERS = "alice", "bob", "carol"
 # "run" counts as a noun.
 CONCEPTS = re.compile(r"\b(grant|(the|a|each|this|its|every) run|manifest|key check|level|version|identity|drill|"
                       r"profile|role|derived wallet|journal)s?\b", re.IGNORECASE)
+# The eight words that people compare are random, and may include "grant" or "level".
+WORD = f"(?:{'|'.join(Mnemonic().wordlist)})"
+SPOKEN_WORDS = re.compile(rf"\b(?:{WORD} ){{7,}}{WORD}\b")
 
 
 class Chat(JSONServer):
@@ -86,7 +90,8 @@ class Company(Readers):
     def end_task(self, most_commands, invitations):
         assert len(self.commands) <= most_commands, self.commands
         assert self.files == [f"{name}.invitation" for name in invitations]
-        assert [line for line in self.screens.splitlines() if CONCEPTS.search(line)] == []
+        lines = SPOKEN_WORDS.sub("WORDS", self.screens).splitlines()
+        assert [line for line in lines if CONCEPTS.search(line)] == []
         print(f"{len(self.commands)} commands, {len(self.files)} files")
         self.begin_task()
 
@@ -111,7 +116,7 @@ def pay_first_invoice(company, node):
     (company.home("payouts") / "keystore.json").write_text(json.dumps(keystore))
     company.type("carol", "renclave status --words")
     company.follow("wallet import")
-    company.expect("payouts", None, "a member to write the first rules")
+    company.expect("payouts", None, "alice, bob, carol to agree on the first rules")
     company.expect("alice", "renclave rules new --chain base --token USDC --daily 1000 --wallet hot --caller payouts")
     company.follow("rules new")
     company.expect("alice", None, "bob, carol to approve the rules")
@@ -161,6 +166,7 @@ def replace_member(company, signer, chat):
     signer.pay()
     company.expect("alice", "renclave rules propose --new-members", "the administrator to revoke the token of carol")
     company.follow("--new-members")
+    assert "Restart" not in company.status("administrator")
     company.follow("inbox approve")
     company.expect("administrator", "sudo renclave server invite carol --revoke")
     company.follow("--revoke")

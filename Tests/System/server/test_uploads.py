@@ -30,8 +30,10 @@ def test_uploads_are_limited_in_size_and_number_and_a_caller_can_push_out_nothin
     for number in range(70):
         upload(team, "payouts", "wallet", f"w{number}", "x" * 2048)
     assert [each["name"] for each in team.uploads()] == ["treasury", "alices", *(f"w{n}" for n in range(54, 70))]
-    for sender in "bob", "carol", "dave", "eve", "root":
-        upload(team, sender, "quorum_file", "large", "x" * 262_144)
+    senders = "bob", "carol", "dave", "eve", "root"
+    statuses = [upload(team, sender, "quorum_file", "large", "x" * (262_100 + place))[0]
+                for place, sender in enumerate(senders)]
+    assert statuses == [200, 200, 200, 200, 400]
     assert team.content("quorum_file", "treasury") == "{}"
     assert sum(len(each["content"]) for each in team.uploads() if each["kind"] == "quorum_file") <= 2**20
 
@@ -107,6 +109,21 @@ def test_a_change_survives_a_restart_and_the_loss_of_the_gateways_disk(team):
     assert "renclave drill" in team.run("dave", "status", code=None)
 
 
+def test_a_member_who_unlocks_too_early_is_told_to_wait_for_approvals(team):
+    team.join(*MEMBERS)
+    team.approve(team.start(*MEMBERS), "alice")
+    assert "1 more of the members must approve it" in team.run("alice", "unlock", code=1)
+
+
+def test_status_shows_the_next_step_in_the_middle_of_an_unlock_by_new_members(team):
+    team.approve(team.create_key().replace_carol(), "bob", "dave")
+    team.instance.kill("enclave")
+    team.instance.forget()
+    team.instance.reboot()
+    team.run("bob", "unlock")
+    assert "1 more member is needed" in team.run("alice", "status", code=None)
+
+
 def test_members_who_approve_without_seeing_each_other_are_told_how_to_finish(team):
     team.create_key()
     words = team.replace_carol()
@@ -135,6 +152,24 @@ def test_two_members_who_propose_at_the_same_time_see_both_proposals(team):
     team.show(None)
     assert "renclave approve --proposal" in team.run("bob", "status", code=None)
     assert "The change is approved" in team.approve(words, "bob")
+
+
+def test_a_finished_change_of_members_wins_over_a_release_that_the_old_members_approved_meanwhile(team):
+    words = team.create_key().replace_carol()
+    before = team.uploads()
+    team.approve(words, "bob", "dave")
+    policy = team.folder / "policy.json"
+    policy.write_text(json.dumps({"measurements": [{f"pcr{number}": "11" * 48 for number in range(3)}],
+                                  "application_hash": "22" * 32}))
+    team.gateway.refusals["/enclave/info"] = 503, "unavailable"
+    team.show(before)
+    release = team.propose("carol", "update", "--policy", policy)
+    team.show(before + [each for each in team.uploads() if each["sender"] == "carol"])
+    assert "takes your approval of it off" in team.run("alice", "approve", "--words", release, "--policy", policy)
+    assert team.quorum_words("alice") == release
+    team.gateway.refusals.clear()
+    team.show(None)
+    assert team.quorum_words("alice") == words
 
 
 def test_a_withdrawn_proposal_leaves_the_others_inboxes(team):

@@ -94,6 +94,11 @@ package struct QuorumUnlocking: Sendable {
             guard let shares = quorum.shares(for: manifest.checked) else { throw CommandFailure.noShares }
             try await meeting.load(manifest, commitments: shares.commitmentsText)
         }
+        guard manifest.missing == 0 else {
+            throw CommandFailure.failed(
+                "The key can't be unlocked yet: \(manifest.missing) more of the members must approve it.",
+                hint: "Members who have not approved it yet run: renclave approve")
+        }
         let nonce = try AttestationNonce.fresh()
         let document = try await client.attestation(nonce: nonce)
         let vouched = try await trust.setupKey(in: document, under: manifest.checked, nonce: nonce)

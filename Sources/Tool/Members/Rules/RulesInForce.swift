@@ -43,8 +43,8 @@ extension CommandFailure {
             switch flaw {
             case .missing:
                 .failed(
-                    "The enclave holds no rules, so no wallet has a name.",
-                    hint: "Members run renclave unlock if it is locked, and otherwise renclave rules load.")
+                    "The enclave is locked or has no approved rules yet, so the wallet's name can't be looked up.",
+                    hint: "Run renclave status. Members must unlock the enclave, or approve and load the rules.")
             case .unapproved:
                 .failed(
                     "The gateway's rules lack the approvals of the members in your quorum file.",

@@ -85,8 +85,9 @@ package struct GatewayStatus: Sendable {
         of enclave: EnclaveReport?, from own: CheckedManifest?, _ client: GatewayClient
     ) async throws -> CommandFailure? {
         guard let own, let enclave, let hash = enclave.manifestHash else { return nil }
-        let members = try await EnclaveMembers.ask(
-            client, manifestHash: hash, haveChanged: enclave.memberChanges > 0, knowing: own)
+        // Only an enclave that holds the key can name later members than those of its manifest.
+        let haveChanged = enclave.memberChanges > 0 && enclave.key != nil
+        let members = try await EnclaveMembers.ask(client, manifestHash: hash, haveChanged: haveChanged, knowing: own)
         return members.booted.quorumKey == own.quorumKey ? members.difference(from: own) : nil
     }
 

@@ -54,8 +54,12 @@ package struct NextSteps: Equatable, Sendable {
     /// What they are waiting for.
     package let others: [OpenTask]
 
+    /// Whether the enclave has later members than the quorum file.
+    package let lacksNewShares: Bool
+
     /// Decides without any I/O.
     package init(in situation: Situation) {
+        lacksNewShares = situation.lacksNewShares
         let tasks = situation.openTasks
         own = tasks.filter { $0.isFor(situation.user) }
         others = tasks.filter { !$0.isFor(situation.user) }

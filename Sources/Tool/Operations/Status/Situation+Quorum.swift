@@ -17,13 +17,22 @@ extension Situation {
     /// In the order in which they are best done.
     var openTasks: [OpenTask] {
         guard let quorum else { return tasksBeforeKey }
+        guard !lacksNewShares else {
+            let note = "Keep all enclaves running. Only the one that changed the members has them: name it with --url."
+            let members = OpenTask.Owner.member(among: quorum.present.manifest.checked.memberNames)
+            return [OpenTask(members, "fetch the new key shares", "renclave status", note: note)]
+        }
         let deciding = verifying(quorum) + awaiting(quorum).flatMap(approving) + admitting(to: quorum)
         guard enclave.key != nil else { return deciding + unlocking(quorum) + revoking(after: quorum) }
         let ruling = rulesTasks(under: quorum)
         // A restart drops rules that the present members haven't approved, and approving them counts as a drill.
-        let finishing = needsNewApprovals(under: quorum) ? [] : drilling(quorum) + restarting(for: quorum)
-        return deciding + ruling + revoking(after: quorum) + finishing
+        guard !needsNewApprovals(under: quorum) else { return deciding + ruling + revoking(after: quorum) }
+        // After a restart, members would have to confirm that a waiting proposal was never loaded.
+        let restart = proposals.contains { $0.state == .waiting } ? [] : restarting(for: quorum)
+        return deciding + ruling + revoking(after: quorum) + drilling(quorum) + restart
     }
+
+    var lacksNewShares: Bool { enclave.key != nil && quorum.map { enclave.memberChanges > $0.epoch } == true }
 
     /// The name under which the members have joined.
     var quorumName: String {
@@ -163,11 +172,14 @@ extension Situation {
         // A restart can need the new shares, so enough of them must be known to open.
         let opened = present.memberNames.count - quorum.membersWithoutDrill.count
         guard booted.hasMembers(of: present) || opened >= present.shareSet.threshold else { return [] }
+        let isBusy = payments.contains { $0.state == .waiting || $0.state == .approved }
+        let note = isBusy ? "Finish the open requests in the inbox first: a restart discards their approvals." : nil
         if !booted.hasBuild(of: present) {
             let upgrade = enclave.place.isServer ? installation.upgradeCommand : nil
-            return [OpenTask(.administrator, "install the approved release, and restart", upgrade)]
+            return [OpenTask(.administrator, "install the approved release, and restart", upgrade, note: note)]
         }
-        return booted.hasMembers(of: present) ? [] : [OpenTask(.administrator, "restart the enclave", restart)]
+        guard !booted.hasMembers(of: present) else { return [] }
+        return [OpenTask(.administrator, "restart the enclave", restart, note: note)]
     }
 }
 

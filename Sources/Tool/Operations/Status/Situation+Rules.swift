@@ -77,6 +77,8 @@ extension Situation {
         guard !hasDraft else {
             return [OpenTask(.member(among: members), "propose the rules", "renclave rules propose")]
         }
+        // A caller can't see whether rules have been proposed.
+        guard user.role != .seed else { return [OpenTask(.people(members), "agree on the first rules", nil)] }
         let network = wallet.network?.name ?? "ethereum"
         let asset = "--chain \(network == "ethereum" ? "base" : network) --token \(network == "tron" ? "USDT" : "USDC")"
         return [

@@ -203,7 +203,9 @@ struct InboxDecisionOptions: ParsableArguments {
         let all = try own.manifests(in: session)
         guard let present = all.last else {
             throw CommandFailure.misuse(
-                QuorumOptions.missing.sentence, hint: "Without a share, ask a member for a copy. It holds no secret.")
+                QuorumOptions.missing.sentence,
+                hint: "With an invitation, renclave status shows how to get the file. "
+                    + "Without a share, ask a member for a copy. It holds no secret.")
         }
         return (present, all)
     }

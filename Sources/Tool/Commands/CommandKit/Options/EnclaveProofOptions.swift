@@ -41,7 +41,8 @@ package struct EnclaveProofOptions: ParsableArguments {
         throw .misuse(
             "Name your quorum file with --quorum or in RENCLAVE_QUORUM, or your own copy of the manifest with "
                 + "--manifest, so that the enclave can be verified.",
-            hint: "For experiments, --insecure-development verifies nothing.")
+            hint: "With an invitation, renclave status shows how to get the file. "
+                + "For experiments, --insecure-development verifies nothing.")
     }
 
     /// An experiment may be with another enclave than that of the user's own quorum file.

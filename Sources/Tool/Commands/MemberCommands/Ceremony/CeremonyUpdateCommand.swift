@@ -62,7 +62,9 @@ struct CeremonyUpdateCommand: ToolCommand {
         guard !([old] + proposed).contains(where: build.isNamed) else {
             throw CommandFailure.failed(
                 "The file already has a manifest for this build.",
-                hint: "If members have not approved it yet, they run: renclave approve\(source.word)")
+                hint: build.isNamed(by: old)
+                    ? "Install the new release of renclave on this computer first, or name it with --policy."
+                    : "If members have not approved it yet, they run: renclave approve\(source.word)")
         }
         let nonce = try copy?.nextNonce ?? quorum.nextNonce()
         let manifest = try CommandFailure.making("manifest") { () throws(QuorumError) in

@@ -29,7 +29,8 @@ struct NewMembers {
         guard missing.isEmpty else {
             throw CommandFailure.failed(
                 "Still waiting for \(missing.map(\.quoted).joined(separator: ", ")) to join. Nothing was changed.",
-                hint: "They run renclave join with their invitation. Or name the file of a public key, NAME.pub.")
+                hint: "Check the spelling. They run renclave join with their invitation. "
+                    + "Or name the file of a public key, NAME.pub.")
         }
         fetched = try names.compactMap { known?.upload(.memberKey, named: $0) }.map { try JoinedMember($0) }
         all =

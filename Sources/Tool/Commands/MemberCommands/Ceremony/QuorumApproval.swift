@@ -75,6 +75,7 @@ extension QuorumApproval {
     /// - Parameter say: gets the result.
     func approve(_ unsigned: QuorumCopy, after consent: Consent, say: (String) throws -> Void) async throws {
         var copy = unsigned
+        remarkOnOtherProposals(beside: copy)
         let (keys, _) = try await sign(&copy.file, after: consent)
         let approved = copy.file.newest.checked
         try recordDrill(of: keys, in: &copy.file)
@@ -97,6 +98,17 @@ extension QuorumApproval {
         try say("Approved as \(keys[0].alias.quoted).")
         try await tellMachines(of: copy.file)
         session.output.remark(copy.file.progress)
+    }
+
+    private func remarkOnOtherProposals(beside copy: QuorumCopy) {
+        let approved = (try? QuorumFile.read(copy.path, in: session))?.newest.checked
+        for other in copy.proposals where other.newest.checked != copy.file.newest.checked {
+            let effect =
+                other.newest.checked == approved
+                ? "This takes your approval of it off the gateway."
+                : "If this one finishes first, it must be proposed again."
+            session.output.remark("Warning: \(other.subjectOfNewest) waits too, as \(other.proposalName). \(effect)")
+        }
     }
 
     /// An approval has shown that the key opens the share, so it counts as a drill.
@@ -151,10 +163,6 @@ struct AuthorOptions: ParsableArguments {
         } say: { result in
             try json ? session.output.json(proposal.json) : session.output.lines([result])
         }
-        for other in copy.proposals {
-            session.output.remark(
-                "Note: Another proposal waits too, \(other.proposalName). Yours is \(quorum.proposalName).")
-        }
         session.output.remark("Read these words to each member who approves: \(proposal.words.text)")
     }
 }
@@ -178,7 +186,8 @@ extension QuorumFile {
         guard manifest(before: newest.checked) == nil else {
             return "The change is approved. To see what remains, run: renclave status"
         }
-        return "The key is approved. Next, any \(newest.checked.shareSet.threshold) members run: renclave unlock"
+        let needed = newest.checked.shareSet.threshold
+        return "The key is approved. Unless it is already loaded, any \(needed) members now run: renclave unlock"
     }
 
     /// For the chat.

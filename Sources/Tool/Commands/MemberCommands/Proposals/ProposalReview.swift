@@ -15,7 +15,7 @@ import TextFormats
 /// How a member reads and approves a proposal, the same for `rules propose` and `inbox approve`.
 package struct ProposalOptions: ParsableArguments {
     /// Whether the screen leaves nothing out.
-    @Flag(help: "Show everything: a request's hashes and nonce, or every condition of a proposal's rules.")
+    @Flag(help: "Show everything: a request's hashes, or every condition of a proposal's rules.")
     package var whole = false
 
     @Flag(help: "For a proposal, without a question: approve it also if that ends a freeze.")

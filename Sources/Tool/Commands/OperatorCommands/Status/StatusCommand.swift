@@ -142,7 +142,9 @@ struct StatusCommand: ToolCommand {
         } else if let status = member.status {
             let page = StatusPage(status, expecting: expectation, hasSameKey: member.hasSameKey, history: history)
             // Until its restart, an enclave has the earlier members. The steps say so.
-            let isBehind = history.dropLast().contains { $0.hash == status.enclave?.manifestHash }
+            let isBehind =
+                steps?.lacksNewShares == false
+                && history.dropLast().contains { $0.hash == status.enclave?.manifestHash }
             if steps?.isEmpty == false, isBehind, status.placeDifference == nil { problem = member.failure }
             let isExplained = problem == nil && expectation == .any && (status.isReady || steps?.isEmpty == false)
             if let steps, isExplained, !details {

@@ -46,7 +46,8 @@ extension ReportedPayment {
         let cancel = "renclave payments cancel\(access?.repeated ?? "") \(word.hasPrefix("-") ? "-- " : "")\(word)"
         switch state {
         case .waiting:
-            let stop = goesOn ? "It continues after Ctrl-C. To cancel it, run \(cancel)" : nil
+            let open = "It stays open after Ctrl-C. Unless a signer is running, repeat the command to send it."
+            let stop = goesOn ? "\(open) To cancel it, run \(cancel)" : nil
             guard let request = inboxRequest else { return stop }
             return (stop.map { "\($0). " } ?? "") + "Approvers run: renclave inbox approve \(request.shellWord)"
         case .stuck where isCancelling: return "It can still be mined. Do not pay again until its state is cancelled."
