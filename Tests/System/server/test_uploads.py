@@ -169,7 +169,11 @@ def test_a_finished_change_of_members_wins_over_a_release_that_the_old_members_a
     assert team.quorum_words("alice") == release
     team.gateway.refusals.clear()
     team.show(None)
+    assert "has undone a release. Propose it again" in team.run("alice", "status", code=None)
     assert team.quorum_words("alice") == words
+    again = team.propose("alice", "update", "--policy", policy)
+    assert "The change is approved" in team.run("dave", "approve", "--words", again, "--policy", policy)
+    assert team.quorum_words("alice") == team.quorum_words("bob") == again
 
 
 def test_a_withdrawn_proposal_leaves_the_others_inboxes(team):

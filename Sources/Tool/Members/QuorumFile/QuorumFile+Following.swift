@@ -13,7 +13,7 @@ extension QuorumFile {
     /// Adds what follows from this file by signatures alone: later manifests that its members have approved or that the
     /// quorum key was split for, their approvals, and answers to drills. It adds no proposal, and never goes back.
     package mutating func follow(_ copies: [QuorumFile]) {
-        let known = present.manifest.checked
+        let (known, knownEpoch) = (present.manifest.checked, epoch)
         let laterSplits = related(copies).flatMap(\.splits).filter { $0.commitments.epoch > epoch }
         // An earlier manifest could make a later one seem to have the wrong members or level. But a change of members
         // that an enclave has made counts, even if the old members have meanwhile approved something else.
@@ -31,6 +31,19 @@ extension QuorumFile {
         for manifest in confirmed { try? add(manifest.envelope) }
         for split in all.splits where split.json != nil { try? add(split) }
         for answer in related(copies).flatMap(\.drills) where !drills.contains(answer) { try? add(answer) }
+        // The new members' next manifest can have the nonce of one that their change has overtaken.
+        if epoch > knownEpoch { follow(copies) }
+    }
+
+    /// Set if a change of members has overtaken this manifest, which was the present one.
+    package func warning(ifOvertaken earlier: CheckedManifest) -> String? {
+        guard !confirmed.contains(where: { $0.checked.hash == earlier.hash }) else { return nil }
+        let lost =
+            earlier.machines == present.manifest.checked.machines
+            ? "a release. Propose it again with renclave ceremony update"
+            : "a change of machines, so a removed machine may be trusted again. "
+                + "Propose it again with renclave ceremony machines"
+        return "Warning: A change of members that finished at the same time has undone \(lost)."
     }
 
     /// How often the members have changed.

@@ -33,6 +33,9 @@ package struct QuorumCopy: Sendable {
         // A caller's file advances only when its enclave does: see `QuorumFollower`.
         if (try? profiles.invitation(for: address))?.role != Role.seed.rawValue {
             await fetchLostShares()
+            if let warning = file.warning(ifOvertaken: stored.present.manifest.checked) {
+                session.reporter.remark(warning)
+            }
             if file.text != stored.text { saveOrWarn() }
             // That restores what a gateway has lost, and what an interrupted command hasn't sent.
             let isOwn = (try? profiles.current())?.quorum?.path == path

@@ -31,7 +31,7 @@ package final class QuorumFollower<Choices: AttestationChoices & Sendable>: Mani
     ) async -> QuorumFile? {
         guard let copies = try? await gateway.uploads().quorumFiles, !copies.isEmpty else { return nil }
         var later = known.withLock { $0 }
-        guard later.present.manifest.checked.hash == present.hash else { return nil }
+        guard later.manifest(withHash: present.hash) != nil else { return nil }
         later.follow(copies)
         let confirmed = later.confirmed.map(\.checked)
         // If the present manifest is no longer among them, a change of members has overtaken it.
@@ -57,6 +57,7 @@ package final class QuorumFollower<Choices: AttestationChoices & Sendable>: Mani
             // On Nitro, the next start would compare the saved manifest with the measurements of this tool's release.
             if let path, manifest.level != .nitro { _ = try? saved.save(to: path, in: session) }
             session.reporter.remark("Note: Now following a change that the members have approved.")
+            if let warning = later.warning(ifOvertaken: present) { session.reporter.remark(warning) }
         }
     }
 }

@@ -26,13 +26,14 @@ extension Situation {
         guard enclave.key != nil else { return deciding + unlocking(quorum) + revoking(after: quorum) }
         let ruling = rulesTasks(under: quorum)
         // A restart drops rules that the present members haven't approved, and approving them counts as a drill.
-        guard !needsNewApprovals(under: quorum) else { return deciding + ruling + revoking(after: quorum) }
-        // After a restart, members would have to confirm that a waiting proposal was never loaded.
-        let restart = proposals.contains { $0.state == .waiting } ? [] : restarting(for: quorum)
-        return deciding + ruling + revoking(after: quorum) + drilling(quorum) + restart
+        let finishing = needsNewApprovals(under: quorum) ? [] : drilling(quorum) + restarting(for: quorum)
+        return deciding + ruling + revoking(after: quorum) + finishing
     }
 
-    var lacksNewShares: Bool { enclave.key != nil && quorum.map { enclave.memberChanges > $0.epoch } == true }
+    var lacksNewShares: Bool {
+        guard let quorum, enclave.memberChanges > quorum.epoch else { return false }
+        return enclave.key?.fingerprint == Hex.encode(quorum.genesis.manifest.quorumKey.fingerprint)
+    }
 
     /// The name under which the members have joined.
     var quorumName: String {
@@ -172,8 +173,11 @@ extension Situation {
         // A restart can need the new shares, so enough of them must be known to open.
         let opened = present.memberNames.count - quorum.membersWithoutDrill.count
         guard booted.hasMembers(of: present) || opened >= present.shareSet.threshold else { return [] }
-        let isBusy = payments.contains { $0.state == .waiting || $0.state == .approved }
-        let note = isBusy ? "Finish the open requests in the inbox first: a restart discards their approvals." : nil
+        // A restart discards the approvals of payments, and members must then confirm that a proposal was never loaded.
+        let isBusy =
+            payments.contains { $0.state == .waiting || $0.state == .approved }
+            || proposals.contains { $0.state == .waiting }
+        let note = isBusy ? "Unless it is urgent, wait until the payments and rules in the inbox are finished." : nil
         if !booted.hasBuild(of: present) {
             let upgrade = enclave.place.isServer ? installation.upgradeCommand : nil
             return [OpenTask(.administrator, "install the approved release, and restart", upgrade, note: note)]
