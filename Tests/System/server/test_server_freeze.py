@@ -97,9 +97,9 @@ def test_rules_that_a_disk_has_not_stored_are_never_reported_as_active(begin):
     machine.break_disk()
     world.bob.run(machine, *command, code=1)
     ran = world.bob.run(machine, *command, code=1)
-    assert "in force" not in ran.stdout and "cannot write its state" in ran.stderr
+    assert "active" not in ran.stdout and "cannot write its state" in ran.stderr
     world.mend()
-    assert "in force" in world.bob.run(machine, *command).stdout
+    assert "already active" in world.bob.run(machine, *command).stdout
 
 
 def test_a_machine_that_has_stored_its_removal_signs_nothing_and_hands_over_its_grant(begin):
