@@ -94,7 +94,8 @@ package struct QuorumUnlocking: Sendable {
             guard let shares = quorum.shares(for: manifest.checked) else { throw CommandFailure.noShares }
             try await meeting.load(manifest, commitments: shares.commitmentsText)
         }
-        guard manifest.missing == 0 else {
+        // A server would refuse the share. An enclave in a trial may accept it.
+        guard manifest.missing == 0 || !manifest.checked.level.isServer else {
             throw CommandFailure.failed(
                 "The key can't be unlocked yet: \(manifest.missing) more of the members must approve it.",
                 hint: "Members who have not approved it yet run: renclave approve")
