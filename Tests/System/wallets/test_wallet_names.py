@@ -152,7 +152,7 @@ def test_a_member_without_a_callers_key_lists_the_wallets(company):
 
 
 def test_the_list_says_how_to_name_a_wallet(instance, members, trial):
-    assert "renclave rules load" in trial.run(instance.url, "renclave wallet list", 1).stderr
+    assert "Run renclave status" in trial.run(instance.url, "renclave wallet list", 1).stderr
     members.load(instance)
     ran = trial.run(instance.url, "renclave wallet list")
     assert not ran.stdout and "renclave rules add wallet" in ran.stderr
