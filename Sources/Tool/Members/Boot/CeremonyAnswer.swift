@@ -63,12 +63,12 @@ package struct CeremonyAnswer: Sendable {
                 return encrypted
             }
         } catch {
-            throw .failed("This is not a valid answer from a gateway. \(error.message)")
+            throw .failed("This is not a valid gateway response. \(error.message)")
         }
         do {
             commitments = try commitmentsText.map(ShareCommitments.decode)
         } catch {
-            throw .failed("The answer's share_commitments cannot be read: \(error.words).")
+            throw .failed("Can't read share_commitments in the response: \(error.words).")
         }
         try checkAgreement()
     }
@@ -82,14 +82,14 @@ package struct CeremonyAnswer: Sendable {
             return try read(bytes)
         } catch {
             throw RequestError(
-                .outOfRange, field: field.name, message: "The field \"\(field.name)\" is wrong: \(error.words).")
+                .outOfRange, field: field.name, message: "The field \"\(field.name)\" is invalid: \(error.words).")
         }
     }
 
     private func checkAgreement() throws(CommandFailure) {
         guard let envelope else { return }
         if let manifestHash, manifestHash != envelope.manifest.hash() {
-            throw .contradiction("manifest_hash is not the hash of its manifest")
+            throw .contradiction("manifest_hash doesn't match the manifest")
         }
         let key = envelope.manifest.namespace.quorumKey
         if let quorumKey, quorumKey.bytes != key {
@@ -128,7 +128,9 @@ package struct CeremonyAnswer: Sendable {
 extension CommandFailure {
     /// An answer whose parts contradict each other.
     fileprivate static func contradiction(_ words: String) -> Self {
-        .failed("The answer contradicts itself: \(words).", hint: "Do not use it, and find out where it comes from.")
+        .failed(
+            "The gateway's response is inconsistent: \(words).",
+            hint: "Don't use this response. Find out where it came from.")
     }
 }
 

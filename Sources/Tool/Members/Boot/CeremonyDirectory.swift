@@ -61,7 +61,7 @@ package struct CeremonyDirectory: Sendable {
         let manifest = try OfferedManifest.read(path(of: Self.manifest), in: session)
         let record = try GenesisRecord(reading: answer)
         guard record.quorumKey.bytes == manifest.manifest.namespace.quorumKey else {
-            throw .failed("The manifest in \(path.quoted) and its genesis have different quorum keys.")
+            throw .failed("The manifest and the genesis in \(path.quoted) have different quorum keys.")
         }
         return Contents(record: record, manifest: manifest, commitments: try commitments(beside: answer, in: session))
     }

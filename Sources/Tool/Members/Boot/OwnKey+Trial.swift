@@ -28,7 +28,10 @@ extension OwnKey {
             guard pair.publicKey == members.keys[index] else {
                 let alias = members.set.members[index].alias
                 throw .failed(
-                    "The key of \(alias.quoted) in \(directory.quoted) is not the one that they had at the genesis.",
+                    """
+                    The key for \(alias.quoted) in \(directory.quoted) is not the one that this member had when \
+                    the quorum key was created.
+                    """,
                     hint: "That key may be in \(KeptFile.name(for: name, .key(members.keys[index].fingerprint))).")
             }
             keys[index] = pair
@@ -44,8 +47,7 @@ extension OwnKey {
         }
         guard keys.count == members.threshold else {
             throw .failed(
-                "\(directory.quoted) contains \(keys.count) of the \(members.threshold) share members' keys "
-                    + "that are needed.",
+                "\(directory.quoted) contains only \(keys.count) of the \(members.threshold) required member keys.",
                 hint: unread.isEmpty
                     ? "Put each member's key there as ALIAS.secret."
                     : "These files could not be read as keys: \(unread.map(\.quoted).joined(separator: ", ")).")

@@ -34,7 +34,10 @@ extension GrantSituation {
 package struct GrantOnServer: Sendable {
     /// Follows advice to kill an enclave so that its grant ends; without a full stop.
     package static let erasing =
-        "A server stores its grant: there, root runs systemctl kill renclave-enclave, then renclave server forget"
+        """
+        Servers store their grant, so on a server, run these as root: systemctl kill renclave-enclave, then \
+        renclave server forget
+        """
 
     let proven: ProvenMachine
 
@@ -52,10 +55,10 @@ package struct GrantOnServer: Sendable {
     package var words: String {
         let machine = "the machine \(proven.machine.name.quoted)"
         guard proven.status.grant == .stored, let end = proven.status.stored?.freshUntil else {
-            return "\(machine) may still have the grant. Run renclave status for it"
+            return "\(machine) may still have the grant. Run renclave status against that machine"
         }
-        return "\(machine) has stored the grant. It returns with its counts if that machine gets the key before "
-            + "\(Moment(milliseconds: end).text), from a peer or by renclave unlock"
+        return "\(machine) has the grant stored. The grant and its spending totals are restored if that machine gets "
+            + "the key before \(Moment(milliseconds: end).text), from a peer or through renclave unlock"
     }
 }
 
@@ -98,8 +101,9 @@ extension [ProvenRun] {
         throw .failed(
             "\(holders.count) runs hold a grant, and each can spend the budgets in full: "
                 + holders.map(\.words).joined(separator: "; ") + ".",
-            hint: "Kill these enclaves; a planned stop would hand their grants over. \(GrantOnServer.erasing). "
-                + "Then members run renclave budget grant, or renclave unlock if no enclave has the key.")
+            hint: "Kill these enclaves instead of stopping them normally, which would hand over their grants. "
+                + "\(GrantOnServer.erasing). Then have the members run renclave budget grant, or renclave unlock if "
+                + "no enclave has the key.")
     }
 
     /// What the budgets have left, and who holds their grant.
@@ -108,8 +112,11 @@ extension [ProvenRun] {
     package func budgetRows(keeper: GrantOnServer?) -> [Statement] {
         guard let status = (holder ?? first)?.status else { return [] }
         var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
-            let limit = "\(budget.limit) in any \(budget.window)"
-            let head = ("Budget", "\(budget.name.quoted): " + (budget.left.map { "\($0) left of \(limit)" } ?? limit))
+            let limit = "\(Self.grouped(budget.limit)) per \(budget.window)"
+            let head = (
+                "Budget",
+                "\(budget.name.quoted): " + (budget.left.map { "\(Self.grouped($0)) left of \(limit)" } ?? limit)
+            )
             guard let amount = budget.returning, let next = budget.returnsIn, let full = budget.fullIn else {
                 return [head]
             }
@@ -117,20 +124,31 @@ extension [ProvenRun] {
                 Moment(milliseconds: status.time.addingReportingOverflow(wait).partialValue).text
             }
             return [
-                head, ("", "\(amount) returns at \(time(next))" + (full == next ? "" : ", and all by \(time(full))")),
+                head,
+                (
+                    "",
+                    "\(Self.grouped(amount)) becomes available again at \(time(next))"
+                        + (full == next ? "" : ", and the full limit by \(time(full))")
+                ),
             ]
         }
         if let holder, let grant = status.grant {
             let end = Moment(milliseconds: grant.validUntil).text
-            rows.append(("Grant", "held by \(holder.words), \(status.custody == .held ? "until" : "ENDED") \(end)"))
+            rows.append(("Grant", "held by \(holder.words), \(status.custody == .held ? "until" : "EXPIRED") \(end)"))
         } else if let keeper {
             rows.append(("Grant", "NOT IN USE: \(keeper.words)"))
         } else if !rows.isEmpty {
-            rows.append(("Grant", "NONE, so rules with budgets sign nothing; members run renclave budget grant"))
+            rows.append(("Grant", "NONE, so rules with budgets can't sign. Members need to run: renclave budget grant"))
         }
         for rival in rivalHolders where rival.status.run != status.run {
-            rows.append(("Grant", "ANOTHER is held by \(rival.words), so the limits DO NOT HOLD"))
+            rows.append(("Grant", "ANOTHER grant is held by \(rival.words), so the limits ARE NOT ENFORCED"))
         }
         return rows + filter(\.status.isFrozen).map { ("Frozen", "\($0.words): \($0.status.freezes.words)") }
+    }
+
+    /// Turns `20000 USDC` into `20,000 USDC`.
+    private static func grouped(_ amount: String) -> String {
+        let number = amount.prefix { $0.isNumber }
+        return String(number).withThousands + String(amount.dropFirst(number.count))
     }
 }

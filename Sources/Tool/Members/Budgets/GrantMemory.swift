@@ -40,10 +40,11 @@ package struct GrantMemory: Sendable {
 
     package init(of member: OwnKey, _ quorumKey: QuorumPublicKey, in session: any ToolSession) throws(CommandFailure) {
         guard let directory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session).folder?.path else {
-            throw .misuse("There is no home directory to remember the grant in.", hint: "Set XDG_STATE_HOME.")
+            throw .misuse("Can't record the grant because there is no home directory.", hint: "Set XDG_STATE_HOME.")
         }
         folder = RecordFolder(
-            directory, of: "record of the last grant", remedy: "Put your copy there, or let other members approve.")
+            directory, of: "record of the last grant",
+            remedy: "Restore it from your backup, or let other members approve instead.")
         name = "grant-\(Hex.encode(member.pair.publicKey.fingerprint).prefix(16)).json"
     }
 

@@ -43,9 +43,9 @@ extension GrantDoubt {
     package var words: String {
         switch self {
         case .lost(let time, let end):
-            "no run shows the grant that you approved at \(Moment(milliseconds: time).text), "
-                + "which lasts until \(Moment(milliseconds: end).text)"
-        case .otherMembers: "the members have changed, and the earlier ones may have given a grant"
+            "no running enclave reports the grant that you approved at \(Moment(milliseconds: time).text), "
+                + "which is valid until \(Moment(milliseconds: end).text)"
+        case .otherMembers: "the members have changed, and the previous members may have issued a grant"
         }
     }
 }

@@ -32,26 +32,30 @@ enum GrantRefusal: Sendable {
     /// Completes "You approve no grant: …".
     var words: String {
         switch self {
-        case .rivals: "more than one run holds a grant. See: renclave budget show"
+        case .rivals: "more than one run holds a grant. For details, run: renclave budget show"
         case .stored(let keeper): keeper.words
-        case .replaced: "a run holds a grant that you have replaced. Stop its machine. \(GrantOnServer.erasing)"
+        case .replaced: "a run still holds a grant that you have replaced. Stop its machine. \(GrantOnServer.erasing)"
         case .pending:
-            "you approved another one in the last seven days, which a run could still take. "
-                + "Let other members renew this one"
-        case .moving(let run): "a grant may be on its way to \(run.words). Try again in a minute"
+            "you approved a different grant in the last seven days, which a run could still accept. Ask other "
+                + "members to renew this one"
+        case .moving(let run): "a grant may be in the middle of a handover to \(run.words). Try again in a minute"
         case .split(let runs):
-            "more than one enclave has an ended grant or your approval: \(runs.map(\.words).joined(separator: "; ")). "
-                + "Kill all but one, and try again. \(GrantOnServer.erasing)"
-        case .unreached: "no enclave with the key was reached"
+            "more than one enclave has an expired grant or your approval: "
+                + "\(runs.map(\.words).joined(separator: "; ")). Kill all but one, and try again. "
+                + "\(GrantOnServer.erasing)"
+        case .unreached: "no enclave that has the key could be reached"
         case .waitingUnproven:
-            "it would go to another run, and the enclave that you are unlocking cannot prove yet that it holds none. "
-                + "Once it has the key, run: renclave budget grant"
+            "the grant would go to a different run, and the enclave that you are unlocking can't prove yet "
+                + "that it has no grant. Once that enclave has the key, run: renclave budget grant"
         case .unconfirmed(let doubt): doubt.words
         case .staleEvidence:
-            "what another member sent you is older than your last grant, or than its end. Ask them to send it again"
-        case .noFigures: "you have accepted no figures for what is spent"
+            """
+            the information that another member sent you predates your last grant or its expiry. Ask them to send \
+            it again
+            """
+        case .noFigures: "you haven't accepted any figures for the amount already spent"
         case .changed(let change): "\(change). Run the command again"
-        case .unsteady: "the enclaves have changed meanwhile. Run the command again"
+        case .unsteady: "the enclaves changed while the command was running. Run the command again"
         }
     }
 }

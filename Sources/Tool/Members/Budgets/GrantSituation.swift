@@ -86,12 +86,12 @@ package struct GrantSituation: Sendable {
     /// expected, taken or given a grant in between has another ticket.
     func change(since earlier: GrantSituation) -> String? {
         if let machine = earlier.clearedMachines.except(clearedMachines).first {
-            return "the machine \(machine.name.quoted) no longer answers"
+            return "the machine \(machine.name.quoted) has stopped responding"
         }
         guard earlier.failure == nil else { return nil }
         for run in earlier.runs {
             guard failure == nil, let again = runs.first(where: { $0.status.run == run.status.run }) else {
-                return "\(run.words) no longer answers"
+                return "\(run.words) has stopped responding"
             }
             guard again.status.ticket == run.status.ticket, again.status.grant == run.status.grant else {
                 return "\(run.words) has changed"

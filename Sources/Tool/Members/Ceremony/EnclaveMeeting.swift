@@ -61,10 +61,10 @@ package struct EnclaveMeeting: Sendable {
         guard answer.status != 200 else { return try SplitShares(answer.body) }
         guard standing.memberChanges > shares.commitments.epoch else { throw answer.refusal(from: client.address) }
         throw .refused(
-            "The members have already been changed, and this copy of the file lacks the new shares.",
+            "The members have already been changed, but this copy of the quorum file doesn't have the new shares.",
             details: [
                 .init(label: "reason", text: GatewayRefusal(answer)?.reason ?? "unknown"),
-                .init(label: "hint", text: "Get the copy of the member who approved last."),
+                .init(label: "hint", text: "Get the quorum file from the member who approved last."),
             ])
     }
 
@@ -122,8 +122,11 @@ package struct EnclaveMeeting: Sendable {
         }
         guard manifest.missing > 0 else { throw answer.refusal(from: client.address) }
         throw .failed(
-            "\(manifest.approvals.count) of \(manifest.checked.manifestSet.threshold) members have approved.",
-            hint: "Still to approve: \(manifest.silent.map(\.quoted).joined(separator: ", ")). "
-                + "They run renclave approve, and you add what they send with --add.")
+            """
+            Only \(manifest.approvals.count) of the \(manifest.checked.manifestSet.threshold) required members \
+            have approved.
+            """,
+            hint: "Waiting for: \(manifest.silent.map(\.quoted).joined(separator: ", ")). Ask them to run renclave "
+                + "approve, then pass what they send you with --add.")
     }
 }

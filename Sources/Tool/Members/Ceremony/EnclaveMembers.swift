@@ -17,8 +17,8 @@ package struct EnclaveMembers: Sendable {
 
     /// The hint for an enclave whose build has no manifest with the present members.
     static let wayToBuild =
-        "Start an enclave of the present members' release. Or let them approve this one: renclave ceremony update, "
-        + "and then renclave approve"
+        "Start an enclave with a release that the current members have approved. To approve this release "
+        + "instead, run renclave ceremony update, then have the members run renclave approve."
 
     /// Asks an enclave that has a manifest.
     ///
@@ -41,14 +41,17 @@ package struct EnclaveMembers: Sendable {
     package func difference(from own: CheckedManifest) -> CommandFailure? {
         guard !areAhead(of: own) else {
             return .failed(
-                "The enclave has other members than your quorum file, in manifest \(counted.nonce).",
-                hint: "Ask another member for the newest file. If it has no such change, stop this enclave.")
+                "The members in the enclave's manifest \(counted.nonce) don't match your quorum file.",
+                hint: """
+                    Ask another member for the latest quorum file. If it doesn't include this change, stop this \
+                    enclave.
+                    """)
         }
         guard let old = [booted, counted].first(where: { !$0.hasMembers(of: own) }) else { return nil }
         return .failed(
-            "The enclave has manifest \(old.nonce), with the members from before the last change.",
+            "The enclave is using manifest \(old.nonce), which predates the last change of members.",
             hint: booted.hasBuild(of: own)
-                ? "Restart the enclave, and load the key again with the new file: renclave unlock"
+                ? "Restart the enclave, then unlock it with the new quorum file: renclave unlock"
                 : Self.wayToBuild)
     }
 }

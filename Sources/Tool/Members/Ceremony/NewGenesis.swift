@@ -19,7 +19,7 @@ package struct NewGenesis: Sendable {
     package init(
         _ answer: GatewayAnswer, to request: GenesisBootRequest, by vouching: EnclaveVouching?
     ) async throws(CommandFailure) {
-        let incomplete = CommandFailure.failed("The gateway's answer to the genesis is incomplete.")
+        let incomplete = CommandFailure.failed("The gateway's response to the genesis request is incomplete.")
         stored = try StoredGenesis(answer.body, otherwise: incomplete)
         guard let envelope = stored.fields.envelope, let ephemeralKey = stored.fields.ephemeralKey else {
             throw incomplete

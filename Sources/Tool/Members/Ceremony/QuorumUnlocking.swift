@@ -60,8 +60,8 @@ package struct QuorumUnlocking: Sendable {
                 }
                 session.reporter.remark("Note: \(error.sentence)")
                 session.reporter.remark(
-                    "If the gateway is down, start it and run this command again. If only another member reaches "
-                        + "it, go on: the command prints a line for that member.")
+                    "If the gateway is down, start it and run this command again. If only another member can "
+                        + "reach the gateway, continue: this command prints a line for you to send to that member.")
                 return .remote(try await remotePlace(quorum))
             }
             if let problem = meeting.standing.machine?.problem { session.reporter.remark("Warning: \(problem)") }
@@ -70,8 +70,8 @@ package struct QuorumUnlocking: Sendable {
             }
             guard report.fingerprint == Hex.encode(quorum.genesis.manifest.quorumKey.fingerprint) else {
                 throw CommandFailure.failed(
-                    "This enclave has the quorum key of another file, \(report.fingerprint.quoted).",
-                    hint: "Is --url the right gateway?")
+                    "This enclave's quorum key, \(report.fingerprint.quoted), doesn't match your quorum file.",
+                    hint: "Check that --url points to the right gateway.")
             }
             if !nonces.rollback {
                 try quorum.requirePlace(of: meeting.standing)
@@ -98,7 +98,7 @@ package struct QuorumUnlocking: Sendable {
         guard manifest.missing == 0 || !manifest.checked.level.isServer else {
             throw CommandFailure.failed(
                 "The key can't be unlocked yet: \(manifest.missing) more of the members must approve it.",
-                hint: "Members who have not approved it yet run: renclave approve")
+                hint: "Ask the members who haven't approved it yet to run: renclave approve")
         }
         let nonce = try AttestationNonce.fresh()
         let document = try await client.attestation(nonce: nonce)
@@ -156,8 +156,8 @@ extension QuorumUnlocking.Place {
         let fitting = others.filter { $0.manifestHash == manifest.checked.hash }.map(\.sealing)
         guard fitting.count == others.count else {
             throw .failed(
-                "A share in --add is for another enclave.",
-                hint: "Send this member your present copy of the quorum file.")
+                "A share passed with --add is for a different enclave.",
+                hint: "Send that member your current copy of the quorum file.")
         }
         guard let member else { return fitting }
         guard let share = quorum.shares(for: manifest.checked)?.share(of: member.pair.publicKey) else {
@@ -177,7 +177,7 @@ extension CommandFailure {
     /// A manifest without shares, because its members have not approved it yet.
     fileprivate static var noShares: Self {
         .failed(
-            "The file has no shares for this manifest.",
+            "The quorum file has no shares for this manifest.",
             hint: "All members must approve the change of members first, with renclave approve.")
     }
 }
@@ -197,17 +197,20 @@ extension QuorumFile {
         if let hash = standing.manifestHash {
             if let held = manifest(withHash: hash) { return held }
             throw .failed(
-                "This enclave has a manifest that is not in the file.",
-                hint: "Add another member's copy with --add, or restart the enclave.")
+                "This enclave is using a manifest that isn't in your quorum file.",
+                hint: "Pass another member's copy of the quorum file with --add, or restart the enclave.")
         }
         guard let hash = standing.applicationHash, let manifest = manifest(forApplication: hash) else {
             throw .failed(
-                "The members have not approved the build that this enclave runs.",
-                hint: "For a new release: renclave ceremony update, and then renclave approve by enough members")
+                "The members haven't approved the build that this enclave is running.",
+                hint: """
+                    If this is a new release, run renclave ceremony update, then have enough members run renclave \
+                    approve.
+                    """)
         }
         guard allowingFormerMembers || manifest.checked.hasMembers(of: present.manifest.checked) else {
             throw .failed(
-                "Only the members from before the last change have approved the build that this enclave runs.",
+                "This enclave is running a build that was only approved before the last change of members.",
                 hint: EnclaveMembers.wayToBuild)
         }
         return manifest

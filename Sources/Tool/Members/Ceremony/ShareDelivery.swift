@@ -31,9 +31,12 @@ package struct ShareDelivery: Sendable {
             shares.contains(where: { !ApprovalOfShare(packed: $0.signature).freezes.isEmpty })
         {
             throw .failed(
-                "A share carries an open freeze, but this instance is of an earlier release, which can't keep it.",
-                hint: "Upgrade the instance. Or move freezes.json out of your record of rules, unlock, and run "
-                    + "renclave freeze at once.")
+                """
+                One of the shares includes an active freeze, but this instance is running an older release that \
+                can't store it.
+                """,
+                hint: "Upgrade the instance. Alternatively, move freezes.json out of your record of rules, unlock, "
+                    + "and run renclave freeze immediately.")
         }
         let accepted = try ShareInjection(answer, from: client.address, expecting: manifest.quorumKey)
         injection = .success(accepted)
@@ -47,8 +50,9 @@ package struct ShareDelivery: Sendable {
     package var refusals: [String] {
         verdicts.compactMap { verdict in
             verdict.reason.map { reason in
-                "The share of \(verdict.alias.quoted) was not accepted: \(reason.quoted)"
-                    + (reason == "bad_approval" ? ". If the enclave restarted, this member must run unlock again" : "")
+                "The share from \(verdict.alias.quoted) was not accepted: \(reason.quoted)"
+                    + (reason == "bad_approval"
+                        ? ". If the enclave has restarted, this member needs to run renclave unlock again" : "")
             }
         }
     }
@@ -58,7 +62,10 @@ extension CommandFailure {
     /// The gateway's key differs from the one that its enclave attests.
     package static func otherEphemeralKey(than attested: QuorumPublicKey) -> Self {
         .failed(
-            "The gateway's ephemeral key is not the one that the enclave attests, \(Hex.encode(attested.fingerprint)).",
-            hint: "Do not trust this gateway. Ask its operators.")
+            """
+            The gateway's ephemeral key doesn't match the key in the enclave's attestation, \
+            \(Hex.encode(attested.fingerprint)).
+            """,
+            hint: "Do not trust this gateway. Contact its operators.")
     }
 }

@@ -85,7 +85,7 @@ package final class FileBatch {
         }
         isPublished = true
         for case (let path, let earlier?) in published {
-            output.remark("Note: The previous \(path) is kept as \(earlier.name).")
+            output.remark("Note: The previous \(path) was renamed to \(earlier.name).")
         }
     }
 }

@@ -88,12 +88,12 @@ extension CommandFailure {
     /// The file exists, and may not be replaced.
     package static func alreadyThere(_ path: String) -> Self {
         let key = KeyOfFile(path)
-        var hint = "Choose another name"
+        var hint = "Choose a different name"
         if case .quorum(_, hasShares: true) = key {
-            hint = "To load its key: renclave unlock \(path.shellWord). Otherwise choose another name"
+            hint = "To load its key, run renclave unlock \(path.shellWord). Otherwise, choose a different name"
         }
         return .failed(
             "\(path) already exists. Nothing was written.",
-            hint: "\(hint), or add --force. It keeps the existing file as \(KeptFile.name(for: path, key)).")
+            hint: "\(hint), or add --force, which renames the existing file to \(KeptFile.name(for: path, key)).")
     }
 }

@@ -49,7 +49,7 @@ package struct ForwardingSource: Sendable {
         let held = try await OfferedManifest.held(by: client, call)
         let (heldManifest, commitments) = (try held.checked(), held.answer?.commitmentsText)
         guard Hex.encode(heldManifest.quorumKey.fingerprint) == key.fingerprint else {
-            throw .failed("\(client.address.text) holds a different quorum key than its manifest names.")
+            throw .failed("\(client.address.text) holds a quorum key that doesn't match its manifest.")
         }
         try held.answer?.checkCommitments(of: heldManifest)
         guard let later else {
@@ -84,19 +84,21 @@ package struct ForwardingSource: Sendable {
             } else if !new.namespace.name.utf8.elementsEqual(old.namespace.name.utf8) {
                 "is for the namespace \(new.namespace.name.spelled), not \(old.namespace.name.spelled)"
             } else if new.namespace.nonce <= old.namespace.nonce {
-                "has nonce \(new.namespace.nonce), which is not above \(old.namespace.nonce)"
+                "has nonce \(new.namespace.nonce), which must be greater than \(old.namespace.nonce)"
             } else if later.level != held.level {
-                "has another level (\(later.level.words)), which needs the members' shares"
+                "has a different level (\(later.level.words)), which requires the members' shares"
             } else if new.manifestSet != old.manifestSet, !hasOtherMembers {
                 "has a different manifest set"
             } else if new.shareSet != old.shareSet, !hasOtherMembers {
                 "has a different share set"
             } else if !verdict.isApproved {
-                "has \(verdict.validCount) of the \(new.manifestSet.threshold) valid approvals that it needs"
+                "has only \(verdict.validCount) of the \(new.manifestSet.threshold) valid approvals that it needs"
             } else {
                 nil
             }
-        if let flaw { throw .failed("The source would refuse to forward its key: the manifest of --manifest \(flaw).") }
+        if let flaw {
+            throw .failed("The source would refuse to forward its key: the manifest passed with --manifest \(flaw).")
+        }
     }
 }
 

@@ -73,9 +73,9 @@ package struct KeyForwarding: Sendable {
         telling report: inout some ForwardingProgress
     ) async throws {
         let ephemeralKey = try await shareManifest(with: taker)
-        try report.tell("Has the manifest: it computes the same hash, \(Hex.encode(source.manifest.hash))")
+        try report.tell("Received the manifest and computed the same hash, \(Hex.encode(source.manifest.hash))")
         let nonce = try await challenge(by: giver)
-        try report.tell("Challenged by the source: a nonce that is valid for one document")
+        try report.tell("Received a challenge from the source: a nonce that is valid for one attestation document")
         let document = try await taker.attestation(nonce: nonce)
         try await check(document, nonce: nonce, ephemeralKey, telling: &report)
         let exported = try await export(to: document, by: giver)
@@ -83,11 +83,11 @@ package struct KeyForwarding: Sendable {
         try await inject(exported, into: taker)
         let after = try await EnclaveStanding.ask(taker)
         guard let held = after.key, after.state.utf8.elementsEqual(ForwardingSource.ready.utf8) else {
-            throw CommandFailure.failed("The enclave is in state \(after.quotedState), without the quorum key.")
+            throw CommandFailure.failed("The enclave is in state \(after.quotedState) and doesn't have the quorum key.")
         }
         try check(held)
         try report.tell("\(after.state): holds the same quorum key, with the same fingerprint and key check")
-        if let problem = after.rulesProblem { report.warn("It signs nothing. \(problem)") }
+        if let problem = after.rulesProblem { report.warn("This enclave can't sign anything. \(problem)") }
     }
 
     /// Checks whether a target already holds the source's key: by its gateway's report, and, with --root or --policy,
@@ -109,7 +109,7 @@ package struct KeyForwarding: Sendable {
             from: taker)
         try report.tell("Document: contains a fresh nonce, the manifest's hash, and PCR0 to PCR3 of the manifest")
         try report.tell("Document: PCR17 binds the key of an enclave that holds the quorum key to the manifest")
-        try report.tell("Document: verified here, according to \(vouched.attestation.authority)")
+        try report.tell("Document: verified locally against \(vouched.attestation.authority)")
     }
 
     /// Checks that a key is the source's.
@@ -166,14 +166,14 @@ extension KeyForwarding {
         for line in [
             "Document: contains the nonce", "Document: contains the manifest's hash",
             "Document: PCR0 to PCR3 match the manifest",
-            "Document: the key matches the gateway's answer, \(Hex.encode(told.fingerprint))",
+            "Document: the key matches the gateway's response, \(Hex.encode(told.fingerprint))",
             "Document: PCR16 binds the key to the manifest",
         ] {
             try report.tell(line)
         }
         try report.tell(
-            (vouched?.attestation).map { "Document: verified here, according to \($0.authority)" }
-                ?? "Document: only the source verifies it; add --root or --policy to verify it here")
+            (vouched?.attestation).map { "Document: verified locally against \($0.authority)" }
+                ?? "Document: verified only by the source. To verify it locally, add --root or --policy")
     }
 
     /// The key in an unverified document.

@@ -85,7 +85,8 @@ package struct FleetFreeze: Sendable {
             recordingFailure = error
         }
         guard memory.path == nil else { return }
-        recordingFailure = .misuse("There is no home directory to remember the freeze in.", hint: "Set XDG_STATE_HOME.")
+        recordingFailure = .misuse(
+            "Can't record the freeze because there is no home directory.", hint: "Set XDG_STATE_HOME.")
     }
 
     // MARK: Sending

@@ -81,8 +81,8 @@ package struct FreezeExchange: Sendable {
 
     private static var earlierGateway: CommandFailure {
         .failed(
-            "This gateway is of an earlier release, so it can't end the freeze.",
-            hint: "Run the command with --url for an upgraded instance.")
+            "This gateway is running an older release, so it can't end the freeze.",
+            hint: "Run the command again with --url set to an upgraded instance.")
     }
 
     /// Leaves a member's resumption with the gateway, for the member who resumes last.
@@ -135,8 +135,8 @@ package struct FreezeExchange: Sendable {
         switch result {
         case .resumed: "The freeze has ended."
         case .waiting(let count):
-            "Signing is still frozen: \(count) of \(manifest.manifestSet.threshold) members have agreed to resume. "
-                + "Members run: renclave unfreeze"
+            "Signing is still frozen: \(count) of \(manifest.manifestSet.threshold) required members have "
+                + "agreed to resume. To agree, members run: renclave unfreeze"
         }
     }
 

@@ -27,8 +27,8 @@ package struct FreezeMemory: Sendable {
         folder = rules.folder.map {
             RecordFolder(
                 $0.path, of: "record of freezes",
-                remedy: "Restore it, or copy the same file from another member. Otherwise ask the members whether "
-                    + "signing is frozen, move the file away, and run renclave freeze if it is.")
+                remedy: "Restore it, or copy the same file from another member. Otherwise, ask the members whether "
+                    + "signing is frozen, move the file aside, and run renclave freeze if signing is frozen.")
         }
     }
 
@@ -83,7 +83,7 @@ package struct FreezeMemory: Sendable {
 
     private static func requireEvidence(_ text: SignedText) throws(RequestError) -> SignedText {
         guard text.status != nil || Freeze(order: text) != nil || text.releasedFreezeOrder != nil else {
-            throw RequestError(.badEncoding, "text", "is neither a status nor an order")
+            throw RequestError(.badEncoding, "text", "is neither an enclave status nor a freeze order")
         }
         return text
     }

@@ -20,7 +20,7 @@ package struct ResumptionFile: Sendable {
     package init(_ path: String, under manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure) {
         self.path = path
         guard MemberFiles.exists(path) else { return }
-        let lines = try MemberFiles.read(path, "file of resumptions", in: session).split(separator: 0x0A).map(
+        let lines = try MemberFiles.read(path, "resumption file", in: session).split(separator: 0x0A).map(
             Array.init)
         do {
             for text in try lines.filter({ !$0.withoutLayout.isEmpty }).map(SignedText.init(json:)) {
@@ -33,8 +33,8 @@ package struct ResumptionFile: Sendable {
             }
         } catch {
             throw .failed(
-                "\(path) is damaged, or not from renclave unfreeze for this quorum key. Nothing was signed.",
-                hint: "Ask for the file again, or name a new one.")
+                "\(path) is damaged, or wasn't created by renclave unfreeze for this quorum key. Nothing was signed.",
+                hint: "Ask for the file again, or specify a new file.")
         }
     }
 

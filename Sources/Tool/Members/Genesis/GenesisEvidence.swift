@@ -59,8 +59,8 @@ package enum GenesisEvidence: Sendable {
     /// The text for a genesis that names no recovery key.
     package var noRecoveryKey: String {
         switch self {
-        case .nothing: "none named (not attested)"
-        case .document: compares(.build) ? "none" : "none named (attested by an unchecked program)"
+        case .nothing: "none listed (not attested)"
+        case .document: compares(.build) ? "none" : "none listed (attested by an unverified program)"
         }
     }
 }
@@ -72,17 +72,17 @@ extension Reporter {
     package func remark(_ evidence: GenesisEvidence, comparingPCRs: Bool = false) {
         guard case .document(let attestation, _) = evidence else {
             return remark(
-                "Warning: No verified attestation document shows that an enclave made this genesis. The "
-                    + "gateway could have made the key itself, or could hide a recovery key. Add --root or "
+                "Warning: No verified attestation document shows that an enclave created this genesis. The "
+                    + "gateway could have generated the key itself, or could be hiding a recovery key. Add --root or "
                     + "--policy to verify the document.")
         }
         remark(
-            "Attested: an enclave made exactly this genesis on \(attestation.moment.text), according to "
+            "Attested: an enclave created this exact genesis on \(attestation.moment.text), verified against "
                 + "\(attestation.authority).")
         if !evidence.compares(.build), !comparingPCRs {
             remark(
-                "Warning: The program of that enclave was not checked, and any program can attest any "
-                    + "genesis. Add --policy with the measurements of the agreed build.")
+                "Warning: The program running in that enclave wasn't verified, and any program can attest any "
+                    + "genesis. Add --policy with the measurements of the build that the members agreed on.")
         }
     }
 
@@ -131,7 +131,7 @@ extension EnclaveVouching {
         guard let document = genesis.attestationDocument, let manifest = genesis.manifest else {
             throw .failed(
                 "The genesis has no attestation document to verify.",
-                hint: "Use the gateway's complete answer to the genesis, which has the document in attestation_doc.")
+                hint: "Use the gateway's complete genesis response, which includes the document in attestation_doc.")
         }
         let verified = try await verify(document, nonce: nonce, isKept: isKept)
         guard verified.document.userData == genesis.outputHash else {

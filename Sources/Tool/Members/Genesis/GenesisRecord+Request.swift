@@ -28,9 +28,9 @@ extension GenesisRecord {
         switch (recoveryKey, request.recoveryKey) {
         case (.none, nil), (.unnamed, .some): []
         case (.key(let key), .some(let asked)) where key == asked: []
-        case (.none, .some): ["no disaster recovery key was used, although the request names one"]
+        case (.none, .some): ["no disaster recovery key was used, although the request specifies one"]
         case (_, nil): ["the seed is also sealed to a disaster recovery key that is not in the request"]
-        case (_, .some): ["the disaster recovery key is a different one"]
+        case (_, .some): ["the disaster recovery key is different"]
         }
     }
 
@@ -52,11 +52,12 @@ extension GenesisRecord {
             found.append("the pivot has different arguments, or sets restart, bridges, debug mode or an environment")
         }
         if manifest.resolvers != nil || manifest.patchSet != nil {
-            found.append("the manifest names resolvers or a patch set")
+            found.append("the manifest specifies resolvers or a patch set")
         }
         let commit = manifest.enclave.qosCommit
         if request.isForQuorumOS == true ? !commit.isEmpty : !commit.utf8.starts(with: "renclave ".utf8) {
-            found.append("the manifest's commit is \(manifest.enclave.qosCommit.spelled), which is not one of renclave")
+            found.append(
+                "the manifest's commit is \(manifest.enclave.qosCommit.spelled), which is not a renclave release")
         }
         return found
     }

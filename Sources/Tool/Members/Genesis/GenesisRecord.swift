@@ -69,7 +69,7 @@ extension GenesisRecord {
             return
         }
         guard bytes.beginsAsObject else {
-            throw .failed("This is neither a gateway's answer to a genesis (JSON) nor QuorumOS's genesis_output.")
+            throw .failed("This is neither a gateway's genesis response (JSON) nor a QuorumOS genesis_output file.")
         }
         try self.init(CeremonyAnswer(bytes))
     }
@@ -88,9 +88,9 @@ extension GenesisRecord {
             quorumKey = try QuorumPublicKey(output.quorumKey)
             shareSet = try CheckedMembers(set, as: .shareSet)
         } catch let error as QuorumError {
-            throw .failed("The quorum key of the genesis is invalid: \(error.words).")
+            throw .failed("The genesis has an invalid quorum key: \(error.words).")
         } catch let flaw as ManifestFlaw {
-            throw .failed("The members of the genesis are invalid: \(flaw.error.words).")
+            throw .failed("The genesis has an invalid member list: \(flaw.error.words).")
         } catch {
             throw .failed("The genesis cannot be read.")
         }
@@ -109,15 +109,15 @@ extension GenesisRecord {
             let commitments = answer.commitments
         else {
             throw .failed(
-                "This answer to a genesis is incomplete.",
-                hint: "GET /enclave/genesis returns the complete answer until the key is provisioned."
+                "This genesis response is incomplete.",
+                hint: "GET /enclave/genesis returns the complete response until the key is provisioned."
             )
         }
         let manifest: CheckedManifest
         do {
             manifest = try CheckedManifest(envelope.manifest)
         } catch {
-            throw .failed("The manifest of the genesis is invalid: \(error.error.words).")
+            throw .failed("The genesis has an invalid manifest: \(error.error.words).")
         }
         try answer.checkCommitments(of: manifest)
         self.manifest = manifest
@@ -188,6 +188,6 @@ extension GenesisRecord {
 extension CommandFailure {
     /// A genesis whose parts contradict each other.
     fileprivate static func inconsistent(_ words: String) -> Self {
-        .failed("The genesis contradicts itself: \(words).", hint: "Do not use it, and find out where it comes from.")
+        .failed("The genesis is inconsistent: \(words).", hint: "Don't use this genesis. Find out where it came from.")
     }
 }

@@ -40,7 +40,9 @@ extension GatewayClient {
         let decision = reason == nil ? InboxCalls.approve : InboxCalls.reject
         let answer = try await call(decision, object.finished())
         if let refusal = GatewayRefusal(answer), let cause = Self.cause(of: refusal, for: person.alias) {
-            throw .failed(cause, hint: refusal.hint ?? "Check --key and --as against renclave rules show.")
+            throw .failed(
+                cause,
+                hint: refusal.hint ?? "Check that --key and --as match an approver listed by: renclave rules show")
         }
         return try answer.read(decision, from: address) { body throws(RequestError) in
             let (all, stored) =
@@ -52,8 +54,8 @@ extension GatewayClient {
     /// The gateway speaks of fields, which this person has never seen.
     private static func cause(of refusal: GatewayRefusal, for name: String) -> String? {
         switch Reason(rawValue: refusal.reason) {
-        case .unknownMember: "The rules give \(name.quoted) no say in this request."
-        case .badApproval: "The rules do not have this key for \(name.quoted)."
+        case .unknownMember: "The rules don't allow \(name.quoted) to approve or reject this request."
+        case .badApproval: "This is not the key that the rules list for \(name.quoted)."
         default: nil
         }
     }
@@ -65,7 +67,8 @@ extension [InboxEntry] {
         let found = filter { $0.name.hasPrefix(digits) }
         guard let entry = found.first else {
             throw .failed(
-                "The inbox has no request \(digits). Its time may be over.", hint: "Run renclave inbox --all.")
+                "Request \(digits) is not in the inbox. It may have expired.",
+                hint: "To list all requests, run: renclave inbox --all")
         }
         guard found.count == 1 else { throw .severalIdentifiers(beginningWith: digits) }
         return entry
@@ -75,7 +78,9 @@ extension [InboxEntry] {
 extension CommandFailure {
     /// The digits fit more than one request or proposal.
     package static func severalIdentifiers(beginningWith digits: String) -> Self {
-        .failed("Several ids begin with \(digits).", hint: "Give more digits. renclave inbox --all lists them.")
+        .failed(
+            "More than one ID begins with \(digits).",
+            hint: "Enter more digits of the ID. To list the IDs, run: renclave inbox --all")
     }
 }
 
@@ -91,12 +96,12 @@ extension InboxEntry {
     package func check(against manifest: CheckedManifest, at now: Moment) throws(CommandFailure) {
         guard isNamedByItsText else {
             throw .failed(
-                "The gateway shows another text than the one with the id \(name). Nothing was signed.",
+                "The request that the gateway returned doesn't match the ID \(name). Nothing was signed.",
                 hint: "Do not trust this gateway. Tell the members.")
         }
         guard text.quorumKey == manifest.quorumKey.fingerprint else {
             throw .failed(
-                "The request is for another quorum key than the one in your quorum file. Nothing was signed.",
+                "The request is for a different quorum key than the one in your quorum file. Nothing was signed.",
                 hint: "Check --url and --quorum.")
         }
         try Moment(milliseconds: text.validUntil).requireSoundEndOfApprovals(at: now)

@@ -103,7 +103,7 @@ extension RulesProposal {
     package func rules(under manifest: CheckedManifest) throws(CommandFailure) -> SigningRules {
         guard isNamedByItsDocument else {
             throw .failed(
-                "The gateway shows another document than the one with the id \(name). Nothing was signed.",
+                "The rules that the gateway returned don't match the proposal ID \(name). Nothing was signed.",
                 hint: "Do not trust this gateway. Tell the members.")
         }
         return try CommandFailure.explaining {

@@ -52,9 +52,11 @@ package struct OpenProposals: Sendable {
 
     /// What the gateway says of one, as a sentence.
     package func reportedState(of rules: SigningRules) -> String {
-        guard let report = report(of: rules) else { return "The gateway tells nothing of it." }
-        guard report.state != .loaded else { return "The gateway reports it as loaded, but lacks its approvals." }
-        return "The gateway reports it as \(report.state.rawValue), and not loaded."
+        guard let report = report(of: rules) else { return "The gateway has no information about it." }
+        guard report.state != .loaded else {
+            return "The gateway reports it as loaded, but doesn't have its approvals."
+        }
+        return "The gateway reports it as \(report.state.rawValue), not as loaded."
     }
 
     /// Lets one go with the member's shares, as rules that were approved in a file do.

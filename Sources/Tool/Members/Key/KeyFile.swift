@@ -35,8 +35,8 @@ package enum KeyFile {
         let text = try MemberFiles.readSecret(name, "secret key", in: session)
         if let file = try text.withBytes(TokenKeyFile.read) {
             throw .failed(
-                "This key is on the token \(file.token), not in the file.",
-                hint: "To change a token's PIN, use its maker's tool.")
+                "This key is stored on the hardware token \(file.token), not in the file.",
+                hint: "To change a token's PIN, use the manufacturer's tool.")
         }
         return try seed(in: text, passphraseFile: passphraseFile, in: session)
     }
@@ -53,7 +53,7 @@ package enum KeyFile {
         in session: any ToolSession
     ) throws(CommandFailure) -> QuorumKeyPair {
         guard !text.withBytes({ PublicKeyFile.isOne($0) }) else {
-            throw .failed("This is a public key. A secret key is needed here.", hint: secretName)
+            throw .failed("This is a public key, but a secret key is required.", hint: secretName)
         }
         guard text.withBytes({ EncryptedKeyFile.isEncrypted($0) }) else {
             if passphraseFile != nil {
@@ -90,10 +90,10 @@ package enum KeyFile {
         throw QuorumError.cannotDecrypt.failure(readingKey: ())
     }
 
-    fileprivate static let secretName = "The file name of a secret key usually ends in .secret."
+    fileprivate static let secretName = "Secret key files usually end in .secret."
 
     private static let needsFile =
-        "Note: All lines of the passphrase file are part of this key's passphrase. Keep the file as it is."
+        "Note: Every line of the passphrase file is part of this key's passphrase. Don't edit the file."
 
     /// - Returns: nil if the passphrase is wrong.
     private static func open(
@@ -157,13 +157,13 @@ package enum KeyFile {
     ) throws(CommandFailure) -> SecretBytes {
         guard file != nil || session.input.isTerminal else {
             throw .failed(
-                "The secret key needs a passphrase, but there is no terminal to type it.",
+                "The secret key requires a passphrase, but there is no terminal to enter it in.",
                 hint: "Put the passphrase in a file and add --passphrase-file FILE."
             )
         }
         do {
             let origin = file.map { SecretOrigin($0) } ?? .terminal
-            return try origin.read(prompt: "Passphrase of the secret key (not shown): ", in: session)
+            return try origin.read(prompt: "Secret key passphrase (not shown): ", in: session)
         } catch {
             throw error.failure(of: "The passphrase")
         }
@@ -192,7 +192,7 @@ extension QuorumError {
             )
         case .badSecret: .failed("This secret key is invalid: no key pair can be derived from it.")
         case .malformedEnvelope: .failed("This is not a passphrase-protected secret key, or the file is damaged.")
-        case .cannotDecrypt: .failed("The passphrase is wrong, or the file of the secret key was changed.")
+        case .cannotDecrypt: .failed("The passphrase is incorrect, or the secret key file has been modified.")
         default: failure(writing: "secret key")
         }
     }

@@ -19,7 +19,7 @@ package enum PublicKeyFile {
     ) throws(CommandFailure) -> QuorumPublicKey {
         let text = try MemberFiles.read(name, content, in: session)
         guard isOne(text.span) else {
-            throw .failed("The \(content) is not valid: its file must hold 260 hexadecimal characters.")
+            throw .failed("The \(content) is invalid: the file must contain 260 hexadecimal characters.")
         }
         return try key(in: text.span, content)
     }

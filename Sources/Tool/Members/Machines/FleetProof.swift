@@ -72,13 +72,17 @@ package struct FleetProof: Sendable {
             let causes = machines.compactMap(\.status.problem).prefix(1) + [failure?.sentence].compactMap(\.self)
             let outcome = manifest.machines.isEmpty ? "active" : "stored, so a restart may undo it"
             throw .failed(
-                (["\(subject) is not confirmed: no enclave has signed that it is \(outcome)."] + causes)
-                    .joined(separator: " "), hint: "See renclave status. Then run the command again.")
+                (["\(subject) hasn't been confirmed: no enclave has returned signed proof that it is \(outcome)."]
+                    + causes)
+                    .joined(separator: " "), hint: "Check renclave status, then run the command again.")
         }
         guard !receipt.behind.isEmpty else { return }
         if case .grant = change { return }
         reporter.remark(
-            "Note: Not confirmed yet by \(receipt.behind.joined(separator: "; ")). Running peers follow within seconds."
+            """
+            Note: Not confirmed yet by \(receipt.behind.joined(separator: "; ")). Running peers catch up within \
+            seconds.
+            """
         )
     }
 

@@ -28,7 +28,7 @@ package struct LevelMemory: Sendable {
     init(of quorumKey: QuorumPublicKey, directory: String, in session: any ToolSession) throws(CommandFailure) {
         folder = RecordFolder(
             directory, of: "record of levels",
-            remedy: "Restore it. If you move it away instead, you must confirm the key's machines again.")
+            remedy: "Restore it. If you move it aside instead, you'll need to confirm the key's machines again.")
         name = "levels-\(Hex.encode(quorumKey.fingerprint)).json"
         entries = try read(in: session)
     }
@@ -56,10 +56,10 @@ package struct LevelMemory: Sendable {
         let fitsEarlier = entries.last { $0.nonce < last.nonce }?.place.mayMove(to: manifest.place) == true
         if last.nonce == proposal, fitsEarlier {
             throw .failed(
-                "You approved manifest \(last.nonce), which moves the key to \(last.place.level.words). This manifest "
-                    + "cannot follow that one.",
-                hint: "If the members finished that move, give this one no approval and no share. If they dropped it: "
-                    + "renclave ceremony forget")
+                "You already approved manifest \(last.nonce), which moves the key to "
+                    + "\(last.place.level.words). This manifest conflicts with that move.",
+                hint: "If the members completed that move, don't approve this manifest or send a share for it. If "
+                    + "they abandoned the move, run: renclave ceremony forget")
         }
         try last.place.requireMove(to: manifest.place)
     }

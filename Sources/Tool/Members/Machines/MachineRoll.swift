@@ -61,7 +61,11 @@ package struct MachineRoll: Sendable {
                 let machine = (listed + former).first(where: { $0.root == verified.root })
             else { continue }
             guard let status = try? MachineStatus(text: text.text) else {
-                session.reporter.remark("Warning: The status of \(machine.name.quoted) needs a later renclave.")
+                session.reporter.remark(
+                    """
+                    Warning: This version of renclave can't read the status of \(machine.name.quoted). Install the \
+                    release that this machine is running.
+                    """)
                 continue
             }
             let commitment = verified.document.registers[ManifestCommitment.setup.register] ?? []

@@ -42,7 +42,10 @@ extension QuorumFile {
         if let name = names.first(where: { name in names.count { $0 == name } > 1 }) {
             throw .failed(
                 "Two machines would have the name \(name.quoted).",
-                hint: "To replace a machine, give renclave ceremony machines both --add and --remove \(name.shellWord)")
+                hint: """
+                    To replace a machine, run renclave ceremony machines with both --add and --remove \
+                    \(name.shellWord)
+                    """)
         }
     }
 
@@ -51,9 +54,9 @@ extension QuorumFile {
     package func requirePresentPlace(_ manifest: CheckedManifest) throws(CommandFailure) {
         guard manifest.level.isServer, !manifest.hasPlace(of: present.manifest.checked) else { return }
         throw .failed(
-            "Manifest \(manifest.nonce) is from before the last change of machines or of the level.",
-            hint: "Restart the enclave with the release of manifest \(present.manifest.checked.nonce), and run the "
-                + "command again.")
+            "Manifest \(manifest.nonce) predates the last change of machines or level.",
+            hint: "Restart the enclave with the release specified in manifest \(present.manifest.checked.nonce), "
+                + "then run the command again.")
     }
 }
 

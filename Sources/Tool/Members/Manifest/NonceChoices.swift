@@ -30,7 +30,8 @@ extension StateChoice {
     fileprivate func directory(in session: any ToolSession) throws(CommandFailure) -> String {
         guard let directory = knownDirectory(in: session) else {
             throw .misuse(
-                "There is no home directory for the record of nonces.", hint: "Name a directory with --state.")
+                "Can't store the record of nonces because there is no home directory.",
+                hint: "Specify a directory with --state.")
         }
         return directory
     }
@@ -58,12 +59,14 @@ extension NonceChoices {
     package func requirePresentMembers(_ manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure)
     {
         guard try MemberMemory(of: manifest.quorumKey, state: state, in: session).isOutdated(manifest) else { return }
-        let finding = "Manifest \(manifest.nonce) has the members from before a change that you have seen."
-        guard !rollback else { return session.reporter.remark("Warning: \(finding) Those who left count again.") }
+        let finding = "Manifest \(manifest.nonce) predates a change of members that you have already seen."
+        guard !rollback else {
+            return session.reporter.remark("Warning: \(finding) Removed members will count as members again.")
+        }
         throw .failed(
-            "\(finding) It would let those who left back in.",
-            hint: "Use the newest quorum file, and restart an enclave that has the old manifest. If all members agreed "
-                + "to go back, add --rollback.")
+            "\(finding) Using it would let removed members back in.",
+            hint: "Use the latest quorum file, and restart any enclave that has the old manifest. If all members "
+                + "agreed to roll back, add --rollback.")
     }
 
     /// The record for a trial, which is compared but not changed: a trial's keys are worthless, and must not cause

@@ -58,7 +58,7 @@ package struct NonceMemory: Sendable {
     init(directory: String, allowing allowance: Allowance, in session: any ToolSession) throws(CommandFailure) {
         folder = RecordFolder(
             directory, of: "record of nonces",
-            remedy: "Restore it. If you move it away instead, older manifests are not detected.")
+            remedy: "Restore it. If you move it aside instead, renclave won't be able to detect outdated manifests.")
         self.allowance = allowance
         entries = try Self.read(folder, in: session)
     }
@@ -115,7 +115,10 @@ extension NonceMemory {
         for objection in objections {
             guard objection.isAllowed(by: allowance) else {
                 throw .failed(
-                    "This conflicts with what you accepted before in the namespace \(name.quoted): \(objection.words).",
+                    """
+                    This manifest conflicts with what you previously accepted in the namespace \(name.quoted): \
+                    \(objection.words).
+                    """,
                     hint: objection.hint
                 )
             }
@@ -152,10 +155,10 @@ extension NonceMemory.Objection {
     fileprivate var words: String {
         switch self {
         case .lowerNonce(let offered, let known):
-            "you accepted nonce \(known), and this manifest has nonce \(offered)"
+            "you accepted nonce \(known), but this manifest has nonce \(offered)"
         case .otherManifest(let hash): "you accepted a different manifest with the same nonce, \(hash)"
         case .otherKey(let fingerprint): "you accepted a different quorum key, \(fingerprint)"
-        case .proposal(let nonce): "you approved manifest \(nonce), which other members may have finished"
+        case .proposal(let nonce): "you approved manifest \(nonce), and other members may have completed that change"
         }
     }
 
@@ -164,8 +167,8 @@ extension NonceMemory.Objection {
         case .otherKey: "If all members agreed on a new key, add --new-quorum-key."
         case .lowerNonce, .otherManifest: "If all members agreed to this, add --rollback."
         case .proposal:
-            "If they did, use their quorum file and that release. "
-                + "If they dropped it: renclave ceremony forget"
+            "If they completed it, use their quorum file and that release. If they abandoned it, run: renclave "
+                + "ceremony forget"
         }
     }
 }
@@ -211,8 +214,11 @@ extension NonceMemory {
         try change(Entry(present), in: session) { (_, known) throws(CommandFailure) in
             guard let before = known?.proposedAfter, before <= present.nonce else {
                 throw .failed(
-                    "This quorum file is older than what you accepted before the proposal. Nothing was changed.",
-                    hint: "Use the newest copy of the file.")
+                    """
+                    This quorum file is older than the one that you accepted before the proposal. Nothing was \
+                    changed.
+                    """,
+                    hint: "Use the latest copy of the quorum file.")
             }
             return Entry(present)
         }

@@ -63,7 +63,7 @@ package struct OfferedManifest: Sendable {
         if let json, json.member("manifest_envelope") != nil {
             let answer = try CeremonyAnswer(bytes)
             guard let envelope = answer.envelope else {
-                throw .failed("The answer has no manifest: manifest_envelope is null.")
+                throw .failed("The response has no manifest: manifest_envelope is null.")
             }
             self.init(envelope, answer: answer, genesis: try Self.genesis(in: answer))
             return
@@ -74,7 +74,10 @@ package struct OfferedManifest: Sendable {
             throw .failed(
                 "This is not a manifest: \(error.words).",
                 hint:
-                    "Use a quorum file, a manifest, a manifest envelope, or a gateway's answer with manifest_envelope."
+                    """
+                    Use a quorum file, a manifest, a manifest envelope, or a gateway response that contains \
+                    manifest_envelope.
+                    """
             )
         }
     }

@@ -50,8 +50,11 @@ package struct ApprovedChange: Equatable, Sendable {
         let rest = Int64(clamping: change.validUntil) - now.milliseconds
         guard (1...Limits.longestApprovalMilliseconds).contains(rest) else {
             throw .failed(
-                "The time to approve this change of members is \(rest < 1 ? "over" : "more than a week away").",
-                hint: "Is your clock right? If so, prepare the change again with renclave ceremony members.")
+                """
+                The deadline for approving this change of members \
+                \(rest < 1 ? "has passed" : "is more than a week away").
+                """,
+                hint: "Check your clock. If it's correct, prepare the change again with renclave ceremony members.")
         }
     }
 

@@ -26,7 +26,7 @@ struct MemberMemory {
         folders = [state, session.stateDirectory].compactMap(\.self).map {
             RecordFolder(
                 Directory.path(of: "members-\(Hex.encode(quorumKey.fingerprint))", in: $0), of: "record of members",
-                remedy: "Move that file away, then run renclave status with your newest quorum file.")
+                remedy: "Move that file aside, then run renclave status with your latest quorum file.")
         }
     }
 
@@ -57,7 +57,7 @@ struct MemberMemory {
         do {
             if try !folder.has(name) { try folder.write([], to: name) }
         } catch {
-            session.reporter.remark("Warning: The change of members cannot be remembered. \(error.sentence)")
+            session.reporter.remark("Warning: Couldn't record the change of members on this machine. \(error.sentence)")
         }
     }
 
@@ -86,7 +86,10 @@ extension QuorumFile {
         let manifest = present.manifest
         if try MemberMemory(of: manifest.checked.quorumKey, in: session).isOutdated(manifest.checked) {
             session.reporter.remark(
-                "Warning: This quorum file is from before a change of members that you have seen. Use the new one.")
+                """
+                Warning: This quorum file predates a change of members that you have already seen. Use the latest \
+                quorum file.
+                """)
         }
         return manifest
     }

@@ -38,7 +38,8 @@ package enum MemberMessage: Sendable {
             let json = try? JSONValue(parsing: bytes), let message = try? Self(json)
         else {
             throw .failed(
-                "A line that begins with \(Self.prefix) is damaged.", hint: "Copy the whole line that the member sent.")
+                "A line that begins with \(Self.prefix) is damaged.",
+                hint: "Copy the entire line that the member sent, and try again.")
         }
         self = message
     }

@@ -82,21 +82,22 @@ extension OwnKeyChoices {
         var entries = try MemberKeyring(in: session).entries(of: people, in: session)
         if let alias {
             guard people.contains(where: { $0.0 == alias }) else {
-                throw .failed("There is no \(alias.quoted) in this quorum.", hint: Self.names(people))
+                throw .failed("This quorum has no member named \(alias.quoted).", hint: Self.names(people))
             }
             entries.removeAll { $0.alias != alias }
             guard !entries.isEmpty else {
-                throw .failed("The key of \(alias.quoted) is not on this machine.", hint: "Name it with --key.")
+                throw .failed(
+                    "The key for \(alias.quoted) is not on this machine.", hint: "Specify the key file with --key.")
             }
         }
         guard Set(entries.map(\.alias)).count <= 1 else {
             throw .failed(
-                "This machine has the keys of several members.",
+                "This machine has keys for more than one member.",
                 hint: "Add --as with your name: \(entries.map(\.alias.quoted).joined(separator: ", ")).")
         }
         return try entries.map { (entry) throws(CommandFailure) in
             guard MemberFiles.exists(entry.path) else {
-                throw .failed("Your secret key \(entry.path) is missing.", hint: "Put your copy there.")
+                throw .failed("Your secret key \(entry.path) is missing.", hint: "Restore it from your backup.")
             }
             return try read(entry.path, of: people, in: session)
         }
@@ -107,14 +108,14 @@ extension OwnKeyChoices {
     ) throws(CommandFailure) -> OwnKey {
         let pair = try KeyFile.read(path, passphraseFile: passphraseFile, in: session)
         guard let owner = people.first(where: { $0.1 == pair.publicKey })?.0 else {
-            throw .failed("This key belongs to none of the members.", hint: Self.names(people))
+            throw .failed("This key doesn't belong to any member.", hint: Self.names(people))
         }
         return try requireOwner(owner, of: pair)
     }
 
     private func requireOwner(_ owner: String, of pair: MemberKey) throws(CommandFailure) -> OwnKey {
         guard alias.map({ $0 == owner }) ?? true else {
-            throw .failed("This is the key of \(owner.quoted), not of \((alias ?? "").quoted).")
+            throw .failed("This key belongs to \(owner.quoted), not \((alias ?? "").quoted).")
         }
         return OwnKey(alias: owner, pair: pair)
     }
@@ -134,7 +135,7 @@ extension OwnKeyChoices {
             profile.gateways.allSatisfy({ $0.role == Role.seed.rawValue })
         {
             throw .misuse(
-                "Your profile \(profile.name.quoted) is a caller's, and only members propose or drop rules.",
+                "Your profile \(profile.name.quoted) is a caller profile. Only members can propose or drop rules.",
                 hint: "Run this on a member's machine.")
         }
         throw .misuse("Add --as with your name.")
@@ -146,9 +147,9 @@ extension OwnKeyChoices {
     ) throws(CommandFailure) -> OwnKey {
         if let manifest { return try read(for: manifest.manifestSet, in: session) }
         guard let key, let alias else {
-            throw .misuse("Name your quorum file with --quorum, or use --key and --alias.")
+            throw .misuse("Specify your quorum file with --quorum, or use --key and --alias.")
         }
-        session.reporter.remark("Not compared: the quorum key. Use --manifest.")
+        session.reporter.remark("Not compared: the quorum key. To check it, pass --manifest.")
         return OwnKey(alias: alias, pair: try KeyFile.read(key, passphraseFile: passphraseFile, in: session))
     }
 }
@@ -164,16 +165,22 @@ extension OwnKeyChoices {
     ) throws(CommandFailure) -> OwnKey {
         func isMember(_ name: String?) -> Bool { members.people.contains { $0.0 == name } }
         if isMember(alias) { return try read(for: members, in: session) }
-        let hint = "Name your secret key with --key FILE. People without a share get one from renclave key generate."
+        let hint = """
+            Specify your secret key with --key FILE. Approvers who aren't members can create a key with renclave key \
+            generate.
+            """
         guard let path = key ?? alias.map({ $0 + Self.suffix }) else {
             guard let member = try find(for: members, in: session) else {
-                throw .failed("The key of no member is on this machine.", hint: hint)
+                throw .failed("No member key was found on this machine.", hint: hint)
             }
             return member
         }
         guard key != nil || MemberFiles.exists(path) else {
             throw .failed(
-                "There is no \((alias ?? "").quoted) in this quorum, and no \(path.quoted) in this directory.",
+                """
+                This quorum has no member named \((alias ?? "").quoted), and \(path.quoted) doesn't exist in this \
+                directory.
+                """,
                 hint: "\(Self.names(members.people)) \(hint)")
         }
         let pair = try KeyFile.read(path, passphraseFile: passphraseFile, in: session)
@@ -183,12 +190,12 @@ extension OwnKeyChoices {
         }
         guard let name = alias ?? Self.name(inPath: path), !isMember(name) else {
             throw .failed(
-                "This key belongs to none of the members.",
-                hint: "If the rules have it in \"approvers\", add --as with your name there.")
+                "This key doesn't belong to any member.",
+                hint: #"If the rules list this key in "approvers", add --as with the name that they use for you."#)
         }
         session.reporter.remark(
-            "You sign as \(name.quoted), who is no member. That counts only if the rules have this name and key in "
-                + "\"approvers\". For another name, use --as.")
+            "You're signing as \(name.quoted), who is not a member. Your signature counts only if the rules "
+                + "list this name and key in \"approvers\". To use a different name, pass --as.")
         return OwnKey(alias: name, pair: pair)
     }
 
@@ -204,7 +211,7 @@ extension CommandFailure {
     /// No option names a key, and the keyring has none of a member.
     package static var noOwnKey: Self {
         .failed(
-            "The key of no member is on this machine.",
-            hint: "Run this on the machine where you ran renclave join, or name your key with --key.")
+            "No member key was found on this machine.",
+            hint: "Run this on the machine where you ran renclave join, or specify your key with --key.")
     }
 }

@@ -31,8 +31,11 @@ extension QuorumFile {
         let accepted = trust.vouching.policy.measurements
         guard accepted.isEmpty || accepted.contains(where: { $0.fit(enclave) }) else {
             throw .failed(
-                "The new manifest is for another release than your tool, \(enclave.qosCommit.quoted).",
-                hint: "Install the same release of renclave, or name its measurements with --policy.")
+                """
+                The new manifest is for the release \(enclave.qosCommit.quoted), whose measurements don't match \
+                your installed tool's.
+                """,
+                hint: "Install that release of renclave, or pass its measurements with --policy.")
         }
     }
 
@@ -43,7 +46,10 @@ extension QuorumFile {
         guard unseen.isEmpty else {
             throw .failed(
                 "The quorum key was created on the machine \(unseen.names), which the members never approved.",
-                hint: "If they did, add their copies of the file with --add. Otherwise create a new key.")
+                hint: """
+                    If they did approve it, pass their copies of the quorum file with --add. Otherwise, create a \
+                    new key.
+                    """)
         }
     }
 
@@ -57,9 +63,10 @@ extension QuorumFile {
         _ = try await trust.anyBuild().verify(genesis.record, nonce: nil, isKept: true)
         if !isKeyKnown, (try? await trust.vouching.verify(genesis.record, nonce: nil, isKept: true)) == nil {
             throw .failed(
-                "The quorum key was created by another release than your tool's, "
-                    + "\(genesis.manifest.manifest.enclave.qosCommit.quoted), which you never checked.",
-                hint: "Name the measurements of both releases in a file for --policy.")
+                "The quorum key was created by the release "
+                    + "\(genesis.manifest.manifest.enclave.qosCommit.quoted), which differs from your tool's release "
+                    + "and which you have never verified.",
+                hint: "Put the measurements of both releases in a policy file, and pass it with --policy.")
         }
     }
 
@@ -68,8 +75,11 @@ extension QuorumFile {
         try requireLevel(of: manifest.checked)
         guard confirmed.contains(where: { $0.checked.hash == manifest.checked.hash }) else {
             throw .failed(
-                "The members have not approved the manifest of this enclave.",
-                hint: "They run renclave approve. If they did, add their copies of the file with --add.")
+                "The members haven't approved this enclave's manifest.",
+                hint: """
+                    Ask them to run renclave approve. If they already have, pass their copies of the quorum file with \
+                    --add.
+                    """)
         }
     }
 
@@ -78,19 +88,25 @@ extension QuorumFile {
         let (proposal, present) = (newest.checked, present.manifest.checked)
         guard proposal.nonce - min(present.nonce, proposal.nonce) <= 1_000_000 else {
             throw .failed(
-                "The new manifest has the number \(proposal.nonce), far above the present \(present.nonce).",
-                hint: "Do not approve it. Prepare it again from a copy of the file that does not have it.")
+                """
+                The new manifest's number, \(proposal.nonce), is far higher than the current number, \
+                \(present.nonce).
+                """,
+                hint: """
+                    Do not approve it. Prepare the change again from a copy of the quorum file that doesn't contain \
+                    this manifest.
+                    """)
         }
         guard let before = pendingChange.flatMap({ manifest(withHash: $0.change.before) }) else { return }
         try demandConfirmed(before)
         guard before.checked.hasMembers(of: present) else {
             throw .failed(
-                "This change starts from members who have been replaced.",
+                "This change is based on a set of members that has since been replaced.",
                 hint: "Do not approve it. Prepare it again with renclave ceremony members.")
         }
         guard !before.checked.level.isServer || before.checked.hasPlace(of: present) else {
             throw .failed(
-                "This change of members would undo a change of machines or of the level.",
+                "This change of members would undo a change of machines or level.",
                 hint: "Do not approve it. Prepare it again with renclave ceremony members.")
         }
     }
@@ -100,7 +116,8 @@ extension QuorumFile {
         let (nonce, isOver) = newest.checked.manifest.namespace.nonce.addingReportingOverflow(1)
         guard !isOver else {
             throw .failed(
-                "The file has a manifest with the highest possible number.", hint: "Use another member's copy.")
+                "Can't add a manifest because the quorum file already contains one with the highest possible number.",
+                hint: "Use another member's copy of the quorum file.")
         }
         return nonce
     }

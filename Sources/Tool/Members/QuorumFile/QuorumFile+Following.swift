@@ -40,10 +40,10 @@ extension QuorumFile {
         guard !confirmed.contains(where: { $0.checked.hash == earlier.hash }) else { return nil }
         let lost =
             earlier.machines == present.manifest.checked.machines
-            ? "a release. Propose it again with renclave ceremony update"
+            ? "a release update. Propose it again with renclave ceremony update"
             : "a change of machines, so a removed machine may be trusted again. "
                 + "Propose it again with renclave ceremony machines"
-        return "Warning: A change of members that finished at the same time has undone \(lost)."
+        return "Warning: A change of members that completed at the same time has undone \(lost)."
     }
 
     /// How often the members have changed.

@@ -34,7 +34,8 @@ extension QuorumFile {
             members.allSatisfy({ Self.members.contains($0.name) })
         else {
             throw .failed(
-                "This quorum file was written by a later version of renclave.", hint: "Install that version.")
+                "This quorum file was written by a newer release of renclave.",
+                hint: Self.upgradeHint(for: json))
         }
         do {
             try self.init(
@@ -54,6 +55,15 @@ extension QuorumFile {
         } catch {
             throw .noQuorumFile
         }
+    }
+
+    /// Nothing in a file of a newer format is verified, so its release is only quoted.
+    private static func upgradeHint(for json: JSONValue) -> String {
+        let hint = "Upgrade to the release that the other members use."
+        guard case .array(let envelopes)? = json.member("manifests"),
+            let release = envelopes.last?.member("manifest")?.member("enclave")?.text("qosCommit"), !release.isEmpty
+        else { return hint }
+        return "\(hint) The file's latest manifest is for \(release.cut(toScalars: 100).quoted)."
     }
 
     private static func read(
@@ -91,7 +101,8 @@ extension QuorumFile {
         to source: String, keepingProposals: Bool = true, in session: any ToolSession
     ) throws(CommandFailure) -> String {
         guard !MemberFiles.isStandardInput(source) else {
-            throw .failed("The quorum file cannot be saved to standard input. Nothing was saved.", hint: "Name a file.")
+            throw .failed(
+                "The quorum file cannot be saved to standard input. Nothing was saved.", hint: "Specify a file path.")
         }
         let path = isEarlier ? Self.path(beside: source) : source
         let lock = try FileLock(directoryOf: path)
@@ -103,7 +114,7 @@ extension QuorumFile {
         }
         merged.document = document
         try StagedFile(merged.text.span, for: path, mode: 0o644).publish(replacing: MemberFiles.exists(path))
-        if isEarlier { session.reporter.remark("Use \(path) from now on. It has everything from \(source).") }
+        if isEarlier { session.reporter.remark("Use \(path) from now on. It contains everything from \(source).") }
         merged.isEarlier = false
         self = merged
         return path
@@ -123,12 +134,12 @@ extension Profile {
     /// - Throws: ``CommandFailure`` if the file is gone, or has another key.
     package func quorumFile(in session: any ToolSession) throws(CommandFailure) -> [UInt8]? {
         guard let quorum else { return nil }
-        let subject = "\(quorum.path), the quorum file of the profile \(name.quoted),"
-        let hint = "Put your copy back, or run: renclave profile add \(name.shellWord) --quorum FILE"
+        let subject = "\(quorum.path), the quorum file for the profile \(name.quoted),"
+        let hint = "Restore your copy, or run: renclave profile add \(name.shellWord) --quorum FILE"
         guard MemberFiles.exists(quorum.path) else { throw .failed("\(subject) is missing.", hint: hint) }
         let bytes = try MemberFiles.read(quorum.path, "quorum file", in: session)
         guard try QuorumFile(bytes).genesis.manifest.quorumKey.fingerprint == quorum.key else {
-            throw .failed("\(subject) has been replaced by that of another key.", hint: hint)
+            throw .failed("\(subject) has been replaced with a file for a different quorum key.", hint: hint)
         }
         return bytes
     }

@@ -163,7 +163,7 @@ extension QuorumFile {
     package mutating func add(_ approval: Approval) throws(CommandFailure) {
         guard let place = manifests.lastIndex(where: { !$0.checked.valid([approval]).isEmpty }) else {
             throw .failed(
-                "The approval of \(approval.member.alias.quoted) is not for this quorum file.",
+                "The approval from \(approval.member.alias.quoted) is not for this quorum file.",
                 hint: "Ask this member to run renclave approve with the same file.")
         }
         add([approval], at: place)
@@ -208,7 +208,7 @@ extension QuorumFile {
     /// - Throws: ``CommandFailure`` if the member did not sign it for their share.
     package mutating func add(_ answer: DrillAnswer) throws(CommandFailure) {
         guard let entry = splits.lazy.flatMap(\.commitments.shares).last(where: { answer.isValid(for: $0) }) else {
-            throw .failed("The answer of \(answer.alias.quoted) to a drill is not valid for this quorum file.")
+            throw .failed("The drill response from \(answer.alias.quoted) is not valid for this quorum file.")
         }
         if let known = drills.firstIndex(where: { $0.isValid(for: entry) }) {
             guard drills[known].moment.milliseconds < answer.moment.milliseconds else { return }

@@ -40,8 +40,8 @@ package struct ReleaseTrust: Sendable {
         }
         guard policy.roots.contains(root) else {
             throw .failed(
-                "You do not trust the root of this enclave's attestation, \(root).",
-                hint: "If it is the root of your own trial, name its certificate with --root.")
+                "This enclave's attestation has a root that you haven't trusted: \(root).",
+                hint: "If this is the root of your own trial, pass its certificate with --root.")
         }
         vouching = EnclaveVouching(policy: policy, clock: session.clock)
     }
@@ -58,8 +58,8 @@ package struct ReleaseTrust: Sendable {
         let trusted = named == AttestationPolicy().roots ? machines : machines.filter { named.contains($0.root) }
         guard !trusted.isEmpty else {
             throw .failed(
-                "The roots that you name include none of the machines, \(machines.names).",
-                hint: "Leave out --root, and the roots in --policy.")
+                "The roots that you specified don't match any of the machines: \(machines.names).",
+                hint: "Omit --root, and remove the roots from the --policy file.")
         }
         if options.policy == nil, let path = session.environment(Self.serverVariable) ?? Self.installed(Self.serverFile)
         {
@@ -76,7 +76,11 @@ package struct ReleaseTrust: Sendable {
     /// Says so if a server's build is compared with no release.
     package func remarkUncomparedBuild(on output: any Reporter) {
         guard !vouching.machines.isEmpty, vouching.policy.measurements.isEmpty else { return }
-        output.remark("Not compared: the build. This tool came without \(Self.serverFile); name one with --policy.")
+        output.remark(
+            """
+            Not compared: the build. This tool was installed without \(Self.serverFile). To check the build, pass a \
+            policy file with --policy.
+            """)
     }
 
     /// The same, after a remark if it is a trial.
@@ -108,7 +112,7 @@ package struct ReleaseTrust: Sendable {
     private static func shipped(in session: any ToolSession) throws(CommandFailure) -> AttestationPolicy {
         guard let path = session.environment(variable) ?? installed(file), MemberFiles.exists(path) else {
             throw .failed(
-                "This tool came without the measurements of a release, so it cannot recognise the enclave.",
+                "This tool was installed without release measurements, so it can't verify the enclave.",
                 hint: "Build the release's image with make image, and add --policy .build/image/\(file).")
         }
         return try AttestationPolicy(named: path, in: session)

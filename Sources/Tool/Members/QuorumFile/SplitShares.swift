@@ -44,7 +44,7 @@ package struct SplitShares: Sendable {
             envelopes = shares.map(\.envelope)
             json = try JSONValue(parsing: answer)
         } catch {
-            throw .failed("The new shares are damaged.", hint: "Ask another member for their copy of the file.")
+            throw .failed("The new shares are damaged.", hint: "Ask another member for their copy of the quorum file.")
         }
     }
 

@@ -43,6 +43,6 @@ extension CommandFailure {
     static var noQuorumFile: Self {
         .failed(
             "This is not a quorum file, or it is damaged.",
-            hint: "Ask another member for their copy. renclave ceremony start creates the file.")
+            hint: "Ask another member for their copy. To create a new quorum file, use renclave ceremony start.")
     }
 }

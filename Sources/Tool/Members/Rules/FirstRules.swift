@@ -107,8 +107,8 @@ extension CommandFailure {
     /// Rules in the network's coin would pay nothing on this chain.
     package static func unknownCoin(of chain: ChainID) -> Self {
         .misuse(
-            "The tool knows no coin of the chain \(chain).",
-            hint: "Name the asset with --daily, --token, --contract and --decimals, or follow the example in "
+            "renclave doesn't know the native coin of the chain \(chain).",
+            hint: "Specify the asset with --daily, --token, --contract and --decimals, or follow the example in "
                 + "docs/reference/rules-cosmos.md.")
     }
 }

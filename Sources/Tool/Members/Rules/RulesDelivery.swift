@@ -32,12 +32,12 @@ package struct RulesDelivery: Sendable {
         if case .resumed = result {
             hasEndedFreeze = true
         } else {
-            freeze = "Warning: The freeze \(runs.freezes.words) continues. \(exchange.words(result))"
+            freeze = "Warning: The freeze \(runs.freezes.words) is still active. \(exchange.words(result))"
         }
     }
 
     /// The result, as a sentence.
-    package var words: String { "Version \(version) of the rules is \(freeze == nil ? "in force" : "loaded")." }
+    package var words: String { "Version \(version) of the rules is \(freeze == nil ? "active" : "loaded")." }
 
     /// The result for someone who has approved a proposal, and has not dealt with its number.
     package var briefWords: String { "The new rules are \(freeze == nil ? "active" : "loaded")." }

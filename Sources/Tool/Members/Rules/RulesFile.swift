@@ -35,8 +35,8 @@ package struct RulesFile: Sendable {
 
     /// Reads the file without parsing it.
     package static func bytes(of path: String, in session: any ToolSession) throws(CommandFailure) -> [UInt8] {
-        guard !MemberFiles.isStandardInput(path) else { throw .misuse("Name the file of the rules.") }
-        return try MemberFiles.read(path, "file of rules", in: session)
+        guard !MemberFiles.isStandardInput(path) else { throw .misuse("Specify the path of the rules file.") }
+        return try MemberFiles.read(path, "rules file", in: session)
     }
 
     /// Refuses rules that no enclave of this quorum would accept, or that could not be met.
@@ -67,8 +67,8 @@ package struct RulesFile: Sendable {
             !manifest.valid(approvals, ofRules: SHA256.digest(text)).isEmpty
         }
         guard wasApproved else { return nil }
-        return "The file's line ends (CRLF or LF), or its byte order mark, have changed since it was approved. "
-            + "Use the original, and keep git from changing it: echo '*.json -text' >>.gitattributes"
+        return "The file's line endings (CRLF or LF) or byte order mark have changed since it was approved. Use the "
+            + "original file, and stop git from changing it: echo '*.json -text' >>.gitattributes"
     }
 
     /// The approvals of grants that stand beside those of these rules.
@@ -134,7 +134,7 @@ private struct ApprovalLine {
                     resumption: body[RulesCalls.resumptionBesideApproval].map(SignedText.init))
             }
         } catch {
-            throw .failed("\(file) has a line that is not an approval.")
+            throw .failed("\(file) contains a line that is not a valid approval.")
         }
     }
 }
@@ -168,8 +168,8 @@ extension SigningRules {
     ) {
         guard !budgets.isEmpty, let set = manifest?.manifestSet, set.neededForGrant > set.threshold else { return }
         output.remark(
-            "Note: Budgets need a grant by more than half of the members, "
-                + "so \(set.neededForGrant) of them must run \(command).")
+            "Note: Budgets require a grant from more than half of the members, so \(set.neededForGrant) "
+                + "members must run \(command).")
     }
 
     /// Sentences on assets that differ from the known ones, on misleading names and recipients, on wallets that cannot

@@ -31,7 +31,9 @@ extension GatewayClient {
         if let objection = RulesActivity(of: rules.mark, runs: runs, seen: seen).objection {
             throw .failed(
                 "The gateway has version \(rules.version) of the rules, but \(objection).",
-                hint: "Members run renclave rules load. If other rules are active, do not trust this gateway.")
+                hint:
+                    "Ask a member to run renclave rules load. If different rules are active, do not trust this gateway."
+            )
         }
         return rules
     }
@@ -47,10 +49,12 @@ extension CommandFailure {
                     hint: "Run renclave status. Members must unlock the enclave, or approve and load the rules.")
             case .unapproved:
                 .failed(
-                    "The gateway's rules lack the approvals of the members in your quorum file.",
-                    hint: "After a change of members, use the new quorum file. Otherwise do not trust this gateway.")
+                    "The gateway's rules haven't been approved by the members in your quorum file.",
+                    hint: "If the members have changed, use the new quorum file. Otherwise, do not trust this gateway.")
             case .ofAnotherQuorum:
-                .failed("The gateway's rules are those of another quorum.", hint: "Is --url the right gateway?")
+                .failed(
+                    "The gateway's rules belong to a different quorum.",
+                    hint: "Check that --url points to the right gateway.")
             }
     }
 }

@@ -31,8 +31,8 @@ package struct RulesMemory: Sendable {
         folder = session.stateDirectory.map {
             RecordFolder(
                 Directory.path(of: "rules-\(Hex.encode(quorumKey))", in: $0), of: "record of rules",
-                remedy: "Restore it, or copy the same file from another member. If you move it away instead, older "
-                    + "rules may go unnoticed.")
+                remedy: "Restore it, or copy the same file from another member. If you move it aside instead, renclave "
+                    + "may not detect outdated rules.")
         }
     }
 
@@ -84,21 +84,24 @@ extension RulesMemory {
         let (highest, highestWithProposals, next) = try (highest, highestWithProposals, nextVersion())
         if let void = try freezes.voidedVersion, rules.version <= void {
             throw .failed(
-                "A member or an approver has frozen version \(void) of the rules, and all before it.",
-                hint: "Give these version \(next) or higher.")
+                "A member or approver has frozen version \(void) of the rules and all earlier versions.",
+                hint: "Set the version of these rules to \(next) or higher.")
         }
         if rules.version > highest, rules.version <= highestWithProposals, try !hasApproved(proposal: rules) {
             throw .failed(
-                "These rules have version \(rules.version), but you have approved a proposal of other rules with "
-                    + "version \(highestWithProposals). That approval cannot be taken back.",
-                hint: "Give these version \(next) or higher. renclave rules propose does that.")
+                "These rules have version \(rules.version), but you have already approved a different proposal "
+                    + "with version \(highestWithProposals). That approval can't be withdrawn.",
+                hint: "Set the version of these rules to \(next) or higher. renclave rules propose does this for you.")
         }
         if rules.version <= highest, try hash(ofVersion: highest) != rules.hash {
             throw .failed(
-                "These rules have version \(rules.version), but you have seen other rules with version \(highest).",
-                hint: "Use those, or give these a higher version."
+                """
+                These rules have version \(rules.version), but you have already seen different rules with version \
+                \(highest).
+                """,
+                hint: "Use those rules, or give these rules a higher version."
                     + (try wasInForce(highest)
-                        ? "" : " If version \(highest) was only a draft: renclave rules forget \(highest)"))
+                        ? "" : " If version \(highest) was only a draft, run: renclave rules forget \(highest)"))
         }
     }
 
@@ -107,9 +110,9 @@ extension RulesMemory {
         let highest = try highest
         guard rules.version > highest + Self.largestStep else { return }
         throw .failed(
-            "These rules have version \(rules.version), far above the \(highest) that you have seen. "
-                + "Versions cannot go back.",
-            hint: "Give them version \(highest + 1). If the jump is intended, add --allow-jump.")
+            "These rules have version \(rules.version), which is far higher than the latest version that you "
+                + "have seen (\(highest)). Version numbers can never go back down.",
+            hint: "Set the version to \(highest + 1). If the jump is intentional, add --allow-jump.")
     }
 
     /// The lowest version that an enclave may take from this user's share: their highest, unless freezes require more.
@@ -207,7 +210,7 @@ extension RulesMemory {
 
     private func requiredFolder() throws(CommandFailure) -> RecordFolder {
         guard let folder else {
-            throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")
+            throw .misuse("Can't record the rules because there is no home directory.", hint: "Set XDG_STATE_HOME.")
         }
         return folder
     }

@@ -277,6 +277,6 @@ extension CommandFailure {
             [Detail(label: "\(number + 1)", text: mistake.sentence)]
                 + mistake.details.map { Detail(label: "   \($0.label)", text: $0.text) }
         }
-        throw .refused("The rules have \(mistakes.count) mistakes.", details: details)
+        throw .refused("The rules contain \(mistakes.count) errors.", details: details)
     }
 }

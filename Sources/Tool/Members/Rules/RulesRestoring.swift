@@ -64,9 +64,9 @@ package struct RulesRestoring: Sendable {
                 return after
             }
         } catch {
-            session.reporter.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
+            session.reporter.remark("Warning: The rules weren't loaded. \((error as? CommandFailure)?.sentence ?? "")")
             session.reporter.remark(
-                "Let the other members run renclave unlock too, or approve a higher version and run: "
+                "Ask the other members to run renclave unlock too, or approve a higher version and run: "
                     + "renclave rules load FILE"
             )
             // If the record itself is the cause, the warning has named it.
@@ -92,13 +92,14 @@ package struct RulesRestoring: Sendable {
         guard let machine = try await EnclaveStanding.ask(client).machine, machine.awaitsFloor else { return }
         let answer = try await client.call(MachineCalls.resume, Array("{}".utf8))
         guard answer.status == 200 else { throw answer.refusal(from: address) }
-        if machine.hasUnlockedItself { session.reporter.remark("The server has stopped waiting for a peer.") }
+        if machine.hasUnlockedItself { session.reporter.remark("The server is no longer waiting for a peer.") }
     }
 
     private func remark(on freezes: FreezeLog) {
         session.reporter.remark("Note: Signing is frozen \(freezes.words). To resume, members run: renclave unfreeze")
         guard let voided = freezes.openVoidedVersion else { return }
-        session.reporter.remark("If rules above version \(voided) were already active, run: renclave rules load FILE")
+        session.reporter.remark(
+            "If rules newer than version \(voided) were already active, run: renclave rules load FILE")
     }
 
     /// - Returns: the freezes afterwards.
@@ -113,7 +114,7 @@ package struct RulesRestoring: Sendable {
         if let voided = freezes.openVoidedVersion, try memory.highestInForce <= voided { return freezes }
         guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {
             guard standing.rulesVersion == nil, !standing.signsEverything, !freezes.isFrozen else { return freezes }
-            session.reporter.remark("Note: The enclave signs nothing until it has rules.")
+            session.reporter.remark("Note: The enclave won't sign anything until it has rules.")
             session.reporter.suggest("To see your next step, run: renclave status")
             return freezes
         }
@@ -122,14 +123,16 @@ package struct RulesRestoring: Sendable {
         }
         // An earlier offer may be a forgotten text with the same version.
         guard var wanted = try memory.approved(version: version) ?? offered.last else {
-            throw .failed("A member has approved or seen version \(version), but its text is not at hand.")
+            throw .failed(
+                "A member has approved or seen version \(version) of the rules, but that document isn't available here."
+            )
         }
         for offer in offered { wanted.add(offer) }
         wanted = wanted.checked(under: manifest)
         guard wanted.isComplete(under: manifest) else {
             throw .failed(
-                "Version \(version) is the newest that a member has approved or seen. Of today's members, "
-                    + "\(manifest.manifestSet.threshold) must approve it; approvals at hand: \(wanted.approvals.count)."
+                "Version \(version) is the latest that a member has approved or seen. It needs approvals from "
+                    + "\(manifest.manifestSet.threshold) of the current members (\(wanted.approvals.count) so far)."
             )
         }
         let answer = try await client.call(RulesCalls.load, wanted.json)
@@ -137,7 +140,7 @@ package struct RulesRestoring: Sendable {
         let proof = await FleetProof(at: address, under: manifest, in: session)
         try proof.require(.rules(wanted.rules.mark), "Version \(version) of the rules", reporter: session.reporter)
         let after = proof.runs.map(\.status).freezes
-        session.reporter.remark("Version \(version) of the rules is \(after.isFrozen ? "loaded" : "in force").")
+        session.reporter.remark("Version \(version) of the rules is \(after.isFrozen ? "loaded" : "active").")
         try memory.rememberInForce(wanted)
         return after
     }

@@ -37,8 +37,11 @@ extension SigningRules {
         return foreign
             + unmet.map { rule in
                 .failed(
-                    "The rule \(rule.name.quoted) demands \(rule.approvals) approvals, but there are \(count) members.",
-                    hint: "People without a share count only if the rule names them in \"approvers\".")
+                    """
+                    The rule \(rule.name.quoted) requires \(rule.approvals) approvals, but there are only \(count) \
+                    members.
+                    """,
+                    hint: #"People who aren't members count only if the rule lists them in "approvers"."#)
             }
     }
 
@@ -52,15 +55,15 @@ extension SigningRules {
         for entry in approvers { all += CommandFailure.of { try entry.require(fitting: members) } }
         let people = Roster(members, adding: approvers).people
         let hint =
-            "Add that person there, or choose from \(people.map(\.name.quoted).joined(separator: ", ")). "
+            "Add that person to \"approvers\", or choose from \(people.map(\.name.quoted).joined(separator: ", ")). "
             + Self.afterChangeOfMembers
         for rule in rules {
             for name in (rule.approvalTerms.names ?? []).sorted()
             where !(people + approvers).contains(where: { $0.isNamed(name) }) {
                 all.append(
                     .failed(
-                        "The rule \(rule.name.quoted) names the approver \(name.quoted), who is neither a member nor "
-                            + "in \"approvers\" of the document.", hint: hint))
+                        "The rule \(rule.name.quoted) lists the approver \(name.quoted), who is neither a "
+                            + "member nor in the top-level \"approvers\" list.", hint: hint))
             }
         }
         return all
@@ -84,15 +87,15 @@ extension Approver {
         guard let fingerprint = members.people.first(where: { isNamed($0.0) })?.1.fingerprint else {
             guard member != nil else { return }
             throw .failed(
-                "The approver \(name.quoted) has \"member\", but no member has that name.",
-                hint: "Use the member's name. For a person without a share, remove \"member\". "
+                "The approver \(name.quoted) has a \"member\" field, but there is no member with that name.",
+                hint: #"Use the member's name. If this person isn't a member, remove "member". "#
                     + SigningRules.afterChangeOfMembers)
         }
         guard member != fingerprint else { return }
         let removal = key == nil ? "" : " and remove \"public_key\""
         throw .failed(
-            "The approver \(name.quoted) has the name of a member, but does not name that member's key.",
-            hint: "If it is that member, put \"member\":\"\(Hex.encode(fingerprint))\" into the entry\(removal). "
-                + "Otherwise choose another name.")
+            "The approver \(name.quoted) has the same name as a member, but doesn't specify that member's key.",
+            hint: "If this is the same person, add \"member\":\"\(Hex.encode(fingerprint))\" to the entry\(removal). "
+                + "Otherwise, choose a different name.")
     }
 }

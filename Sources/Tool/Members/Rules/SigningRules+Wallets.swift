@@ -36,7 +36,10 @@ extension SigningRules {
             if case .sealed(let text, _) = wallet.source { !WalletSeal.isSealed(text) } else { false }
         }
         var warnings = damaged.map {
-            "Warning: The entry \($0.name.quoted) has no sealed wallet, so the enclave will refuse these rules."
+            """
+            Warning: The entry \($0.name.quoted) doesn't contain a sealed wallet, so the enclave will reject these \
+            rules.
+            """
         }
         for (wallet, own) in importedKeys {
             for rule in rules where rule.covers(wallet) {
@@ -57,7 +60,7 @@ extension SigningRules {
     package func resolvingWallet(in request: [UInt8]) throws(CommandFailure) -> [UInt8] {
         guard var body = JSONDraft(request), let name = body.string(at: ["wallet_name"]) else { return request }
         guard let wallet = names.wallet(named: name) else {
-            throw .failed("The rules have no wallet with the name \(name.quoted).")
+            throw .failed("The rules have no wallet named \(name.quoted).")
         }
         switch wallet.source {
         case .sealed(_, let identifier):

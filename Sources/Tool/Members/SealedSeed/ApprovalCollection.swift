@@ -42,7 +42,7 @@ package struct ApprovalCollection: Sendable {
         guard let operation, let manifest else { return }
         guard let member = operation.approver(approval, in: manifest) else {
             throw .failed(
-                "\(path.quoted) does not approve this request, or is not by a member of the manifest set.",
+                "\(path.quoted) is not an approval of this request, or is not from a member of the manifest set.",
                 hint: "Remove the file, and ask the member to approve the current operation.json.")
         }
         byMember[member] = approval
@@ -52,7 +52,7 @@ package struct ApprovalCollection: Sendable {
     package mutating func sign(with pair: MemberKey) throws(CommandFailure) {
         guard let operation, let manifest else { return }
         guard let member = manifest.manifestSet.keys.firstIndex(of: pair.publicKey) else {
-            throw .failed("A key of --member-key does not belong to a member of the manifest set.")
+            throw .failed("A key passed with --member-key doesn't belong to any member of the manifest set.")
         }
         byMember[member] = try operation.approve(as: manifest.manifestSet.set.members[member].alias, with: pair)
     }

@@ -21,7 +21,8 @@ package struct GeneratedSeed: Sendable {
     package let hint: String?
 
     /// What everyone must know who sees the words.
-    package static let warning = "Anyone with these words can take the money. Write them down, then clear the screen."
+    package static let warning =
+        "Anyone with these words can spend this wallet's funds. Write them down, then clear the screen."
 
     package init(_ body: JSONBody) throws(RequestError) {
         let keys = GenerateSeed.answer

@@ -29,7 +29,8 @@ package struct OfferedOperation: Equatable, Sendable {
             let node = try answer.required("operation")
             operation = try WalletOperation(node)
             guard try node.object().required("kind").string() == operation.kind else {
-                throw RequestError(.outOfRange, message: "This version of renclave does not know its kind.")
+                throw RequestError(
+                    .outOfRange, message: "This version of renclave doesn't support this kind of operation.")
             }
             quorumKey = try node.object().required("quorum_key_fingerprint").hex(count: 32)
             needed = UInt32(try answer.required("approvals_needed").number(in: 0...Limits.members))
@@ -37,8 +38,8 @@ package struct OfferedOperation: Equatable, Sendable {
         } catch {
             throw .failed(
                 "This is not an operation to approve: \((error as? RequestError)?.message ?? "It is not JSON.")",
-                hint: "Use the file that renclave seed derive made, or the gateway's complete answer with "
-                    + "approval_required.")
+                hint: "Use the file that renclave seed derive created, or the gateway's complete "
+                    + "approval_required response.")
         }
     }
 
@@ -94,8 +95,8 @@ extension Moment {
         let left = milliseconds - now.milliseconds
         guard left > 0 else {
             throw .failed(
-                "The time for approvals was over at \(text).",
-                hint: "The person who asked for it must request it again.")
+                "The deadline for approvals passed at \(text).",
+                hint: "Ask the requester to submit the request again.")
         }
         guard left <= Limits.longestApprovalMilliseconds + Limits.clockSkewMilliseconds else {
             throw .failed("The approvals would be valid for more than 7 days, which no enclave accepts.")

@@ -54,8 +54,8 @@ package struct OperationFolder: Sendable {
         guard MemberFiles.exists(operationPath) else { return nil }
         guard MemberFiles.isPrivate(path) else {
             throw .failed(
-                "Other users may have access to the folder \(path.quoted), and to the phrase.",
-                hint: "Remove it, and run the command in a directory of your own.")
+                "Other users may be able to access the directory \(path.quoted), and therefore the phrase.",
+                hint: "Remove it, and run the command in a directory that only you can access.")
         }
         return Content(
             recipient: try KeyFile.readSeed(keyPath, passphraseFile: nil, in: session),

@@ -17,7 +17,8 @@ package struct SealedAnswer: Sendable {
     /// Reads the answer.
     package init(_ bytes: [UInt8]) throws(CommandFailure) {
         if let refusal = GatewayRefusal(GatewayAnswer(status: 0, requestIdentifier: nil, body: bytes)) {
-            throw .refused("This is a refusal, not an answer: \(refusal.error)", details: refusal.details)
+            throw .refused(
+                "This response is an error, not an encrypted phrase: \(refusal.error)", details: refusal.details)
         }
         do throws(RequestError) {
             let body = try JSONBody(answer: bytes, GenerateSeed.call)
@@ -29,8 +30,8 @@ package struct SealedAnswer: Sendable {
             proof = try body[SealedSeed.answer.proof]
         } catch {
             throw .failed(
-                "This is not an encrypted answer: \(error.message)",
-                hint: "Use the complete answer of POST /generate-seed to a request with \"recipient\".")
+                "This is not an encrypted response: \(error.message)",
+                hint: #"Use the complete response from a POST /generate-seed request that includes "recipient"."#)
         }
     }
 
@@ -42,18 +43,22 @@ package struct SealedAnswer: Sendable {
     package func check(request: [UInt8], liveKey: QuorumPublicKey) throws(CommandFailure) {
         guard let proof else {
             throw .failed(
-                "The answer has no proof, so the gateway may have made up the phrase. Do not use it.",
-                hint: "Only a development enclave without a manifest answers without a proof.")
+                "The response has no proof, so the gateway may have made up the phrase. Do not use it.",
+                hint: "Only a development enclave without a manifest responds without a proof.")
         }
         do {
             let digest = SHA256.digest(request)
             try liveKey.verify(proof, of: AnswerProof.message(requestDigest: digest, envelope: envelope))
         } catch {
             throw .failed(
-                "The proof is not by the attested enclave for this request. Do not use the phrase: it may be anyone's.",
+                """
+                The proof wasn't signed by the attested enclave for this request. Do not use the phrase: someone \
+                else may know it.
+                """,
                 hint:
-                    "The request must be byte for byte as it was sent. If the enclave has restarted, or if the address "
-                    + "leads to several enclaves, use a document of the enclave that answered, or ask again.")
+                    "The request must match what was sent, byte for byte. If the enclave has restarted, or the "
+                    + "address serves several enclaves, use an attestation document from the enclave that "
+                    + "responded, or send the request again.")
         }
     }
 
@@ -62,8 +67,9 @@ package struct SealedAnswer: Sendable {
     /// - Returns: the JSON that the call answers in the clear.
     package func open(with recipient: MemberKey) throws(CommandFailure) -> [UInt8] {
         let text = try recipient.open(envelope) { error in
-            guard error == .cannotDecrypt else { return .failed("The answer cannot be decrypted: \(error.words).") }
-            return .failed("The answer is encrypted to a different key.", hint: "Use the secret half of \"recipient\".")
+            guard error == .cannotDecrypt else { return .failed("The response cannot be decrypted: \(error.words).") }
+            return .failed(
+                "The response is encrypted to a different key.", hint: #"Use the secret key that matches "recipient"."#)
         }
         return text.withBytes { text in text.indices.map { text[$0] } }
     }
@@ -85,7 +91,9 @@ package struct OpenedSeed: Sendable {
             seed = try GeneratedSeed(JSONBody(answer: text, GenerateSeed.call))
             json = try JSONValue.oneLine(text)
         } catch {
-            throw .failed("The decrypted answer has an unexpected form.", hint: "Is this version of renclave too old?")
+            throw .failed(
+                "The decrypted response has an unexpected format.",
+                hint: "This version of renclave may be too old. Install the release that the enclave is running.")
         }
     }
 }

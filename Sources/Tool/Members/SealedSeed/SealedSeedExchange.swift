@@ -61,8 +61,8 @@ package struct SealedSeedExchange: Sendable {
         if answer.status == 403, let operation = try? OfferedOperation(answer.body) {
             guard matches(operation) else {
                 throw CommandFailure.failed(
-                    "The gateway asks members to approve something that you did not request. Nothing was saved.",
-                    hint: "Is --manifest the manifest of this enclave? If it is, do not trust this gateway.")
+                    "The gateway is asking members to approve something that you didn't request. Nothing was saved.",
+                    hint: "Check that --manifest is this enclave's manifest. If it is, do not trust this gateway.")
             }
             return .wanted(operation)
         }

@@ -116,7 +116,7 @@ extension WrittenPhrase {
         }
         guard alternates, numbers.count == words.count, numbers.sorted() == Array(1...words.count) else {
             throw .failed(
-                "The numbers between the words do not show the order of the words.",
+                "Can't determine the order of the words from their numbering.",
                 hint: "Number all words, starting from 1, or remove the numbers.")
         }
         return zip(numbers, words).sorted { $0.0 < $1.0 }.map(\.1)
@@ -179,12 +179,12 @@ extension WrittenPhrase {
         from file: String?, in session: any ToolSession, isWhole: (borrowing Span<UInt8>) -> Bool
     ) throws(CommandFailure) -> SecretBytes {
         guard file != nil || session.input.isTerminal else {
-            throw .misuse("Name the file that holds the phrase, or - for standard input.")
+            throw .misuse("Specify the file that contains the phrase, or - for standard input.")
         }
         do {
             let origin = file.map { SecretOrigin($0) } ?? .terminal
             return try origin.read(
-                prompt: "Seed phrase (not shown; if it has several lines, end with an empty one): ",
+                prompt: "Seed phrase (not shown; if it spans several lines, finish with an empty line): ",
                 isWhole: isWhole, in: session)
         } catch {
             throw error.failure(of: "The phrase")

@@ -31,11 +31,11 @@ package struct GivenShares: ~Copyable {
         guard !isSealed else {
             throw .failed(
                 "The share in file \(place) is still encrypted.",
-                hint: "Its member can decrypt it: renclave share decrypt")
+                hint: "The member who owns it can decrypt it with: renclave share decrypt")
         }
         guard let share = try contents.withBytes({ (bytes) throws(CommandFailure) in try PlainShare.read(bytes) })
         else {
-            throw .failed("File \(place) does not hold a share of 33 bytes (raw, in hexadecimal or as a JSON array).")
+            throw .failed("File \(place) doesn't contain a 33-byte share (raw, in hexadecimal or as a JSON array).")
         }
         return share
     }
@@ -60,7 +60,7 @@ package struct GivenShares: ~Copyable {
         for (index, identifier) in identifiers.enumerated() {
             guard identifier != 0 else { throw .failed("The share in file \(index + 1) is invalid: its number is 0.") }
             if let first = identifiers.firstIndex(of: identifier), first < index {
-                throw .failed("Files \(first + 1) and \(index + 1) both hold share number \(identifier).")
+                throw .failed("Files \(first + 1) and \(index + 1) both contain share number \(identifier).")
             }
         }
     }
@@ -80,11 +80,12 @@ package struct GivenShares: ~Copyable {
             let hash = shares.withShare(at: index) { SHA512.digest($0) }
             guard hash == record.shares[place].shareHash else {
                 let alias = record.shares[place].member.alias.quoted
-                throw .failed("The share in file \(index + 1) is not the one that \(alias) got in this genesis.")
+                throw .failed("The share in file \(index + 1) is not the one that \(alias) received in this genesis.")
             }
         }
         guard shares.count >= record.shareSet.threshold else {
-            throw .failed("\(shares.count) shares are not enough. The key needs \(record.shareSet.threshold).")
+            throw .failed(
+                "Not enough shares: the key requires \(record.shareSet.threshold), but you provided \(shares.count).")
         }
     }
 

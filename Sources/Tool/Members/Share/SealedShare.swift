@@ -47,8 +47,8 @@ package struct SealedShare: Sendable {
             switch error {
             case .cannotDecrypt:
                 .failed(
-                    "The share is encrypted for another key, or was changed.",
-                    hint: "The fingerprint of your key is \(Hex.encode(key.publicKey.fingerprint)).")
+                    "The share is encrypted for a different key, or has been modified.",
+                    hint: "Your key's fingerprint is \(Hex.encode(key.publicKey.fingerprint)).")
             case .badEnvelopePoint: .failed("The share is damaged: the sender's key in it is invalid.")
             default: error.failure(writing: "share")
             }
@@ -64,7 +64,8 @@ package struct SealedShare: Sendable {
             return .failed("The share does not match the genesis: its hash differs.")
         }
         guard share[0] == expectation.identifier else {
-            return .failed("This is share number \(share[0]), but the member's is number \(expectation.identifier).")
+            return .failed(
+                "This is share number \(share[0]), but this member's share is number \(expectation.identifier).")
         }
         return nil
     }
@@ -84,7 +85,10 @@ extension GenesisRecord {
         }
         guard place == keyPlace else {
             throw .failed(
-                "\(alias.quoted) has another key in the share set: \(Hex.encode(shareSet.keys[place].fingerprint)).",
+                """
+                \(alias.quoted) has a different key in the share set: \
+                \(Hex.encode(shareSet.keys[place].fingerprint)).
+                """,
                 hint: keyPlace.map { "The key \(fingerprint) belongs to \(shareSet.set.members[$0].alias.quoted)." }
                     ?? "No member has the key \(fingerprint)."
             )

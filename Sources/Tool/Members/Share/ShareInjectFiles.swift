@@ -37,7 +37,7 @@ package struct ShareInjectFiles: Sendable {
             let isPlain = found.contains { if case .plain = $0.content { true } else { false } }
             guard !isPlain || bytes.count <= SecretOrigin.limit else {
                 throw .failed(
-                    "File \(index + 1) has decrypted shares and is longer than \(SecretOrigin.limit) bytes.")
+                    "File \(index + 1) contains decrypted shares and exceeds the limit of \(SecretOrigin.limit) bytes.")
             }
             if isPlain { MemberFiles.warnIfOpenToOthers(name, "share", in: session) }
             arePlain = arePlain || isPlain
@@ -54,8 +54,8 @@ package struct ShareInjectFiles: Sendable {
         _ alias: String,
         in session: any ToolSession
     ) throws(CommandFailure) -> OfferedShare {
-        let whose = "sealed share of \(alias.quoted)"
-        guard MemberFiles.exists(name) else { throw .failed("The file of the \(whose) does not exist.") }
+        let whose = "sealed share from \(alias.quoted)"
+        guard MemberFiles.exists(name) else { throw .failed("The file containing the \(whose) doesn't exist.") }
         let envelope = try MemberFiles.read(name, "sealed share", in: session)
         guard envelope.count == SealedShare.byteCount, Envelope.looksLikeEnvelope(envelope.span) else {
             throw .failed("The \(whose) is not an envelope of \(SealedShare.byteCount) bytes.")
@@ -63,13 +63,13 @@ package struct ShareInjectFiles: Sendable {
         let approvalName = "\(name).approval"
         guard MemberFiles.exists(approvalName) else {
             throw .failed(
-                "The approval of the \(whose) is missing: \(approvalName).",
+                "The approval for the \(whose) is missing: \(approvalName).",
                 hint: "renclave share seal --output FILE writes both files."
             )
         }
         let bytes = try MemberFiles.read(approvalName, "approval", in: session)
         guard let signature = try? ApprovalOfShare(bytes).bytes
-        else { throw .failed("The approval of the \(whose) has no signature of 64 bytes.") }
+        else { throw .failed("The approval for the \(whose) doesn't contain a 64-byte signature.") }
         return OfferedShare(memberAlias: alias, .sealed(envelope, approval: signature))
     }
 
@@ -90,7 +90,7 @@ package struct ShareInjectFiles: Sendable {
 
     private static func noShare(_ place: Int, _ sentence: String) -> CommandFailure {
         .failed(
-            "File \(place) has no valid share. \(sentence)",
+            "File \(place) doesn't contain a valid share. \(sentence)",
             hint: #"Use the output of share seal: {"member_alias":"…","sealed_share":[…],"approval":{"signature":[…]}}"#
         )
     }

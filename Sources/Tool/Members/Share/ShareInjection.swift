@@ -51,7 +51,7 @@ package struct ShareInjection: Sendable {
         let keys = InjectShares.answer
         quorumKey = try body[keys.quorumKey].flatMap { try? QuorumPublicKey($0) }
         guard try body[keys.isWhole] == (quorumKey != nil) else {
-            throw .outOfRange(keys.isWhole.name, expected: "true beside a key")
+            throw .outOfRange(keys.isWhole.name, expected: "true when a key is present")
         }
         verdicts = try Self.verdicts(in: body[keys.shares])
         state = try body[keys.state.reading(Text())]

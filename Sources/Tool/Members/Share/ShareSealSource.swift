@@ -73,10 +73,10 @@ package struct ShareSealSource: Sendable {
     ) throws(CommandFailure) {
         let identifier = share.withBytes { Int($0[0]) }
         guard let place = manifest.shareSet.index(ofAlias: alias) else {
-            throw .failed("There is no \(alias.quoted) in the share set of this manifest.")
+            throw .failed("This manifest's share set has no member named \(alias.quoted).")
         }
         guard identifier == place + 1 else {
-            throw .failed("This is share number \(identifier), but the member's is number \(place + 1).")
+            throw .failed("This is share number \(identifier), but this member's share is number \(place + 1).")
         }
         let member = QuorumMember(alias: alias, publicKey: pair.publicKey.bytes)
         guard let hash = answer?.shareHash(of: member) else {

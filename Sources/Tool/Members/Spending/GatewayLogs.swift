@@ -44,8 +44,8 @@ package struct GatewayLogs {
 
         /// Says how far a copy reaches.
         package static func sentence(of peer: String, endingAt time: Int64) -> String {
-            "A log of \(peer) exists only as a copy, which ends at \(Moment(milliseconds: time).text). "
-                + "The last entries of that log may be missing."
+            "An audit log from \(peer) is only available as a copy, which ends at "
+                + "\(Moment(milliseconds: time).text). Its most recent entries may be missing."
         }
     }
 
@@ -74,7 +74,7 @@ package struct GatewayLogs {
                 body throws(RequestError) in try body[AuditCalls.logs]
             }
         let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
-        guard answer.status != 404 else { throw CommandFailure.failed("The gateway is too old to serve them.") }
+        guard answer.status != 404 else { throw CommandFailure.failed("The gateway is too old to serve audit logs.") }
         let (logs, isByName) = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
             (try body[AuditCalls.logs], try body[AuditCalls.namedPeers])
         }
@@ -85,7 +85,7 @@ package struct GatewayLogs {
                 missing.append(
                     MissingLog(sentence: "The peer \(instance(peer)) did not send its log.", silentPeer: peer))
             } else if files.isEmpty {
-                missing.append(MissingLog(sentence: "The instance \(instance(peer)) keeps no audit log."))
+                missing.append(MissingLog(sentence: "The instance \(instance(peer)) doesn't keep an audit log."))
             }
             parts += files
         }

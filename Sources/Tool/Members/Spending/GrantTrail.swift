@@ -70,8 +70,10 @@ struct GrantTrail {
     func gaps(after grant: LastGrant.Identity) -> [String] {
         let missingRecipients = given.keys.filter { !knownRuns.contains($0) }.sorted()
         let withoutSender = receipts.filter { $0.value > given[$0.key, default: 0] }.keys.sorted()
-        var gaps = missingRecipients.map { "The grant was handed to the run \($0.quoted), whose log is missing." }
-        gaps += withoutSender.map { "The run \($0.quoted) received the grant from a run whose log is missing." }
+        var gaps = missingRecipients.map {
+            "The grant was handed over to the run \($0.quoted), whose audit log is missing."
+        }
+        gaps += withoutSender.map { "The run \($0.quoted) received the grant from a run whose audit log is missing." }
         if let gap = missingHolder(of: grant) { gaps.append(gap) }
         return gaps
     }
@@ -84,10 +86,16 @@ struct GrantTrail {
             return nil
         case .known(let identifier, let start, _) where start >= since:
             guard !takenGrants.contains(Self.name(of: identifier)) else { return nil }
-            return "No log shows which run took the last grant. Either none did, or its instance has left the DNS."
+            return """
+                No audit log shows which run accepted the last grant. Either none did, or its instance is no longer \
+                listed in DNS.
+                """
         case .known, .unknown:
             guard !hasSeenHolder else { return nil }
-            return "No log shows which run held the grant. Either it paid nothing, or its instance has left the DNS."
+            return """
+                No audit log shows which run held the grant. Either that run made no payments, or its instance is no \
+                longer listed in DNS.
+                """
         }
     }
 

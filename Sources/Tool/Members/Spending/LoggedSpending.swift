@@ -96,21 +96,21 @@ package struct LoggedFigures: Sendable {
     /// An instance with a new disk looks like a new instance. So a log must begin before the window, or before any
     /// budget could be spent.
     func doubt(about instance: String, withSources names: [String]) -> String? {
-        let advice = "If that instance had an earlier log, its payments count only as far as a copy has them."
+        let advice = "If that instance had an earlier log, those payments are counted only if they appear in a copy."
         guard let first = names.compactMap({ sources[$0]?.first }).min() else {
-            return "The log at \(instance) has no verified entry. \(advice)"
+            return "The audit log at \(instance) has no verified entries. \(advice)"
         }
         if first < since { return nil }
         let isFleetNew = sources.values.allSatisfy { $0.first >= since }
         if isFleetNew, let firstGrantAt, first <= firstGrantAt { return nil }
-        return "The log at \(instance) begins only at \(Moment(milliseconds: first).text). \(advice)"
+        return "The audit log at \(instance) only goes back to \(Moment(milliseconds: first).text). \(advice)"
     }
 
     /// Why a member must accept these figures explicitly; nil if no copy is cut or left out.
     package var doubtOfCopies: String? { (cutCopies + unusableCopies).first }
 
     /// Why these figures cannot be used; nil if they can.
-    package var obstacle: String? { flaws.first ?? (sources.isEmpty ? "No audit log with entries is at hand." : nil) }
+    package var obstacle: String? { flaws.first ?? (sources.isEmpty ? "No audit log with entries is available." : nil) }
 
     /// What a command that asks no question may do with these figures.
     package enum Verdict: Equatable, Sendable {
@@ -149,14 +149,15 @@ extension GrantTerms.Loss {
     /// What counts as spent, for a member.
     package var words: String {
         switch self {
-        case .none: return "nothing, unless another member names more"
+        case .none: return "nothing, unless another member reports more"
         case .endedAt(let end):
-            return "every budget in full, at \(Moment(milliseconds: end).text), when the last grant ended"
-        case .everything: return "every budget in full, from now on for one window"
+            return
+                "the full amount of every budget, as of \(Moment(milliseconds: end).text), when the last grant expired"
+        case .everything: return "the full amount of every budget, for one window starting now"
         case .logged(let charges):
             let sums = Dictionary(charges.map { ($0.charge.budget, $0.charge.amount) }, uniquingKeysWith: +)
-            let parts = sums.map { "\($0.text($1)) of \($0.name.quoted)" }.sorted()
-            return "as the audit log says: " + (parts.isEmpty ? "nothing" : parts.joined(separator: ", "))
+            let parts = sums.map { "\($0.text($1)) from \($0.name.quoted)" }.sorted()
+            return "according to the audit log: " + (parts.isEmpty ? "nothing" : parts.joined(separator: ", "))
         }
     }
 }

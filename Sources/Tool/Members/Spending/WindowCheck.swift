@@ -99,7 +99,9 @@ struct WindowCheck {
         if let open = stretches.last, open.source == source, entry.follows(open.last.receipt) {
             stretches[stretches.count - 1].last = entry
         } else {
-            guard stretches.count < Self.mostStretches else { throw .failed("The entries of \(source) form no chain.") }
+            guard stretches.count < Self.mostStretches else {
+                throw .failed("The entries in \(source) don't form a continuous chain.")
+            }
             stretches.append(Stretch(source: source, first: entry, last: entry))
         }
         if entry.event.kind == .grant { firstGrantAt = min(firstGrantAt ?? .max, entry.event.time) }
@@ -115,7 +117,9 @@ struct WindowCheck {
     var figures: LoggedFigures {
         var figures = LoggedFigures(since: since, charges: spending.charges)
         figures.firstGrantAt = firstGrantAt
-        figures.flaws = damaged.sorted().map { "A line of \($0) was changed, is cut off, or is not an entry." }
+        figures.flaws = damaged.sorted().map {
+            "A line in \($0) has been modified, is truncated, or is not an audit log entry."
+        }
         for stretch in stretches {
             let (first, last) = (stretch.first.event.time, stretch.last.event.time)
             if let flaw = flawOfSignature(stretch) ?? gap(before: stretch) {
@@ -132,7 +136,7 @@ struct WindowCheck {
     func signsOfMissingLogs(after grant: LastGrant) -> [String] {
         let gaps = trail.gaps(after: grant.identity)
         guard !spending.includes(grant.counted) else { return gaps }
-        return gaps + ["These logs lack payments that you counted when you last approved a grant."]
+        return gaps + ["These audit logs are missing payments that you counted when you last approved a grant."]
     }
 
     /// The last entries of these copies that no verified entry follows, and that no log itself has.
@@ -161,12 +165,14 @@ struct WindowCheck {
     }
 
     private func flawOfSignature(_ stretch: Stretch) -> String? {
-        let (receipt, place) = (stretch.last.receipt, "The entry \(stretch.last.receipt.name) of \(stretch.source)")
-        guard stretch.last.hasSignature else { return "\(place) is covered by no signature: its batch is not whole." }
-        guard let key = keys[receipt.run] else {
-            return "\(place) is not from an enclave of this quorum, or the start of its run is missing."
+        let (receipt, place) = (stretch.last.receipt, "Entry \(stretch.last.receipt.name) in \(stretch.source)")
+        guard stretch.last.hasSignature else {
+            return "\(place) isn't covered by a signature because its batch is incomplete."
         }
-        return receipt.isSigned(by: key) ? nil : "\(place), or one before it, was changed."
+        guard let key = keys[receipt.run] else {
+            return "\(place) is not from one of this quorum's enclaves, or the start of its run is missing."
+        }
+        return receipt.isSigned(by: key) ? nil : "\(place), or an earlier entry, has been modified."
     }
 
     private func gap(before stretch: Stretch) -> String? {
@@ -180,6 +186,6 @@ struct WindowCheck {
                 && first.receipt.number <= other.last.receipt.number
         }
         guard !continuesAnother else { return nil }
-        return "Entries are missing in \(stretch.source) before \(Moment(milliseconds: first.event.time).text)."
+        return "Entries before \(Moment(milliseconds: first.event.time).text) are missing from \(stretch.source)."
     }
 }

@@ -77,8 +77,8 @@ package struct WindowReader {
         do {
             try await GatewayClient.withClients(of: [address], in: session) { try await fetch(with: $0[0]) }
         } catch {
-            let cause = (error as? CommandFailure)?.sentence ?? "Its response is invalid."
-            missing.append(.init(sentence: "The logs behind \(address.text) cannot be fetched. \(cause)"))
+            let cause = (error as? CommandFailure)?.sentence ?? "The gateway's response is invalid."
+            missing.append(.init(sentence: "Couldn't fetch the audit logs from \(address.text). \(cause)"))
         }
     }
 
@@ -111,10 +111,10 @@ package struct WindowReader {
             for part in copy.parts { try await read(part, from: &logs) }
             flaw = check.figures.flaws.first { !known.contains($0) }
         } catch {
-            flaw = (error as? CommandFailure)?.sentence ?? "Its response is invalid."
+            flaw = (error as? CommandFailure)?.sentence ?? "The gateway's response is invalid."
         }
         guard let flaw else { return copies[copy.copyOf, default: []].formUnion(copy.parts.map(\.source)) }
         check = before
-        unusableCopies.append("A copy of the log of \(copy.peer) is left out. \(flaw)")
+        unusableCopies.append("Skipped a copy of the audit log from \(copy.peer). \(flaw)")
     }
 }

@@ -18,7 +18,8 @@ package struct TokenKey: Sendable {
         self.session = session
         let found = try withLogin { (token) throws(CommandFailure) in try token.publicKey(file.ids) }
         guard found == file.publicKey else {
-            throw .failed("The keys \(file.ids) on the token \(file.token) were replaced. They are not your key.")
+            throw .failed(
+                "The keys \(file.ids) on the token \(file.token) have been replaced, and no longer match your key.")
         }
     }
 
@@ -28,7 +29,7 @@ package struct TokenKey: Sendable {
             try token.sign(digest: SHA256.digest(message), with: file.ids.signing)
         }
         guard (try? file.publicKey.verify(signature, of: message)) != nil else {
-            throw .failed("The token \(file.token) made a signature that does not fit your public key.")
+            throw .failed("The token \(file.token) produced a signature that doesn't match your public key.")
         }
         return signature
     }
@@ -84,10 +85,12 @@ extension TokenKey {
         let key = try TokenKey(file, in: session)
         let probe = Array("renclave/token-test/v1".utf8)
         _ = try key.sign(probe)
-        let envelope = try CommandFailure.making("test of the token") { () throws(QuorumError) in
+        let envelope = try CommandFailure.making("token test message") { () throws(QuorumError) in
             try Envelope.seal(probe.span, to: file.publicKey, entropy: EntropySource(), memory: .guarded)
         }
-        _ = try key.open(envelope) { _ in .failed("The token \(name) does not decrypt what is encrypted to its key.") }
+        _ = try key.open(envelope) { _ in
+            .failed("The token \(name) couldn't decrypt a test message that was encrypted to its key.")
+        }
         return file
     }
 
@@ -105,13 +108,13 @@ extension TokenKey {
     private static func choose(_ choice: String?, among names: [TokenName]) throws(CommandFailure) -> TokenName {
         guard !names.isEmpty else {
             throw .failed(
-                "The token is missing: the module finds none.", hint: "Plug it in, and run the command again.")
+                "The PKCS#11 module didn't find a hardware token.", hint: "Plug it in, and run the command again.")
         }
         let fitting = names.filter { choice == nil || $0.label == choice || $0.serial == choice }
         guard let name = fitting.first, fitting.count == 1 else {
             throw .failed(
                 fitting.isEmpty ? "No token has this label or serial number." : "Several tokens are plugged in.",
-                hint: "Name one with --pkcs11-token: \(names.map(\.description).joined(separator: ", ")).")
+                hint: "Select one with --pkcs11-token: \(names.map(\.description).joined(separator: ", ")).")
         }
         return name
     }

@@ -25,8 +25,11 @@ extension TokenKeyFile {
         let own = (try? MemberKeyring(in: session))?.keysOnTokens(in: session) ?? []
         if own.contains(where: { $0.file.module == module }) { return }
         throw .failed(
-            "This key is on a token, and its file asks to load \(module.quoted), which you have not chosen.",
-            hint: "If you have installed that module yourself, put its path into \(Self.variable).")
+            """
+            This key is on a hardware token, and its key file specifies the module \(module.quoted), which you \
+            haven't chosen to load.
+            """,
+            hint: "If you installed that module yourself, set \(Self.variable) to its path.")
     }
 
     /// Whether both name a place on a token that is the same.

@@ -57,7 +57,7 @@ package struct TokenKeyFile: Equatable, Sendable {
         do {
             return try decode(bytes)
         } catch {
-            throw .failed("The file of the key on a token cannot be read. \(error.sentence)")
+            throw .failed("Can't read the key file for the hardware token. \(error.sentence)")
         }
     }
 
@@ -75,7 +75,7 @@ package struct TokenKeyFile: Equatable, Sendable {
         guard isModulePath(module) else { throw .failed("The field \"module\" must be an absolute path.") }
         let (signing, encryption) = (try json.requiredText("signing_id"), try json.requiredText("encryption_id"))
         guard let ids = TokenKeyIDs(hexSigning: signing, hexEncryption: encryption) else {
-            throw .failed("Its IDs must be two different hexadecimal texts.")
+            throw .failed("The key IDs must be two different hexadecimal strings.")
         }
         guard let keyBytes = Hex.decode(try json.requiredText("public_key")), let key = try? QuorumPublicKey(keyBytes)
         else { throw .failed("The field \"public_key\" is not a public key.") }

@@ -29,7 +29,10 @@ import Session
         if let reason = unsafe renclave_pkcs11_load(&handle, path) {
             throw .failed(
                 "The PKCS#11 module \(path.quoted) cannot be loaded: \((unsafe String(cString: reason)).quoted).",
-                hint: "Install it where the tool runs. The tool's container has no modules, and reaches no token.")
+                hint: """
+                    Install the module on the machine where you run renclave. The renclave container has no modules \
+                    and can't access tokens.
+                    """)
         }
         try Self.check(unsafe renclave_pkcs11_initialize(handle))
     }
@@ -54,7 +57,7 @@ import Session
     /// The slot of a token that is plugged in and not locked.
     func slot(of name: TokenName) throws(CommandFailure) -> Slot {
         guard let slot = try slots().first(where: { $0.name == name }) else {
-            throw .failed("The token \(name) is missing.", hint: "Plug it in, and run the command again.")
+            throw .failed("The token \(name) was not found.", hint: "Plug it in, and run the command again.")
         }
         guard !slot.isLocked else { throw .lockedToken(name) }
         return slot
@@ -69,15 +72,15 @@ import Session
     private static func check(_ result: UInt) throws(CommandFailure) {
         guard result != 0 else { return }
         throw .failed(
-            "The PKCS#11 module cannot look for tokens (error 0x\(String(result, radix: 16))).",
-            hint: "Check the module's configuration. A smart card or a YubiKey also needs the service pcscd.")
+            "The PKCS#11 module couldn't list tokens (error 0x\(String(result, radix: 16))).",
+            hint: "Check the module's configuration. Smart cards and YubiKeys also need the pcscd service.")
     }
 }
 
 extension CommandFailure {
     static func lockedToken(_ name: TokenName) -> Self {
         .failed(
-            "The token \(name) is locked after too many wrong PINs.",
-            hint: "Unblock it with its PUK and its maker's tool. Do not reset it: that destroys your key.")
+            "The token \(name) is locked after too many incorrect PIN attempts.",
+            hint: "Unblock it with its PUK, using the manufacturer's tool. Do not reset it: that destroys your key.")
     }
 }

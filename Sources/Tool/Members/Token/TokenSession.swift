@@ -36,7 +36,7 @@ struct TokenSession {
             guard try traits(of: self.key(id, isPrivate: true)).is_confined else {
                 throw .failed(
                     "The key \(Hex.encode(id)) can be copied from the token \(name).",
-                    hint: "Use a key that is sensitive and not extractable.")
+                    hint: "Use a key that is marked as sensitive and not extractable.")
             }
         }
         return key
@@ -46,14 +46,14 @@ struct TokenSession {
     func generate(_ ids: TokenKeyIDs, label: String) throws(CommandFailure) {
         for id in [ids.signing, ids.encryption] {
             guard try find(id, isPrivate: true).isEmpty, try find(id, isPrivate: false).isEmpty else {
-                throw .failed("The token \(name) already has a key \(Hex.encode(id)). Nothing was changed.")
+                throw .failed("The token \(name) already has a key with the ID \(Hex.encode(id)). Nothing was changed.")
             }
         }
         for (id, signs) in [(ids.signing, true), (ids.encryption, false)] {
             try check(
                 unsafe renclave_pkcs11_generate(module.handle, signs, id, id.count, label), "create a key",
-                hint: "Create two P-256 keys in empty slots, with its maker's tool. "
-                    + "Then add --signing-id and --encryption-id.")
+                hint: "Use the manufacturer's tool to create two P-256 keys in empty slots. Then add --signing-id "
+                    + "and --encryption-id.")
         }
     }
 
@@ -79,7 +79,7 @@ struct TokenSession {
         try check(result, "decrypt", hint: Self.touch)
     }
 
-    private static let touch = "If it blinks, touch it. Run the command again."
+    private static let touch = "Run the command again, and touch the token if it blinks."
 
     private func login(forSignature: Bool) throws(CommandFailure) {
         try pin.present { (text) throws(CommandFailure) in
@@ -96,14 +96,14 @@ struct TokenSession {
         let head = [0x04, UInt8(P256.pointBytes)]
         var bytes = [UInt8](repeating: 0, count: head.count + P256.pointBytes)
         var count = UInt(bytes.count)
-        try check(unsafe renclave_pkcs11_point(module.handle, key, &bytes, &count), "show a public key")
+        try check(unsafe renclave_pkcs11_point(module.handle, key, &bytes, &count), "return a public key")
         if count == bytes.count, bytes.starts(with: head) { return Array(bytes.dropFirst(head.count)) }
         return count == P256.pointBytes ? Array(bytes.prefix(P256.pointBytes)) : []
     }
 
     private func traits(of key: UInt) throws(CommandFailure) -> renclave_pkcs11_traits {
         var traits = renclave_pkcs11_traits()
-        try check(unsafe renclave_pkcs11_inspect(module.handle, key, &traits), "describe a key")
+        try check(unsafe renclave_pkcs11_inspect(module.handle, key, &traits), "read a key's attributes")
         return traits
     }
 
@@ -129,12 +129,13 @@ struct TokenSession {
         case renclave_pkcs11_done: return
         case renclave_pkcs11_wrong_pin:
             throw .failed(
-                "The PIN of the token \(name) is wrong.", hint: "It was tried once. A few wrong PINs lock a token.")
+                "Incorrect PIN for the token \(name).",
+                hint: "This used one attempt. The token locks after a few incorrect attempts.")
         case renclave_pkcs11_locked: throw .lockedToken(name)
         case renclave_pkcs11_removed:
-            throw .failed("The token \(name) was pulled out.", hint: "Plug it in, and run the command again.")
+            throw .failed("The token \(name) was unplugged.", hint: "Plug it in, and run the command again.")
         default:
-            throw .failed("The token \(name) cannot \(action) (error 0x\(String(result, radix: 16))).", hint: hint)
+            throw .failed("The token \(name) failed to \(action) (error 0x\(String(result, radix: 16))).", hint: hint)
         }
     }
 }

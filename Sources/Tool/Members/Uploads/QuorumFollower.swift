@@ -56,7 +56,7 @@ package final class QuorumFollower<Choices: AttestationChoices & Sendable>: Mani
             known.withLock { $0 = later }
             // On Nitro, the next start would compare the saved manifest with the measurements of this tool's release.
             if let path, manifest.level != .nitro { _ = try? saved.save(to: path, in: session) }
-            session.reporter.remark("Note: Now following a change that the members have approved.")
+            session.reporter.remark("Note: Switched to the updated quorum file, which the members have approved.")
             if let warning = later.warning(ifOvertaken: present) { session.reporter.remark(warning) }
         }
     }

@@ -92,8 +92,8 @@ extension GatewayClient {
         let answer = try await call(route, body)
         guard answer.status != 404 else {
             throw .failed(
-                "This gateway is from an earlier release, and can't carry keys or the quorum file.",
-                hint: "Upgrade the gateway, or pass files: docs/operating/key-management.md")
+                "This gateway is running an older release, so it can't relay keys or the quorum file.",
+                hint: "Upgrade the gateway, or exchange the files manually. See docs/operating/key-management.md")
         }
         return answer
     }

@@ -82,8 +82,8 @@ extension AuditLogReader {
     private static func lateLogs(_ beginnings: [String: Int64]) -> [String] {
         let first = beginnings.values.min() ?? 0
         return beginnings.filter { $0.value - first > newFleetMilliseconds }.sorted { $0.key < $1.key }.map {
-            "The log at \($0) begins only at \(Moment(milliseconds: $1).text). If that instance had an earlier log, "
-                + "its entries count only as far as a copy has them."
+            "The audit log at \($0) only goes back to \(Moment(milliseconds: $1).text). If that instance had "
+                + "an earlier log, those entries are counted only if they appear in a copy."
         }
     }
 

@@ -14,13 +14,16 @@ import TextFormats
 /// Checks each line of audit logs, and passes it on. The logs can be larger than the memory.
 package struct AuditLogReader {
     private static let nameEarlier =
-        "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
+        "Pass this instance's earlier log files first. If a line is damaged, use a copy in which it is intact."
     private static let awaitBatch =
-        "If the gateway runs, try again. After a crash, its next start removes these lines. Otherwise the file was cut."
+        """
+        If the gateway is running, try again. If it crashed, it removes these lines the next time it starts. \
+        Otherwise, the file has been truncated.
+        """
     private static let useNewestFile =
-        "After an upgrade or a change of machines, use the members' newest quorum file. If you have it, keep this log "
-        + "as it is, and compare it with your copies."
-    private static let compare = "Keep the file as it is, and compare it with your copies."
+        "After an upgrade or a change of machines, use the members' latest quorum file. If you're already "
+        + "using it, leave this log unchanged and compare it with your copies."
+    private static let compare = "Leave the file unchanged, and compare it with your copies."
 
     /// The state of the check after all lines so far.
     package internal(set) var check: AuditCheck
@@ -71,7 +74,7 @@ package struct AuditLogReader {
             case .foreign: useNewestFile
             default: nil
             }
-        let others = last > first ? " The same holds up to line \(last)." : ""
+        let others = last > first ? " This also applies to the following lines, through line \(last)." : ""
         let failure = CommandFailure.failed(
             "Line \(first) of \(path) \(flaw.rawValue).\(others)", hint: wayOut ?? compare)
         return AuditLine(entry: finding.entry, flaw: failure, hint: wayOut, lacksEarlierFile: lacksEarlierFile)

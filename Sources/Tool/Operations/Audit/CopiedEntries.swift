@@ -66,11 +66,15 @@ struct CopiedEntries {
             let start = Moment(milliseconds: run.firstTime).text
             var gaps: [String] = []
             if numbers.first?.lowerBound != 0 || run.previous.map(knownEnds.contains) == false {
-                gaps.append("The copy of a log of \(run.peer) begins at \(start). Earlier entries are missing.")
+                gaps.append(
+                    "The copy of an audit log from \(run.peer) begins at \(start). Earlier entries are missing.")
             }
             if numbers.count > 1 {
                 gaps.append(
-                    "The log of \(run.peer) and its copies lack entries of the run that was active at \(start).")
+                    """
+                    The audit log from \(run.peer) and its copies are missing entries from the run that was active \
+                    at \(start).
+                    """)
             }
             if ends[run.last.run] == run.last, !followed.contains(run.last.hash) {
                 gaps.append(GatewayLogs.Copy.sentence(of: run.peer, endingAt: run.lastTime))

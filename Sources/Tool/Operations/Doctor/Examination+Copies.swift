@@ -14,21 +14,26 @@ extension Examination {
     func copies(_ setup: GatewaySetup) async -> Finding {
         var singles: [String] = []
         let runs = try? await client.runs(of: manifest?.quorumKey).count
-        if runs == 1 { singles.append("Only this enclave has the key, so payments stop with it.") }
+        if runs == 1 { singles.append("Only this enclave has the key, so payments stop if it goes down.") }
         if setup.copiedPeers == 0 {
-            singles.append("This gateway shares audit logs with no peer, so its log may be on this disk alone.")
+            singles.append(
+                "This gateway doesn't share audit logs with any peer, so this disk may hold the only copy of its log.")
         } else if let runs, let copied = setup.copiedPeers, copied < runs - 1 {
             singles.append("This gateway has current copies of only \(copied) of its \(runs - 1) peers' audit logs.")
         }
-        singles += journalFiles.map { "The signer's journal \($0.quoted) is on this disk alone." }
+        singles += journalFiles.map { "The signer's journal \($0.quoted) exists only on this disk." }
         guard singles.isEmpty else {
             return .warning(singles.joined(separator: " "), cure: "See docs/operating/machine-loss.md.").reported()
         }
         guard let runs, let copied = setup.copiedPeers else {
-            return .unchecked("The gateway does not report its peers.", cure: "Update it, and use a member's token.")
+            return .unchecked(
+                "The gateway does not report its peers.", cure: "Upgrade the gateway, and use a member's token.")
         }
         let text =
-            "\(runs) enclaves have the key. This gateway copies \(copied) audit logs; check its peers for its own."
+            """
+            \(runs) enclaves have the key. This gateway keeps copies of \(copied) audit logs. Check its peers for \
+            copies of its own log.
+            """
         return .ok(text).reported()
     }
 

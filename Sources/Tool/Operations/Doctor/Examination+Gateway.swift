@@ -20,28 +20,28 @@ extension Examination {
         let address = client.address
         let cure = "Set TLS_CERT_FILE and TLS_KEY_FILE, and use https."
         guard address.isEncrypted || address.isLoopback else {
-            return .failure("Your calls and your token cross the network unencrypted.", cure: cure)
+            return .failure("Your requests and your access token are sent over the network unencrypted.", cure: cure)
         }
         guard let setup else { return nil }
         if let end = setup.certificateEnd { return certificate(endingAt: end).reported() }
         guard !address.isEncrypted else {
             return .unchecked(
-                "Your connection is encrypted only as far as a proxy.",
-                cure: "Check when its certificate ends, and that only the proxy reaches the gateway."
+                "Your connection is only encrypted up to a proxy.",
+                cure: "Check when the proxy's certificate expires, and that only the proxy can reach the gateway."
             ).reported()
         }
         guard setup.isLoopbackOnly else {
-            return .failure("The gateway listens beyond loopback without TLS.", cure: cure).reported()
+            return .failure("The gateway is listening on a non-loopback address without TLS.", cure: cure).reported()
         }
-        return .ok("None is needed: the gateway listens on loopback only.").reported()
+        return .ok("TLS isn't needed because the gateway only listens on loopback.").reported()
     }
 
     private func certificate(endingAt end: Int64) -> Finding {
         let (left, time) = (end - session.clock().milliseconds, Moment(milliseconds: end).text)
         let cure =
-            "Replace TLS_CERT_FILE; on a server: sudo renclave server init NAME --keep-identity --new-certificate"
-        if left <= 0 { return .failure("The certificate ended at \(time).", cure: cure) }
-        if left < Self.certificateDays * Self.day { return .warning("The certificate ends at \(time).", cure: cure) }
+            "Replace TLS_CERT_FILE. On a server, run: sudo renclave server init NAME --keep-identity --new-certificate"
+        if left <= 0 { return .failure("The certificate expired at \(time).", cure: cure) }
+        if left < Self.certificateDays * Self.day { return .warning("The certificate expires at \(time).", cure: cure) }
         return .ok("The certificate is valid until \(time).")
     }
 
@@ -54,22 +54,22 @@ extension Examination {
             return .unchecked(after: error)
         }
         if answer.status == 401 {
-            let count = setup?.tokens.map { " Tokens that the gateway reports: \($0)." } ?? ""
-            return .ok("A call without a token is refused.\(count)")
+            let count = setup?.tokens.map { " Tokens configured, according to the gateway: \($0)." } ?? ""
+            return .ok("Requests without a token are rejected.\(count)")
         }
         guard answer.status == 200 else { return .unchecked(after: answer.refusal(from: client.address)) }
         let cure = "Set API_TOKENS_FILE, and give each client its own token: renclave token create"
         guard setup?.needsClientCertificate == true else {
-            return .failure("Everyone who reaches the gateway may make every call.", cure: cure)
+            return .failure("Anyone who can reach the gateway can make any API call.", cure: cure)
         }
-        return .warning("Every client with a certificate may make every call.", cure: cure).reported()
+        return .warning("Any client with a certificate can make any API call.", cure: cure).reported()
     }
 
     /// - Parameter isHere: whether the enclave runs on this machine.
     func clock(_ setup: GatewaySetup, isHere: Bool) -> Finding {
         let cure = "Run a time service, such as systemd-timesyncd or chrony"
         guard setup.skew <= Self.noticeableSkew else {
-            let text = "The gateway's clock and yours differ by \(setup.skew / 1000) s."
+            let text = "The gateway's clock differs from yours by \(setup.skew / 1000) seconds."
             let both = "\(cure), on both machines."
             let refusesCalls = setup.skew >= AttestationPolicy.clockTolerance
             return refusesCalls ? .failure(text, cure: both).reported() : .warning(text, cure: both).reported()
@@ -79,9 +79,12 @@ extension Examination {
             return .ok("The gateway's clock agrees with yours.").reported()
         }
         switch renclave_clock_is_synchronised() {
-        case 1: return .ok("A time service keeps this machine's clock.")
-        case 0: return .warning("No time service keeps this machine's clock.", cure: "\(cure).")
-        default: return .unchecked("The kernel does not tell.", cure: "Run renclave doctor on another machine too.")
+        case 1: return .ok("This machine's clock is synchronized by a time service.")
+        case 0: return .warning("This machine's clock isn't synchronized by a time service.", cure: "\(cure).")
+        default:
+            return .unchecked(
+                "The kernel doesn't report whether the clock is synchronized.",
+                cure: "Run renclave doctor on another machine too.")
         }
     }
 }

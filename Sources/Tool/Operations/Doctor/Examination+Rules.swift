@@ -13,18 +13,19 @@ import TextFormats
 
 /// The points about rules and budgets.
 extension Examination {
-    private static let newRules = "Members approve a higher version: renclave rules approve FILE, then rules load FILE."
+    private static let newRules =
+        "Have the members approve a higher version with renclave rules approve FILE, then run: renclave rules load FILE"
 
     func rulesAndLimits() async -> (rules: Finding, limits: Finding) {
         guard let enclave, enclave.key != nil else { return (.noResponse, .noResponse) }
-        let unknown = Finding.unchecked("There are no valid rules to judge.", cure: "Cure the point \"rules\" first.")
+        let unknown = Finding.unchecked("There are no valid rules to check.", cure: #"Fix the "rules" check first."#)
         if let freeze = enclave.freeze {
-            let cure = "Remove the cause. Then members run renclave unfreeze."
+            let cure = "Resolve the reason for the freeze, then have the members run: renclave unfreeze"
             return (.failure("Signing is frozen \(freeze).", cure: cure).reported(), unknown)
         }
         guard let end = enclave.rulesValidUntil else {
-            let cure = "Members run renclave rules new, then renclave rules propose."
-            return (.failure("The enclave holds no rules.", cure: cure).reported(), unknown)
+            let cure = "Have a member run renclave rules new, then renclave rules propose."
+            return (.failure("The enclave has no rules.", cure: cure).reported(), unknown)
         }
         let held: ApprovedRules
         do {
@@ -34,7 +35,7 @@ extension Examination {
         }
         let rules = held.rules
         if let manifest, rules.quorumKey != manifest.quorumKey.fingerprint || !held.isComplete(under: manifest) {
-            let text = "Too few of today's members have approved these rules for your key."
+            let text = "Not enough current members have approved these rules for your quorum key."
             return (.failure(text, cure: Self.newRules), unknown)
         }
         // Approvals do not prove that these are the rules in force, so both stay the gateway's report.
@@ -45,7 +46,9 @@ extension Examination {
         let answer = try await client.call(RulesCalls.held)
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
         guard let held = try? ApprovedRules(JSONBody(answer: answer.body, RulesCalls.held)) else {
-            throw .failed("This tool cannot read the enclave's rules.", hint: "Use the tool of the enclave's release.")
+            throw .failed(
+                "This tool cannot read the enclave's rules.",
+                hint: "Install the release of renclave that the enclave is running.")
         }
         return held
     }
@@ -60,18 +63,18 @@ extension Examination {
         }
         guard seen <= rules.version else {
             return .warning(
-                "Version \(rules.version) is in force, but you have seen version \(seen).",
-                cure: "Once it has its approvals, run: renclave rules load FILE")
+                "Version \(rules.version) is active, but you have already seen version \(seen).",
+                cure: "Once the newer version has enough approvals, run: renclave rules load FILE")
         }
-        return .ok("Version \(rules.version) holds until \(Moment(milliseconds: rules.validUntil).text).")
+        return .ok("Version \(rules.version) is valid until \(Moment(milliseconds: rules.validUntil).text).")
     }
 
     /// nil if the end is far off.
     private func ending(at end: Int64) -> Finding? {
         let (now, time) = (session.clock(), Moment(milliseconds: end).text)
-        guard end > now.milliseconds else { return .failure("The rules ended at \(time).", cure: Self.newRules) }
+        guard end > now.milliseconds else { return .failure("The rules expired at \(time).", cure: Self.newRules) }
         guard RulesEnding(validUntil: end, now: now) != nil else { return nil }
-        return .warning("The rules end at \(time). Then nothing is signed.", cure: Self.newRules)
+        return .warning("The rules expire at \(time). After that, nothing can be signed.", cure: Self.newRules)
     }
 
     private static func limits(of rules: SigningRules) -> Finding {
@@ -85,15 +88,16 @@ extension Examination {
         let staking = all.filter { $0.uncounted == .staking }
         let cure = "Add budgets or approvals. For details, run: renclave rules exposure FILE"
         guard payments.isEmpty else {
-            return .failure("A caller's stolen key can spend without limit under \(names(payments)).", cure: cure)
+            return .failure(
+                "Anyone who steals a caller's key can spend without limit under \(names(payments)).", cure: cure)
         }
-        var gaps = open.isEmpty ? [] : ["the fees under \(names(open))"]
-        if !calls.isEmpty { gaps.append("what contracts do by themselves under \(names(calls))") }
-        if !staking.isEmpty { gaps.append("what is staked under \(names(staking))") }
+        var gaps = open.isEmpty ? [] : ["fees under \(names(open))"]
+        if !calls.isEmpty { gaps.append("transfers that contracts make on their own under \(names(calls))") }
+        if !staking.isEmpty { gaps.append("staked amounts under \(names(staking))") }
         let byPasskeys = rules.callers.flatMap { rules.exposuresWithConsole(of: $0.name) }.filter(\.budgets.isEmpty)
-        if !byPasskeys.isEmpty { gaps.append("all that passkeys alone can approve under \(names(byPasskeys))") }
-        guard gaps.isEmpty else { return .warning("No budget counts \(gaps.joined(separator: ", or ")).", cure: cure) }
-        return .ok("Every payment needs approvals, or counts against a budget.")
+        if !byPasskeys.isEmpty { gaps.append("anything that passkeys alone can approve under \(names(byPasskeys))") }
+        guard gaps.isEmpty else { return .warning("No budget covers \(gaps.joined(separator: ", or ")).", cure: cure) }
+        return .ok("Every payment either requires approvals or counts against a budget.")
     }
 
     func grant() async -> Finding {
@@ -106,7 +110,7 @@ extension Examination {
         } catch {
             return .unchecked(after: error)
         }
-        let cure = "Members run renclave budget grant."
+        let cure = "Have the members run: renclave budget grant"
         do {
             try runs.requireOneGrant()
         } catch {
@@ -115,12 +119,12 @@ extension Examination {
         guard runs.contains(where: { !$0.status.budgets.isEmpty }) else { return needless }
         let history = quorum?.confirmed.map(\.checked) ?? []
         if let keeper = await client.grantKeeper(beside: runs, under: history, in: session) {
-            return .failure("Rules with budgets sign nothing: \(keeper.words).", cure: "Unlock that machine.")
+            return .failure("Rules with budgets can't sign: \(keeper.words).", cure: "Unlock that machine.")
         }
         guard let holder = runs.holder, holder.status.custody == .held, let end = holder.status.grant?.validUntil else {
-            return .failure("No enclave holds a grant, so rules with budgets sign nothing.", cure: cure).reported()
+            return .failure("No enclave holds a grant, so rules with budgets can't sign.", cure: cure).reported()
         }
-        let text = "It is held by \(holder.words), until \(Moment(milliseconds: end).text)."
+        let text = "The grant is held by \(holder.words), until \(Moment(milliseconds: end).text)."
         let endsSoon = RulesEnding(validUntil: end, now: session.clock()) != nil
         return (endsSoon ? Finding.warning(text, cure: Self.newRules) : .ok(text)).reported(manifest == nil)
     }

@@ -68,44 +68,49 @@ package struct Examination {
         do {
             report = try status.get()
         } catch {
-            return .failure(of: error, cure: "Check the gateway's address, and your token.")
+            return .failure(of: error, cure: "Check the gateway's address and your token.")
         }
         guard let enclave = report.enclave else {
             return .failure(
-                "The gateway does not reach its enclave.",
-                cure: "Read the enclave's log; with the packages: journalctl -u renclave-enclave"
+                "The gateway can't reach its enclave.",
+                cure: "Check the enclave's log. If you installed the packages, run: journalctl -u renclave-enclave"
             ).reported()
         }
         guard enclave.key != nil else {
             return .failure(
                 "The enclave is locked: it has no quorum key.",
-                cure: "Members run renclave unlock; renclave ceremony start creates a key."
+                cure: """
+                    Have the members run renclave unlock. If there is no key yet, create one with renclave ceremony \
+                    start.
+                    """
             ).reported()
         }
         if let difference = report.memberDifference {
-            return .failure(of: difference, cure: "Compare your quorum file with those of the other members.")
+            return .failure(of: difference, cure: "Compare your quorum file with the other members' copies.")
         }
         guard report.isReady else {
             let causes = report.readiness.shortcomings.joined(separator: "; ")
-            return .failure("It is not ready: \(causes).", cure: "For the next step, run: renclave status").reported()
+            return .failure("The gateway is not ready: \(causes).", cure: "For the next step, run: renclave status")
+                .reported()
         }
         return .ok("\(client.address.text) is ready, and its enclave has a key.").reported()
     }
 
     private func level(accepting accepted: some AttestationChoices) async -> Finding {
         let trial = Finding.failure(
-            "This is a trial: nothing protects its key.",
+            "This is a trial, so the key is not protected.",
             cure: "Create a new key on a server (sudo renclave server init NAME), or on AWS Nitro.")
         if manifest?.level == .trial { return trial }
         guard let enclave else { return .noResponse }
         guard enclave.mode == "production", enclave.attestation != "emulated" else { return trial.reported() }
         guard let quorum, let manifest else {
-            return .unchecked("The level \(enclave.attestation.quoted) is not verified.", cure: Finding.quorumCure)
+            return .unchecked("The level \(enclave.attestation.quoted) hasn't been verified.", cure: Finding.quorumCure)
                 .reported()
         }
         guard let key = enclave.key else { return .noResponse }
         guard key.fingerprint == Hex.encode(manifest.quorumKey.fingerprint) else {
-            return .failure("The enclave has another key than your quorum file.", cure: "Check --url and --quorum.")
+            return .failure(
+                "The enclave's quorum key doesn't match your quorum file.", cure: "Check --url and --quorum.")
         }
         let trust: EnclaveTrust
         do {
@@ -118,7 +123,7 @@ package struct Examination {
             _ = try await trust.liveKey(from: client)
         } catch {
             guard error.detail("reason") != Reason.wrongRole.rawValue else { return .unchecked(after: error) }
-            return .failure(error.sentence, cure: "Get the newest quorum file, and run the build that it names.")
+            return .failure(error.sentence, cure: "Get the latest quorum file, and run the build that it specifies.")
         }
         let price = manifest.level.isServer ? " \(KeyLevel.price)" : ""
         return .ok("Verified: \(manifest.level.words).\(price)")
@@ -127,11 +132,13 @@ package struct Examination {
     /// For a point that only the server level has.
     private func onServer(_ finding: Finding?) -> Finding {
         let isServer = manifest?.level.isServer ?? enclave.map { $0.attestation == "server" }
-        if isServer == false { return .notApplicable("Only the server level needs this.").reported(manifest == nil) }
+        if isServer == false {
+            return .notApplicable("This check only applies to the server level.").reported(manifest == nil)
+        }
         return finding
             ?? .unchecked(
-                "Only the enclave's machine shows this.",
-                cure: "Run sudo renclave doctor there; for a container, on its host with --local.")
+                "This can only be checked on the enclave's machine.",
+                cure: "Run sudo renclave doctor on that machine. For a container, run it on the host with --local.")
     }
 
     private var state: Finding {
@@ -142,19 +149,23 @@ package struct Examination {
     private static func state(of machine: MachineStatus) -> Finding {
         guard machine.isWritable else {
             return .failure(
-                machine.problem ?? "The state cannot be written, so nothing is signed.",
-                cure: "Free or repair the disk of STATE_DIRECTORY.")
+                machine.problem ?? "The enclave can't write its state, so nothing can be signed.",
+                cure: "Free up space on the disk that holds STATE_DIRECTORY, or repair it.")
         }
         if let problem = machine.problem { return .failure(problem, cure: "Follow docs/operating/server-recovery.md.") }
         guard machine.stored != nil else {
-            return .warning("The enclave has stored nothing yet.", cure: "Members run renclave unlock.")
+            return .warning("The enclave hasn't stored any state yet.", cure: "Have the members run: renclave unlock")
         }
         guard !machine.awaitsFloor else {
             return .failure(
-                "The enclave signs nothing until it knows of freezes from while it was off.",
-                cure: "Start a peer, or let a member run renclave unlock.")
+                "The enclave won't sign until it has checked for freezes that were issued while it was offline.",
+                cure: "Start a peer, or have a member run: renclave unlock")
         }
-        return .ok("Stored. After a restart, \(machine.autoUnlock ? "the enclave unlocks itself" : "members unlock").")
+        return .ok(
+            """
+            The state is stored. After a restart, \
+            \(machine.autoUnlock ? "the enclave unlocks itself" : "members must unlock the enclave").
+            """)
     }
 
     // MARK: The members
@@ -173,8 +184,8 @@ package struct Examination {
         }.map(\.0.alias.quoted)
         let count = members.keys.count - silent.count
         let text =
-            "By your file, \(count) of \(members.keys.count) members opened their share within \(Self.drillDays) days; "
-            + "\(members.threshold) are needed."
+            "According to your quorum file, \(count) of \(members.keys.count) members have opened their share "
+            + "in the last \(Self.drillDays) days (\(members.threshold) required)."
         guard !silent.isEmpty else { return .ok(text) }
         let cure = "Ask \(silent.joined(separator: ", ")) to run: renclave drill"
         return count < members.threshold ? .failure(text, cure: cure) : .warning(text, cure: cure)

@@ -41,7 +41,7 @@ package struct Finding: Sendable {
     }
 
     static let noResponse = unchecked(
-        "The gateway or its enclave has not told.", cure: "Cure the point \"ready\" first.")
+        "The gateway or its enclave didn't report this.", cure: #"Fix the "ready" check first."#)
 
     static let quorumCure = "Run renclave doctor as a member, or add --quorum FILE."
 

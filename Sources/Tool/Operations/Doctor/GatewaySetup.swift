@@ -10,7 +10,8 @@ import TextFormats
 /// What a gateway reports about its own setup, and what that means.
 struct GatewaySetup {
     static let unknown = Finding.unchecked(
-        "The gateway does not report its setup.", cure: "Update it, and let GET /info?verbose pass any proxy.")
+        "The gateway does not report its setup.",
+        cure: "Upgrade the gateway, and make sure that any proxy allows GET /info?verbose.")
     private static let mebibyte: Int64 = 1 << 20
 
     /// The least by which its clock differs from the user's, in milliseconds.
@@ -59,15 +60,20 @@ struct GatewaySetup {
         }
         guard isAuditWritable else {
             return .failure(
-                "The audit log cannot be written, so nothing is signed.",
-                cure: "The gateway's log has the cause; with the packages: journalctl -u renclave-host")
+                "The gateway can't write to the audit log, so nothing can be signed.",
+                cure: """
+                    Check the gateway's log for the cause. If you installed the packages, run: journalctl -u \
+                    renclave-host
+                    """)
         }
-        return .ok("The audit log can be written.")
+        return .ok("The audit log is writable.")
     }
 
     var disk: Finding {
         guard let freeBytes else {
-            return .unchecked("The free space for the audit log is unknown.", cure: "Put AUDIT_FILE on a local disk.")
+            return .unchecked(
+                "Can't determine how much disk space is left for the audit log.",
+                cure: "Put AUDIT_FILE on a local disk.")
         }
         let free = freeBytes / Self.mebibyte
         guard free < 1024 else { return .ok("The audit log's disk has \(free / 1024) GiB free.") }
@@ -79,22 +85,24 @@ struct GatewaySetup {
     var webhook: Finding {
         guard let delivery else {
             return .warning(
-                "There is no webhook, so no one is told when payments stop.",
-                cure: "Set WEBHOOK_URL; on a server: sudo renclave server webhook")
+                "No webhook is configured, so no one is notified when payments stop.",
+                cure: "Set WEBHOOK_URL. On a server, run: sudo renclave server webhook")
         }
         switch InstallationReport.Delivery(rawValue: delivery) {
         case .succeeded:
-            let format = webhookFormat.map { ", in the format \($0.rawValue)" } ?? ""
-            let doubt = webhookFormat == .teams ? " Teams confirms before it posts, so look at the channel." : ""
+            let format = webhookFormat.map { " (format: \($0.rawValue))" } ?? ""
+            let doubt =
+                webhookFormat == .teams
+                ? " Teams acknowledges events before posting them, so check the channel too." : ""
             let signed = isWebhookSigned ? "signed" : "not signed"
-            return .ok("The webhook took the last event\(format). Events are \(signed).\(doubt)")
+            return .ok("The webhook accepted the last event\(format). Events are \(signed).\(doubt)")
         case .failed:
             return .failure(
-                "The webhook has not taken the last event.",
-                cure: "Check WEBHOOK_URL and WEBHOOK_FORMAT; the gateway's log has the cause.")
+                "The last event couldn't be delivered to the webhook.",
+                cure: "Check WEBHOOK_URL and WEBHOOK_FORMAT. The gateway's log shows the cause.")
         case .untried, nil:
             return .unchecked(
-                "A webhook is set, but has had no event since the gateway started.",
+                "A webhook is configured, but no events have been sent since the gateway started.",
                 cure: "Run renclave doctor again after an event, such as a request for approvals.")
         }
     }

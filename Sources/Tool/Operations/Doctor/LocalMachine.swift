@@ -39,7 +39,7 @@ struct LocalMachine {
     func tpm(unlocksItself: Bool) -> Finding {
         guard isInstalled else {
             return .unchecked(
-                "The identity is not in systemd's care, so its protection is unknown.",
+                "The machine's identity isn't managed by systemd, so renclave can't check how it is protected.",
                 cure: "Keep MACHINE_IDENTITY_FILE on an encrypted disk, and out of backups.")
         }
         if let identityProblem { return identityProblem }
@@ -48,16 +48,22 @@ struct LocalMachine {
             return .unchecked("\(path) cannot be read.", cure: "Run: sudo renclave doctor")
         }
         let digits = Array(text.utf8.prefix(24))
-        let cure = "Give the machine a TPM 2.0, then run: sudo renclave server init NAME --replace-identity"
+        let cure = "Add a TPM 2.0 to the machine, then run: sudo renclave server init NAME --replace-identity"
         switch Hex.encode(Array((Base64.decode(digits.span) ?? []).prefix(16))) {
         case Self.keyOfHostAndTPM:
             return .ok("The identity is encrypted with the TPM.")
         case Self.keyOfHost where unlocksItself:
-            return .failure("Without a TPM, a copy of the disk gives the key itself.", cure: cure)
+            return .failure("Without a TPM, anyone with a copy of the disk can recover the quorum key.", cure: cure)
         case Self.keyOfHost:
-            return .warning("Without a TPM, a copy of the disk gives the identity, which can get the key.", cure: cure)
+            return .warning(
+                """
+                Without a TPM, anyone with a copy of the disk has this machine's identity, which can be used to obtain \
+                the quorum key.
+                """, cure: cure)
         default:
-            return .unchecked("\(path) has a kind of key that this tool does not know.", cure: "Update renclave.")
+            return .unchecked(
+                "\(path) is encrypted with a key type that this version of renclave doesn't recognize.",
+                cure: "Update renclave.")
         }
     }
 
@@ -66,15 +72,17 @@ struct LocalMachine {
             return .unchecked("/proc/swaps cannot be read.", cure: "Check that swapon --show prints nothing.")
         }
         guard table.count > 1 else { return .ok("This machine has no swap.") }
-        let cure = "Run sudo swapoff -a, and remove the swap from /etc/fstab."
+        let cure = "Run sudo swapoff -a, and remove the swap entry from /etc/fstab."
         guard isInstalled, let limit = lines(of: Self.swapLimitFile) else {
-            return .warning("This machine has swap, and nothing shows that the enclave stays out of it.", cure: cure)
+            return .warning(
+                "This machine has swap, and renclave can't confirm that the enclave's memory is excluded from it.",
+                cure: cure)
         }
-        guard limit == ["0"] else { return .failure("The enclave's memory can be swapped to the disk.", cure: cure) }
+        guard limit == ["0"] else { return .failure("The enclave's memory can be swapped to disk.", cure: cure) }
         if let device = lines(of: "/sys/power/resume"), device != ["0:0"] {
-            return .warning("This machine can hibernate, which would write the key to its swap.", cure: cure)
+            return .warning("This machine can hibernate, which would write the key to swap.", cure: cure)
         }
-        return .ok("The enclave's unit may use no swap.")
+        return .ok("Swap is disabled for the enclave's systemd unit.")
     }
 
     /// nil if the file cannot be read.

@@ -21,12 +21,12 @@ struct BrowserCertificate {
     init(_ source: CertificateSource, preferring preferred: String, in session: any ToolSession) throws(CommandFailure)
     {
         let chainText = try MemberFiles.read(source.certificate, "certificate", in: session)
-        let keyText = try MemberFiles.read(source.key, "certificate's key", in: session)
+        let keyText = try MemberFiles.read(source.key, "certificate key", in: session)
         guard !chainText.isEmpty, let chain = try? NIOSSLCertificate.fromPEMBytes(chainText), let leaf = chain.first
         else {
             throw .failed(
-                "\(source.certificate) has no certificate in PEM. Nothing was changed.",
-                hint: "Name the file with the whole chain, such as certbot's fullchain.pem.")
+                "\(source.certificate) doesn't contain a PEM certificate. Nothing was changed.",
+                hint: "Specify the file that contains the full chain, such as certbot's fullchain.pem.")
         }
         text = [chainText, keyText].flatMap { Array($0.dropFirst(SavedText.markLength($0.span))) + [0x0A] }
         // The key must be in its own file, or a link in its place could hand the gateway any file of root's.
@@ -42,16 +42,24 @@ struct BrowserCertificate {
     ) throws(CommandFailure) {
         guard !text.isEmpty, let key = try? NIOSSLPrivateKey(bytes: text, format: .pem) else {
             throw .failed(
-                "\(source.key) has no private key in PEM, or it needs a passphrase. Nothing was changed.",
-                hint: "Name an unencrypted key, such as certbot's privkey.pem.")
+                """
+                \(source.key) doesn't contain a PEM private key, or the key requires a passphrase. Nothing was \
+                changed.
+                """,
+                hint: "Specify an unencrypted key, such as certbot's privkey.pem.")
         }
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
         configuration.trustRoots = .certificates([])
         guard (try? NIOSSLContext(configuration: configuration)) != nil else {
             throw .failed(
-                "\(source.key) is not the key of the first certificate in \(source.certificate). Nothing was changed.",
-                hint: "Use the two files of one renewal, with the server's certificate first in the chain.")
+                """
+                The key in \(source.key) doesn't match the first certificate in \(source.certificate). Nothing was \
+                changed.
+                """,
+                hint:
+                    "Use a certificate and key from the same renewal, with the server's certificate first in the chain."
+            )
         }
     }
 
@@ -61,12 +69,14 @@ struct BrowserCertificate {
         let start = Moment(milliseconds: Int64(leaf.notValidBefore) * 1000)
         let end = Moment(milliseconds: Int64(leaf.notValidAfter) * 1000)
         guard now.milliseconds < end.milliseconds else {
-            throw .failed("The certificate in \(path) expired at \(end.text). Nothing was changed.", hint: "Renew it.")
+            throw .failed(
+                "The certificate in \(path) expired at \(end.text). Nothing was changed.",
+                hint: "Renew the certificate, and run the command again.")
         }
         guard start.milliseconds <= now.milliseconds else {
             throw .failed(
                 "The certificate in \(path) is not valid before \(start.text). Nothing was changed.",
-                hint: "Check this machine's clock, or try again then.")
+                hint: "Check this machine's clock, or try again after that time.")
         }
         return end
     }
@@ -82,8 +92,11 @@ struct BrowserCertificate {
         if names.contains(preferred.lowercased()) || names.contains(wildcard) { return preferred }
         guard let first = names.first(where: { HostName(text: $0) != nil || IPAddress(text: $0) != nil }) else {
             throw .failed(
-                "The certificate in \(path) is not for \(preferred), and names no other host. Nothing was changed.",
-                hint: "Get one that has the gateway's host among its subject alternative names.")
+                """
+                The certificate in \(path) doesn't cover \(preferred) or any other specific host. Nothing was \
+                changed.
+                """,
+                hint: "Get a certificate that lists the gateway's host as a subject alternative name.")
         }
         return first
     }
@@ -100,7 +113,7 @@ struct BrowserCertificate {
         guard source.port != address.port, String(source.port) != settings["HOST_PORT"] else {
             throw .misuse(
                 "The gateway already uses port \(source.port) for invitations and peers. Nothing was changed.",
-                hint: "Choose another with --browser-port.")
+                hint: "Choose a different port with --browser-port.")
         }
         try change.write(text, to: ServerFiles.browserCertificate, for: .gateway)
         try change.write("\(source.certificate)\n\(source.key)\n", to: ServerFiles.certificateSource, for: .noOne)

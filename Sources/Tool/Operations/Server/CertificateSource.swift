@@ -30,8 +30,8 @@ package struct CertificateSource: Sendable {
         let paths = try ServerFiles.text(of: ServerFiles.certificateSource, in: session).split(separator: "\n")
         guard paths.count == 2 else {
             throw .failed(
-                "\(ServerFiles.certificateSource) must have two lines, the paths of the certificate and its key.",
-                hint: "Name them again with --certificate and --certificate-key.")
+                "\(ServerFiles.certificateSource) must contain two lines: the certificate's path and the key's path.",
+                hint: "Specify them again with --certificate and --certificate-key.")
         }
         return CertificateSource(certificate: String(paths[0]), key: String(paths[1]), port: port)
     }

@@ -34,7 +34,7 @@ package struct InstalledServer {
 
     static func tokens(in session: any ToolSession) throws(CommandFailure) -> TokenList {
         if let containers = ServerContainers(in: session) { return TokenList(try containers.readTokens()) }
-        return TokenList(try MemberFiles.read(ServerFiles.tokens, "file of tokens", in: session))
+        return TokenList(try MemberFiles.read(ServerFiles.tokens, "token file", in: session))
     }
 
     // MARK: Invitations
@@ -99,7 +99,9 @@ package struct InstalledServer {
     }
 
     private static func noToken(_ name: String) -> CommandFailure {
-        .failed("\(name) has no token. Nothing was changed.", hint: "The names are in \(ServerFiles.tokens).")
+        .failed(
+            "\(name) has no token. Nothing was changed.",
+            hint: "The names that have tokens are listed in \(ServerFiles.tokens).")
     }
 
     // MARK: Peers
@@ -136,13 +138,16 @@ package struct InstalledServer {
         guard counts == [all.count, all.count], Set(all.map(\.tokenHash)).count == all.count else {
             throw .failed(
                 "Two machines have the same name, address or token. Nothing was changed.",
-                hint: "Name one file for each machine.")
+                hint: "Pass exactly one file for each machine.")
         }
         let listed = manifest.machines.map(\.name)
         guard let stranger = all.first(where: { !listed.contains($0.name) })?.name else { return }
         throw .failed(
-            "The quorum file has no approved machine \(stranger.quoted). Nothing was changed.",
-            hint: "Use the file that members approved after: renclave ceremony machines FILE --add \(stranger).machine")
+            "The quorum file has no approved machine named \(stranger.quoted). Nothing was changed.",
+            hint: """
+                Use the quorum file that the members approved after this command: renclave ceremony machines FILE \
+                --add \(stranger).machine
+                """)
     }
 
     // MARK: The certificate for browsers
@@ -193,7 +198,10 @@ package struct InstalledServer {
     package func setWebhook(_ url: String?, format: WebhookFormat, console: ConsoleAddress?) async throws -> String? {
         if let url, !Self.isWebhook(url) {
             throw CommandFailure.misuse(
-                "The URL must begin with https:// or http://, and have no user name, quotation mark or backslash.")
+                """
+                The URL must begin with https:// or http://, and can't contain a user name, quotation mark or \
+                backslash.
+                """)
         }
         if let url, format.destination(of: url) == nil {
             throw CommandFailure.misuse("The URL must be \(format.urlRule).")
@@ -240,8 +248,8 @@ package struct InstalledServer {
         if wasRunning { try await units.start() }
         if try UnitSettings(ServerFiles.settings, in: session)["EXPECTED_QUORUM_KEY"] != nil {
             session.reporter.remark(
-                "Note: The gateway still expects the same key, and asks its peers for it. To end that: "
-                    + "sudo renclave server peers --none")
+                "Note: The gateway still expects the same key, and will request it from its peers. To stop "
+                    + "that, run: sudo renclave server peers --none")
         }
         return existed
     }

@@ -41,7 +41,10 @@ package struct NewIdentity: ~Copyable {
         if !replacing, let path = ["\(place).identity", "\(place).machine"].first(where: MemberFiles.exists) {
             throw .failed(
                 "\(path) already exists. Nothing was changed.",
-                hint: "With --replace-identity it becomes another machine, which the members must approve.")
+                hint: """
+                    To replace it, add --replace-identity. This then counts as a new machine, which the members must \
+                    approve.
+                    """)
         }
         let identity = try NewIdentity(name: name)
         try Directory.make(directory)
@@ -62,8 +65,8 @@ package struct NewIdentity: ~Copyable {
         guard !usesTPM || MemberFiles.exists("/dev/tpmrm0") else {
             throw .failed(
                 "This machine has no TPM 2.0. Nothing was changed.",
-                hint: "Enable it in the firmware or the hypervisor. Or add --no-tpm: then a copy of the disk is enough "
-                    + "to pass for this machine.")
+                hint: "Enable the TPM in the firmware or the hypervisor. Or add --no-tpm, but then anyone with a "
+                    + "copy of the disk can impersonate this machine.")
         }
         // Nothing extends register 16, so no update of firmware or kernel changes it. systemd 252 needs a register.
         let encrypt = SystemProgram(
@@ -76,16 +79,18 @@ package struct NewIdentity: ~Copyable {
             }
             let opened = try decrypt.runForSecret(input: credential.span)
             guard opened.withBytes({ try? ServerIdentity(text: $0).certificate }) == machine.certificate else {
-                throw SystemProgram.Failure(program: "systemd-creds", cause: "it decrypted something else")
+                throw SystemProgram.Failure(
+                    program: "systemd-creds", cause: "the decrypted identity doesn't match the original")
             }
             return credential
         } catch {
             // TPM_RC_LOCKOUT. The TPM's library prints this code; systemd's own words differ between versions.
             guard error.details.contains("0x00000921") || error.details.contains("lockout") else {
-                throw error.explained(hint: "Nothing was changed. It needs systemd 252, and for a TPM tpm2-tools.")
+                throw error.explained(
+                    hint: "Nothing was changed. This requires systemd 252 or later, and tpm2-tools if you use a TPM.")
             }
             throw .failed(
-                "The TPM is locked, as after several power cuts. Nothing was changed.",
+                "The TPM is locked, which can happen after several power failures. Nothing was changed.",
                 hint: "Wait until it unlocks itself, or run: sudo tpm2_dictionarylockout --clear-lockout")
         }
     }

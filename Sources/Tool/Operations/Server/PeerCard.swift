@@ -32,7 +32,7 @@ struct PeerCard {
     static func read(_ path: String, in session: any ToolSession) throws(CommandFailure) -> PeerCard {
         guard let card = decode(try MemberFiles.read(path, "file", in: session)) else {
             throw .failed(
-                "\(path) is not a peer's file that this release can read.",
+                "\(path) is not a peer file that this release can read.",
                 hint: "renclave server init writes NAME.peer, and keeps a copy in \(ServerFiles.peerCard).")
         }
         return card

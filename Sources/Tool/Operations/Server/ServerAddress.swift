@@ -10,7 +10,7 @@ import TAPNetwork
 package struct ServerAddress: Sendable {
     /// The rule for addresses, for error messages.
     package static let rule =
-        "must be a host name or an address, perhaps with a port from 1024 on, such as vault.example.com:3000"
+        "must be a host name or IP address, with an optional port of 1024 or higher, such as vault.example.com:3000"
     private static let usualPort: UInt16 = 3000
 
     /// With `https` and the port.
@@ -41,7 +41,8 @@ package struct ServerAddress: Sendable {
         _ = unsafe gethostname(&name, 255)
         let bytes = name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
         guard let address = ServerAddress(String(decoding: bytes, as: UTF8.self)) else {
-            throw .misuse("This machine has no valid host name.", hint: "Add --address with its name or address.")
+            throw .misuse(
+                "This machine has no valid host name.", hint: "Specify its host name or IP address with --address.")
         }
         return address
     }

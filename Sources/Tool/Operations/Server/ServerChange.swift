@@ -31,7 +31,7 @@ struct ServerChange {
         let users = try UnitSettings(ServerFiles.users, in: session)
         guard let user = users["ENCLAVE_ALLOWED_UIDS"].flatMap({ UInt32($0) }) else {
             throw .failed(
-                "\(ServerFiles.users) does not name the gateway's user.", hint: "Install renclave-server again.")
+                "\(ServerFiles.users) doesn't specify the gateway's user.", hint: "Reinstall renclave-server.")
         }
         return user
     }

@@ -50,14 +50,14 @@ struct ServerContainers {
 
     /// Waits for the enclave's first start, and fails unless it has the chosen way of unlocking.
     func requireEnclave(unlocksItself: Bool) async throws {
-        try await wait(orFail: "The enclave's container has not started. Nothing was changed.") {
+        try await wait(orFail: "The enclave's container hasn't started. Nothing was changed.") {
             MemberFiles.exists(installation.machineFile) && MemberFiles.exists(ServerFiles.tokens)
         }
         let isOn = try UnitSettings(Self.enclaveSettings, in: session)["AUTO_UNLOCK"] == "true"
         guard isOn != unlocksItself else { return }
         throw CommandFailure.failed(
-            "The enclave's container runs with AUTO_UNLOCK=\(isOn). Nothing was changed.",
-            hint: "\(isOn ? "Add" : "Leave out") --auto-unlock. Or set AUTO_UNLOCK=\(unlocksItself) in .env, and run: "
+            "The enclave's container is running with AUTO_UNLOCK=\(isOn). Nothing was changed.",
+            hint: "\(isOn ? "Add" : "Omit") --auto-unlock, or set AUTO_UNLOCK=\(unlocksItself) in .env and run: "
                 + installation.upgradeCommand)
     }
 

@@ -52,8 +52,8 @@ package enum ServerFiles {
         let hasUnits = MemberFiles.exists(users) && MemberFiles.exists(shippedDropIn)
         guard hasUnits || ServerInstallation(in: session).isContainer else {
             throw .failed(
-                "The services of renclave are not installed beside this tool.",
-                hint: "Install the package renclave-server of the same release, or run: sudo make install")
+                "The renclave services aren't installed alongside this tool.",
+                hint: "Install the renclave-server package from the same release, or run: sudo make install")
         }
         _ = try FileLock(directoryOf: settings)
     }

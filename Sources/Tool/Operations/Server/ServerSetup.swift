@@ -74,8 +74,8 @@ package struct ServerSetup {
         if containers == nil { try install(change, for: units) } else { try change.publish() }
         if let earlier, earlier.certificate != card.certificate || earlier.address.gateway != card.address.gateway {
             session.reporter.remark(
-                "Note: Address or certificate have changed. Peers need the new \(name).peer, and everyone else a new "
-                    + "invitation: sudo renclave server invite NAME --renew")
+                "Note: The address or certificate has changed. Peers need the new \(name).peer, and everyone "
+                    + "else needs a new invitation: sudo renclave server invite NAME --renew")
         }
         if containers == nil { try await units.start() } else { try await units.restartGateway() }
         return Outcome(machine: machine, gateway: card.address.gateway, browserURL: browserURL)
@@ -100,15 +100,15 @@ package struct ServerSetup {
         guard !MemberFiles.exists(ServerFiles.identity) else {
             throw .failed(
                 "This machine already has an identity. Nothing was changed.",
-                hint: "To change only its options, add --keep-identity. With --replace-identity it loses its state, "
-                    + "and becomes another machine, which the members must approve.")
+                hint: "To change only its options, add --keep-identity. With --replace-identity, the machine loses "
+                    + "its state and counts as a new machine, which the members must approve.")
         }
         let settings = try UnitSettings(ServerFiles.administratorSettings, in: session)
         let left = Self.trialSettings.filter { settings[$0] != nil }
         guard left.isEmpty else {
             throw .failed(
-                "\(ServerFiles.administratorSettings) has settings of an earlier instance. Nothing was changed.",
-                hint: "Remove \(left.joined(separator: ", ")) there.")
+                "\(ServerFiles.administratorSettings) contains settings from a previous instance. Nothing was changed.",
+                hint: "Remove \(left.joined(separator: ", ")) from that file.")
         }
         return nil
     }
@@ -117,7 +117,10 @@ package struct ServerSetup {
         guard identity != .replaced else {
             throw .misuse(
                 "The enclave's container creates its own identity. Nothing was changed.",
-                hint: "For another one, delete its volume: see \"A lost volume\" in docs/operating/containers.md.")
+                hint: """
+                    To get a new identity, delete the container's volume. See "A lost volume" in \
+                    docs/operating/containers.md.
+                    """)
         }
         guard identity == .first else { return }
         guard !MemberFiles.exists(ServerFiles.peerCard) else {
@@ -127,12 +130,14 @@ package struct ServerSetup {
         }
         guard !usesTPM else {
             throw .misuse(
-                "Containers use no TPM. Nothing was changed.",
-                hint: "Add --no-tpm: then a copy of the enclave's volume is enough to pass for this machine.")
+                "Containers don't use a TPM. Nothing was changed.",
+                hint:
+                    "Add --no-tpm. Anyone with a copy of the enclave's volume will be able to impersonate this machine."
+            )
         }
         guard address != nil else {
             throw .misuse(
-                "A container doesn't know this machine's name. Nothing was changed.",
+                "This machine's host name can't be detected from inside a container. Nothing was changed.",
                 hint: "Add --address with the host and port at which others reach the gateway.")
         }
     }
@@ -222,7 +227,9 @@ package struct ServerSetup {
         let path = ServerInstallation(in: session).machineFile
         let machine = try Machine.read(path, in: session)
         guard machine.name == name else {
-            throw .failed("This machine's name is \(machine.name.quoted). Nothing was changed.", hint: "Use that name.")
+            throw .failed(
+                "This machine is already named \(machine.name.quoted). Nothing was changed.",
+                hint: "Run the command again with that name.")
         }
         let text = try MemberFiles.read(path, "file", in: session)
         try change.handOut(text, as: "\(name).machine", isSecret: false, replacing: true)

@@ -17,7 +17,7 @@ package enum ServerState {
         guard number >= 0 else { throw .system("\(path) cannot be opened", errno) }
         defer { close(number) }
         guard flock(number, LOCK_EX | LOCK_NB) == 0 else {
-            throw .failed("An enclave still uses \(path), so it was not erased.", hint: "Stop that enclave first.")
+            throw .failed("An enclave is still using \(path), so it was not erased.", hint: "Stop that enclave first.")
         }
         guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
         StagedFile.syncDirectory(of: path)

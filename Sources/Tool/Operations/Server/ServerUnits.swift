@@ -17,8 +17,11 @@ struct ServerUnits {
         installation = ServerInstallation(in: session)
         guard installation.isContainer || MemberFiles.isDirectory("/run/systemd/system") else {
             throw .failed(
-                "systemd does not run here.",
-                hint: "With compose, run docker/server/renclave. For another container, use --directory.")
+                "systemd isn't running on this machine.",
+                hint: """
+                    If you use Docker Compose, run docker/server/renclave instead. In any other container, use \
+                    --directory.
+                    """)
         }
         self.session = session
     }
@@ -28,15 +31,18 @@ struct ServerUnits {
     /// Fails unless the enclave is known to hold no quorum key.
     func requireNoKey() async throws {
         guard runsEnclave else { return }
-        let hint = "If members or a peer can bring its key back, or it was a trial, add --stop-enclave."
+        let hint = "If the members or a peer can restore its key, or if it was only a trial, add --stop-enclave."
         guard let standing = try await standing(within: session.timeLimit) else {
             throw CommandFailure.failed(
-                "An enclave runs here, and its gateway does not tell whether it holds a key. Nothing was changed.",
+                """
+                An enclave is running on this machine, and its gateway didn't report whether it holds a key. \
+                Nothing was changed.
+                """,
                 hint: hint)
         }
         guard standing.key == nil else {
             throw CommandFailure.failed(
-                "The enclave here holds a quorum key, which it would lose. Nothing was changed.", hint: hint)
+                "The enclave on this machine holds a quorum key, which it would lose. Nothing was changed.", hint: hint)
         }
     }
 
@@ -77,7 +83,7 @@ struct ServerUnits {
         let machine = try Machine.read(installation.machineFile, in: session)
         guard try await standing(within: .seconds(120))?.attestationRoot == machine.root else {
             throw CommandFailure.failed(
-                "The change is saved, but this machine's enclave does not respond through its gateway.",
+                "The change is saved, but this machine's enclave isn't responding through its gateway.",
                 hint: installation.logsCommand)
         }
     }

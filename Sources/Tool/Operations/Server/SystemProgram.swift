@@ -63,7 +63,7 @@ struct SystemProgram {
         guard status == 0 else {
             let details = String(decoding: remarks, as: UTF8.self)
             let last = details.split(whereSeparator: \.isNewline).last
-            throw Failure(program: words[0], cause: String(last ?? "it names no cause"), details: details)
+            throw Failure(program: words[0], cause: String(last ?? "no error message"), details: details)
         }
         return output
     }

@@ -59,10 +59,11 @@ extension TokenList {
     ) throws -> String {
         var added = TokenList()
         let token = try added.create(name, role)
-        let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "file of tokens", in: session) : []
+        let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "token file", in: session) : []
         guard !TokenList(before).has(name) else {
             throw CommandFailure.failed(
-                "\(file) already has a token for \(name).", hint: "Delete its line to revoke it, or use another name.")
+                "\(file) already has a token for \(name).",
+                hint: "Delete its line to revoke it, or use a different name.")
         }
         let gap = before.last ?? 0x0A == 0x0A ? "" : "\n"
         let line = gap + added.text
