@@ -83,7 +83,9 @@ struct GatewayParts {
         restartGate = RestartGate(enclave: enclave, freeze: freeze, follower: machines)
 
         if let file, file.inbox == nil || file.proposals == nil {
-            logger.warning("the inbox will not outlive this gateway, because no file can be made beside AUDIT_FILE")
+            logger.warning(
+                "the inbox will be lost when this gateway stops, because its files cannot be created next to AUDIT_FILE"
+            )
         }
         console = try settings.console.origin()
         webhook = try settings.webhook.map { settings throws(FileProblem) in
@@ -100,14 +102,16 @@ struct GatewayParts {
     }
 
     private static func registerLag(of copier: AuditCopier?, in registry: PrometheusRegistry) {
-        let help = "Time since the copies of all peers' audit logs were last complete; 0 if it keeps none."
+        let help =
+            "Time since the copies of all peers' audit logs were last up to date, or 0 if the gateway keeps no copies."
         registry.gauge("renclave_audit_copy_lag_seconds", help: help) { (copier?.lag ?? .zero) / .seconds(1) }
     }
 
     private static func registerMetrics(of settings: GatewaySettings, in registry: PrometheusRegistry) {
         ProcessMetrics.register(in: registry)
         registry.gauge(
-            "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without authentication: 1 or 0."
+            "renclave_gateway_unprotected",
+            help: "Whether the gateway listens on a non-loopback address without authentication: 1 or 0."
         ) {
             settings.isUnprotected ? 1 : 0
         }

@@ -93,8 +93,9 @@ extension GatewaySettings {
     /// `HOST_ALLOWED_NAMES`.
     package static let allowedNames = Setting<[String]>(
         name: "HOST_ALLOWED_NAMES",
-        summary: "Host names that requests may use, besides those of loopback; a gateway that does not listen on "
-            + "loopback also accepts addresses and, if this is not set and no web page is calling, any name",
+        summary: "Host names that requests may use in addition to loopback names; a gateway that does not listen on "
+            + "loopback also accepts IP addresses and, if this is unset and the request is not from a web page, any "
+            + "name",
         allowed: "comma-separated host names, without ports",
         parse: { SettingText.names($0) }
     )
@@ -102,7 +103,7 @@ extension GatewaySettings {
     /// `ENCLAVE_UID`.
     package static let enclaveUser = Setting<UInt32>(
         name: "ENCLAVE_UID",
-        summary: "The uid that the enclave must run as; by default the gateway's own",
+        summary: "The uid that the enclave must run as; defaults to the gateway's uid",
         allowed: "a uid",
         parse: { SettingText.unsigned($0, in: 0...(UInt32.max - 1)) }
     )
@@ -110,9 +111,9 @@ extension GatewaySettings {
     /// `READY_STATE`.
     package static let readyState = Setting<[String]>(
         name: "READY_STATE",
-        summary: "The states of the enclave in which /readyz answers 200; by default any but UnrecoverableError",
+        summary: "The enclave states in which /readyz returns 200; defaults to every state except UnrecoverableError",
         allowed: "comma-separated states: \(Phase.allCases.map(\.rawValue).joined(separator: ", ")); or \(readyToSign) "
-            + "alone, which also demands rules and a working audit log",
+            + "alone, which also requires rules and a working audit log",
         parse: { text in
             SettingText.names(text, among: Set(Phase.allCases.map(\.rawValue)))
                 ?? SettingText.names(text, among: [readyToSign]).map { _ in [readyToSign] }
@@ -122,8 +123,8 @@ extension GatewaySettings {
     /// `EXPECTED_QUORUM_KEY`.
     package static let expectedKey = Setting<[UInt8]>(
         name: "EXPECTED_QUORUM_KEY",
-        summary: "The fingerprint of the quorum key that the enclave must hold for /readyz to answer 200; PEERS can "
-            + "give no other key, and in production PEERS requires this setting",
+        summary: "The fingerprint of the quorum key that the enclave must hold for /readyz to return 200; no other key "
+            + "is accepted from PEERS, and this setting is required with PEERS in production",
         allowed: "the fingerprint that renclave status shows as \"Quorum key\", 64 hexadecimal digits",
         parse: { SettingText.hex($0, byteCount: 32) }
     )
@@ -131,18 +132,18 @@ extension GatewaySettings {
     /// `PEERS`.
     package static let peers = Setting<[PeerAddress]>(
         name: "PEERS",
-        summary: "The gateways of the fleet; an enclave without a key gets the manifest and the quorum key from one "
-            + "that is ready",
+        summary: "The gateways in the fleet; a locked enclave gets the manifest and the quorum key from a peer that "
+            + "is ready",
         allowed:
-            "comma-separated http://HOST:PORT or https://HOST:PORT; a name with several addresses stands for "
-            + "all of them",
+            "comma-separated http://HOST:PORT or https://HOST:PORT; a name that resolves to several addresses "
+            + "includes all of them",
         parse: { PeerAddress.list($0) }
     )
 
     /// `REQUEST_TIMEOUT_MS`.
     package static let requestTimeout = Setting<Int64>(
         name: "REQUEST_TIMEOUT_MS",
-        summary: "The time limit for a request, from its header to the end of its answer",
+        summary: "The timeout for a request, from receiving its headers to finishing the response",
         allowed: "a number of milliseconds from 100 to 600000",
         defaultText: "30000",
         parse: { SettingText.unsigned($0, in: 100...600_000) }
@@ -151,7 +152,7 @@ extension GatewaySettings {
     /// `ENCLAVE_TIMEOUT_MS`.
     package static let enclaveTimeout = Setting<Int64>(
         name: "ENCLAVE_TIMEOUT_MS",
-        summary: "The time limit for one call to the enclave",
+        summary: "The timeout for each call to the enclave",
         allowed: "a number of milliseconds from 100 to 600000",
         defaultText: "10000",
         parse: { SettingText.unsigned($0, in: 100...600_000) }
@@ -160,7 +161,7 @@ extension GatewaySettings {
     /// `MAX_CONNECTIONS`.
     package static let connectionLimit = Setting<Int>(
         name: "MAX_CONNECTIONS",
-        summary: "How many clients can be connected at a time; further ones get 503 and are disconnected",
+        summary: "The maximum number of connected clients; additional clients get a 503 and are disconnected",
         allowed: "a number from 1 to 65536",
         defaultText: "4096",
         parse: { SettingText.unsigned($0, in: 1...65_536) }
@@ -169,7 +170,7 @@ extension GatewaySettings {
     /// `MAX_IN_FLIGHT`.
     package static let inFlightLimit = Setting<Int>(
         name: "MAX_IN_FLIGHT",
-        summary: "How many requests the enclave gets at a time",
+        summary: "The maximum number of concurrent requests sent to the enclave",
         allowed: "a number from 1 to 65536",
         defaultText: "512",
         parse: { SettingText.unsigned($0, in: 1...65_536) }
@@ -178,7 +179,7 @@ extension GatewaySettings {
     /// `QUEUE_LENGTH`.
     package static let queueLimit = Setting<Int>(
         name: "QUEUE_LENGTH",
-        summary: "How many requests can wait for the enclave; further ones get 503",
+        summary: "The maximum number of requests queued for the enclave; additional requests get a 503",
         allowed: "a number from 0 to 65536",
         defaultText: "512",
         parse: { SettingText.unsigned($0, in: 0...65_536) }
@@ -187,8 +188,8 @@ extension GatewaySettings {
     /// `DRAIN_MS`.
     package static let drainTime = Setting<Int64>(
         name: "DRAIN_MS",
-        summary: "How long to keep serving after a signal to stop; /readyz answers 503 meanwhile, so that load "
-            + "balancers use others",
+        summary: "How long to keep serving after a shutdown signal; /readyz returns 503 during this time so that load "
+            + "balancers route to other instances",
         allowed: "a number of milliseconds from 0 to 60000",
         defaultText: "0",
         parse: { SettingText.unsigned($0, in: 0...60_000) }

@@ -63,7 +63,9 @@ final class AuditCopier: ServiceLifecycle.Service {
         defer { http.closeIdleConnections() }
         var logger = logger
         logger[metadataKey: "peer"] = "\(folder.peer)"
-        for name in folder.removed { logger.notice("removed an old copy of its log", metadata: ["file": "\(name)"]) }
+        for name in folder.removed {
+            logger.notice("removed an old copy of a peer's audit log", metadata: ["file": "\(name)"])
+        }
         var copy = PeerLogCopy(folder, disk: disk, logger: logger)
         var since = folder.changedAt ?? Moment.now.milliseconds
         var reported: CopyFolder.Obstacle?
@@ -88,7 +90,7 @@ final class AuditCopier: ServiceLifecycle.Service {
                     isComplete = false
                     guard let obstacle = error as? CopyFolder.Obstacle, obstacle != reported else { continue }
                     reported = obstacle
-                    logger.error("a peer's audit log is not copied, because \(obstacle.words)")
+                    logger.error("cannot copy a peer's audit log: \(obstacle.words)")
                 }
             }
             guard isComplete else { continue }

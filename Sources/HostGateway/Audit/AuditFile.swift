@@ -44,7 +44,7 @@ package final class AuditFile: Sendable {
             throw problem("cannot be written: \(SystemError(errno))")
         }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-            throw problem("is used by another gateway; give each its own")
+            throw problem("is in use by another gateway; give each gateway its own file")
         }
         let size = max(0, lseek(descriptor, 0, SEEK_END))
         var tail = [UInt8](repeating: 0, count: min(size, Self.tailBytes))
@@ -52,10 +52,12 @@ package final class AuditFile: Sendable {
             throw problem("cannot be read")
         }
         guard let (last, torn) = Self.end(of: tail, isWholeFile: tail.count == size) else {
-            throw problem("does not end with an entry; keep it as evidence, and name a new file")
+            throw problem("does not end with a valid entry; keep it as evidence, and set AUDIT_FILE to a new file")
         }
         // No answer left for a line or a batch that a crash has torn.
-        guard torn == 0 || ftruncate(descriptor, size - torn) == 0 else { throw problem("ends with half an entry") }
+        guard torn == 0 || ftruncate(descriptor, size - torn) == 0 else {
+            throw problem("ends with an incomplete entry that could not be removed; check the disk")
+        }
         self.path = path
         (self.descriptor, self.last) = (descriptor, last)
         self.size = Atomic(size - torn)
@@ -116,7 +118,8 @@ package final class AuditFile: Sendable {
         guard unsafe fstat(descriptor, &status) == 0, status.st_nlink > 0,
             status.st_size >= size.load(ordering: .relaxed)
         else {
-            throw FileProblem(LockSettings.audit, "was removed, replaced or cut; put it back, and restart the gateway")
+            throw FileProblem(
+                LockSettings.audit, "was removed, replaced or truncated; restore it and restart the gateway")
         }
     }
 }

@@ -27,13 +27,21 @@ final class AuditWriter: ServiceLifecycle.Service {
 
     static let unavailable = RequestError(
         .auditUnavailable, message: "The audit log cannot be written.",
-        hint: "the gateway's log has the cause, such as a full disk, or a second gateway for this enclave")
+        hint: "check the gateway's log for the cause, such as a full disk or a second gateway connected to this enclave"
+    )
     private static let noRoom = FileProblem(LockSettings.audit, "is on a disk with less than 4 MiB free")
     private static let secondWriter = FileProblem(
-        LockSettings.audit, "gets no entries, because another gateway writes those of this enclave; stop one of them")
+        LockSettings.audit,
+        """
+        is not receiving entries because another gateway is writing this enclave's audit log; stop one of the two \
+        gateways
+        """)
     private static let gap = FileProblem(
         LockSettings.audit,
-        "lacks entries of this enclave that went to another file; keep both, name a new file, and restart the gateway")
+        """
+        is missing entries that this enclave wrote to another file; keep both files, set AUDIT_FILE to a new file, \
+        and restart the gateway
+        """)
 
     /// Tells the enclave which gateway asks.
     private let name = "account-\(UInt64.random(in: 0...UInt64.max))"
@@ -49,7 +57,7 @@ final class AuditWriter: ServiceLifecycle.Service {
         self.enclave = enclave
         self.logger = logger
         state = Mutex(State(fetched: file.last, written: file.last))
-        registry.gauge("renclave_audit_lag_seconds", help: "Time since the audit log's file last had all entries.") {
+        registry.gauge("renclave_audit_lag_seconds", help: "Time since the audit log file was last up to date.") {
             [self] in
             Double((.now() - state.withLock { $0.completeAt }).nanoseconds) / 1e9
         }
@@ -65,8 +73,8 @@ final class AuditWriter: ServiceLifecycle.Service {
     /// Why no entries are written; nil if they are. It names no path, because anyone may ask.
     var obstacle: String? {
         state.withLock { state in
-            if state.problem != nil { return "AUDIT_FILE cannot be written; the gateway's log has the cause" }
-            return state.hasFetched ? nil : "no entries have been fetched yet"
+            if state.problem != nil { return "AUDIT_FILE cannot be written; check the gateway's log for the cause" }
+            return state.hasFetched ? nil : "no audit log entries have been fetched from the enclave yet"
         }
     }
     /// What the first entry of a restarted enclave must follow.

@@ -29,8 +29,13 @@ struct CopyFolder: Sendable {
 
         var words: String {
             switch self {
-            case .quota: "its copies have reached AUDIT_COPY_QUOTA_MB; raise that, or restart to remove old copies"
-            case .noEmptyFile: "it has begun too many files since this gateway started; restart this gateway"
+            case .quota:
+                """
+                the copies have reached AUDIT_COPY_QUOTA_MB; raise the quota, or restart this gateway to remove old \
+                copies
+                """
+            case .noEmptyFile:
+                "the peer has started too many new log files since this gateway started; restart this gateway"
             case .disk(let cause): cause
             }
         }
@@ -105,7 +110,7 @@ struct CopyFolder: Sendable {
 
     /// The place of an empty file among ``copies``.
     func emptyPlace() throws(Obstacle) -> Int {
-        guard !copies.isEmpty else { throw .disk("no file can be created beside AUDIT_FILE") }
+        guard !copies.isEmpty else { throw .disk("cannot create a file next to AUDIT_FILE") }
         guard let place = copies.firstIndex(where: { $0.size == 0 }) else { throw .noEmptyFile }
         return place
     }
@@ -118,7 +123,7 @@ struct CopyFolder: Sendable {
         errno = ENOSPC
         guard unsafe pwrite(copy.descriptor, bytes, bytes.count, copy.size) == bytes.count,
             fdatasync(copy.descriptor) == 0
-        else { throw .disk("its copy cannot be written: \(SystemError(errno))") }
+        else { throw .disk("the copy cannot be written: \(SystemError(errno))") }
         copies[place].size += bytes.count
         room -= bytes.count
     }

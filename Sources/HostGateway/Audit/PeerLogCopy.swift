@@ -58,7 +58,10 @@ struct PeerLogCopy {
         let place = try folder.emptyPlace()
         if let earlier = namesakes.last {
             logger.error(
-                "a peer's audit log was cut or changed; its earlier copy is kept, so run renclave audit verify",
+                """
+                a peer's audit log was truncated or modified; the earlier copy has been kept; run renclave audit \
+                verify
+                """,
                 metadata: ["copy": "\(folder.copies[earlier.place].name)"])
         }
         return place

@@ -37,7 +37,7 @@ actor RulesHistory {
         if has(text.json) || append(text.json) {
             recorded = (info.enclaveIdentifier, version)
         } else if !exchange(&hasWarned, with: true) {
-            logger.warning("the rules cannot be added to AUDIT_FILE\(Self.suffix); check the disk")
+            logger.warning("cannot save the rules to AUDIT_FILE\(Self.suffix); check the disk")
         }
     }
 

@@ -80,13 +80,14 @@ final class GatewayLock: ServiceLifecycle.Service {
             guard route?.takesCaller != true || head.credentials("renclave") == nil else { return .caller }
             guard head.credentials("bearer") != nil else { throw .tokenRequired }
             throw RequestError(
-                .badToken, message: "The gateway does not know this token.", hint: "ask its operator for a new one")
+                .badToken, message: "The gateway doesn't recognize this access token.",
+                hint: "ask the gateway's operator for a new token")
         }
         guard roles.contains(holder.role) else {
-            let asCaller = route?.takesCaller == true ? ", or a caller's signature: add --caller FILE to renclave" : ""
+            let asCaller = route?.takesCaller == true ? ", or a caller's signature: pass --caller FILE to renclave" : ""
             throw RequestError(
-                .wrongRole, message: "A token with the role \(holder.role.rawValue) may not make this call.",
-                hint: "it needs the role \(roles.map(\.rawValue).joined(separator: " or "))\(asCaller)")
+                .wrongRole, message: "A token with the \(holder.role.rawValue) role is not allowed to make this call.",
+                hint: "this call requires the role \(roles.map(\.rawValue).joined(separator: " or "))\(asCaller)")
         }
         return .token(Invitee(name: holder.name, role: holder.role))
     }
@@ -107,7 +108,10 @@ final class GatewayLock: ServiceLifecycle.Service {
             }
             return limits[client, default: RateLimit()].admits(perMinute: limit, at: Self.now)
         }
-        guard isWithin else { throw RequestError(.rateLimited, message: "The gateway allows \(limit) calls a minute.") }
+        guard isWithin else {
+            throw RequestError(
+                .rateLimited, message: "Rate limit exceeded: the gateway allows \(limit) calls per minute.")
+        }
     }
 
     // MARK: Files
@@ -117,7 +121,7 @@ final class GatewayLock: ServiceLifecycle.Service {
         if tokens.withLock({ $0?.bytes }) != bytes {
             let read = Tokens(bytes)
             tokens.withLock { $0 = (bytes, read) }
-            logger.info("read the tokens")
+            logger.info("loaded the token file")
         }
         if let problem = tokens.withLock({ $0?.read.problem }) { throw problem }
     }
@@ -126,7 +130,7 @@ final class GatewayLock: ServiceLifecycle.Service {
         guard let files = try TLSFiles(settings), tls.withLock({ $0?.files }) != files else { return }
         let context = try files.server()
         tls.withLock { $0 = (files, context) }
-        logger.info("read the certificate")
+        logger.info("loaded the TLS certificate")
     }
 
     private func readBrowserTLS() throws(FileProblem) {
@@ -135,7 +139,7 @@ final class GatewayLock: ServiceLifecycle.Service {
         }
         let context = try files.server()
         browserTLS.withLock { $0 = (files, context) }
-        logger.info("read the certificate for browsers")
+        logger.info("loaded the TLS certificate for browsers")
     }
 
     /// Looks at the files twice a second. What cannot be read stays as it was.
@@ -158,7 +162,8 @@ final class GatewayLock: ServiceLifecycle.Service {
 
 extension RequestError {
     static let tokenRequired = RequestError(
-        .tokenRequired, message: "This call needs a token.",
-        hint: "send Authorization: Bearer TOKEN; the tool reads it from RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN. "
-            + "A new installation keeps its first token in /etc/renclave/token on the gateway's machine or container")
+        .tokenRequired, message: "This call requires an access token.",
+        hint: "send the header Authorization: Bearer TOKEN; renclave reads the token from RENCLAVE_TOKEN_FILE or "
+            + "RENCLAVE_TOKEN. A new installation stores its first token in /etc/renclave/token on the gateway's "
+            + "machine or container")
 }

@@ -13,7 +13,7 @@ import TextFormats
 extension Setting<String> {
     /// Reads the small file that this setting names.
     func read(_ path: String) throws(FileProblem) -> [UInt8] {
-        guard !path.isEmpty else { throw FileProblem(self, "is not set, but the other settings of TLS need it") }
+        guard !path.isEmpty else { throw FileProblem(self, "is not set, but the other TLS settings require it") }
         // The path is copied for the call, and the buffer has room for the count. A pipe must not block.
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         defer { if descriptor >= 0 { close(descriptor) } }
@@ -30,7 +30,7 @@ extension Setting<String> {
     /// The certificates in the bytes of this setting's file.
     func certificates(_ bytes: [UInt8]) throws(FileProblem) -> [NIOSSLCertificate] {
         guard !bytes.isEmpty, let all = try? NIOSSLCertificate.fromPEMBytes(bytes), !all.isEmpty else {
-            throw FileProblem(self, "has no certificate in PEM")
+            throw FileProblem(self, "does not contain a PEM certificate")
         }
         return all
     }
@@ -49,7 +49,10 @@ struct Tokens: Sendable {
         problem = file.invalidLines.first.map { line in
             FileProblem(
                 LockSettings.tokens,
-                "line \(line) must have a name, a role (\(roles)) and the SHA-256 of a token of its own")
+                """
+                line \(line) must contain a name, a role (\(roles)) and the SHA-256 of a token that no other line \
+                uses
+                """)
         }
     }
 
@@ -101,7 +104,7 @@ private struct IdentityFiles: Equatable, Sendable {
     func identity() throws(FileProblem) -> ([NIOSSLCertificateSource], NIOSSLPrivateKeySource) {
         let settings = Self.settings(for: use)
         guard !key.isEmpty, let key = try? NIOSSLPrivateKey(bytes: key, format: .pem) else {
-            throw FileProblem(settings.key, "has no private key in PEM without a passphrase")
+            throw FileProblem(settings.key, "does not contain an unencrypted PEM private key")
         }
         return (try settings.certificate.certificates(certificate).map { .certificate($0) }, .privateKey(key))
     }
@@ -110,7 +113,7 @@ private struct IdentityFiles: Equatable, Sendable {
     func context(_ configuration: TLSConfiguration) throws(FileProblem) -> NIOSSLContext {
         guard let context = try? NIOSSLContext(configuration: configuration) else {
             let settings = Self.settings(for: use)
-            throw FileProblem(settings.key, "is not the key of the first certificate in \(settings.certificate.name)")
+            throw FileProblem(settings.key, "does not match the first certificate in \(settings.certificate.name)")
         }
         return context
     }
@@ -164,7 +167,7 @@ extension PeerCredentials {
         if let path = settings.peerTokenFile {
             token = SavedText.word(in: try LockSettings.peerToken.read(path))
             guard token != nil else {
-                throw FileProblem(LockSettings.peerToken, "must hold one token, and nothing else")
+                throw FileProblem(LockSettings.peerToken, "must contain exactly one token and nothing else")
             }
         }
         tls.minimumTLSVersion = .tlsv12

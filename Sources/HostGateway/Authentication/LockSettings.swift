@@ -37,51 +37,58 @@ package struct LockSettings: Sendable {
     }
 
     private static func file(_ name: String, _ summary: String) -> Setting<String> {
-        Setting(name: name, summary: summary, allowed: "the path of a file", parse: { $0 })
+        Setting(name: name, summary: summary, allowed: "a file path", parse: { $0 })
     }
 
     /// `API_TOKENS_FILE`.
     package static let tokens = file(
-        "API_TOKENS_FILE", "The tokens that may call the gateway; renclave token create adds one")
+        "API_TOKENS_FILE",
+        "The file that lists the access tokens allowed to call the gateway; add one with renclave token create")
     /// `TLS_CERT_FILE`.
     package static let certificate = file(
-        "TLS_CERT_FILE", "The gateway's certificate chain in PEM; with it, all ports speak HTTPS")
+        "TLS_CERT_FILE", "The gateway's PEM certificate chain; if set, all ports use HTTPS")
     /// `TLS_KEY_FILE`.
-    package static let key = file("TLS_KEY_FILE", "The private key of that certificate in PEM, without a passphrase")
+    package static let key = file("TLS_KEY_FILE", "The PEM private key for TLS_CERT_FILE, without a passphrase")
     /// `TLS_CLIENT_CA_FILE`.
     package static let clientAuthority = file(
-        "TLS_CLIENT_CA_FILE", "Authorities in PEM; every client needs a certificate from one")
+        "TLS_CLIENT_CA_FILE",
+        "PEM CA certificates; if set, every client must present a certificate issued by one of them")
     /// `BROWSER_TLS_FILE`.
     package static let browserFile = file(
         "BROWSER_TLS_FILE", "A certificate chain and its key in one PEM file, for HTTPS on BROWSER_PORT")
     /// `BROWSER_PORT`.
     package static let browserPort = Setting<UInt16>(
-        name: "BROWSER_PORT", summary: "A further port, which has the certificate in BROWSER_TLS_FILE",
+        name: "BROWSER_PORT", summary: "An additional port, which serves the certificate in BROWSER_TLS_FILE",
         allowed: "a port from 1 to 65535", defaultText: "3443",
         parse: { SettingText.unsigned($0, in: 1...65_535).map { (port: Int) in UInt16(port) } })
     /// `PEER_TOKEN_FILE`.
-    package static let peerToken = file("PEER_TOKEN_FILE", "The token that this gateway sends to PEERS")
+    package static let peerToken = file(
+        "PEER_TOKEN_FILE", "The file with the access token that this gateway sends to PEERS")
     /// `PEER_CA_FILE`.
     package static let peerAuthority = file(
-        "PEER_CA_FILE", "Authorities in PEM for PEERS with https; by default the system's")
+        "PEER_CA_FILE", "PEM CA certificates for verifying PEERS that use https; defaults to the system's CAs")
     /// `PEER_CERT_FILE`.
     package static let peerCertificate = file(
-        "PEER_CERT_FILE", "The certificate chain in PEM that this gateway shows to PEERS; by default TLS_CERT_FILE")
+        "PEER_CERT_FILE", "The PEM certificate chain that this gateway presents to PEERS; defaults to TLS_CERT_FILE")
     /// `PEER_KEY_FILE`.
     package static let peerKey = file(
-        "PEER_KEY_FILE", "The private key for PEER_CERT_FILE in PEM, without a passphrase")
+        "PEER_KEY_FILE", "The PEM private key for PEER_CERT_FILE, without a passphrase")
     /// `AUDIT_FILE`.
     package static let audit = file(
-        "AUDIT_FILE", "Where to append the enclave's audit log; production signs only with it")
+        "AUDIT_FILE", "The file to append the enclave's audit log to; required for signing in production")
     /// `AUDIT_COPY_QUOTA_MB`.
     package static let copyQuota = Setting<Int>(
-        name: "AUDIT_COPY_QUOTA_MB", summary: "How many MiB the copies of each peer's audit log may take; 0 keeps none",
+        name: "AUDIT_COPY_QUOTA_MB",
+        summary: "The disk space, in MiB, for the copies of each peer's audit log; 0 disables copying",
         allowed: "a number from 0 to 10000000", defaultText: "1024",
         parse: { SettingText.unsigned($0, in: 0...10_000_000) })
     /// `RATE_LIMIT_PER_MINUTE`.
     package static let rateLimit = Setting<Int>(
         name: "RATE_LIMIT_PER_MINUTE",
-        summary: "How many calls each token, or without one each address, may make; by default any",
+        summary: """
+            The maximum calls per minute for each token, or for each address if there is no token; unlimited by \
+            default
+            """,
         allowed: "a number from 1 to 100000000", parse: { SettingText.unsigned($0, in: 1...100_000_000) })
 }
 

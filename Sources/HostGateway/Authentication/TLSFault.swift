@@ -57,13 +57,14 @@ enum TLSFault: Equatable, Sendable, CustomStringConvertible {
 
     var description: String {
         switch self {
-        case .untrusted: "its certificate has expired, is not for servers, or has no authority in PEER_CA_FILE"
-        case .otherName: "its certificate does not have the name or address in PEERS"
+        case .untrusted:
+            "its certificate has expired, is not a server certificate, or was not issued by a CA in PEER_CA_FILE"
+        case .otherName: "its certificate does not match the name or address in PEERS"
         case .ownCertificate(let alert):
-            "it does not accept this gateway's certificate (\(alert)): set PEER_CERT_FILE to one for clientAuth, from "
-                + "an authority in its TLS_CLIENT_CA_FILE"
-        case .notTLS: "it does not speak TLS: use http in PEERS, or set its TLS_CERT_FILE"
-        case .other(let name): "the handshake failed (\(name)): both certificates need a key of RSA, P-256 or P-384"
+            "it rejected this gateway's certificate (\(alert)): set PEER_CERT_FILE to a clientAuth certificate "
+                + "issued by a CA in the peer's TLS_CLIENT_CA_FILE"
+        case .notTLS: "it does not use TLS: use http in PEERS, or set TLS_CERT_FILE on the peer"
+        case .other(let name): "the handshake failed (\(name)): both certificates must use an RSA, P-256 or P-384 key"
         }
     }
 }

@@ -33,7 +33,9 @@ final class GrantHandover: Sendable {
 
     /// Refuses a grant that this instance could not spend.
     func requireFitToHold() async throws {
-        guard !stops.load(ordering: .relaxed) else { throw RequestError(.busy, message: "This gateway is stopping.") }
+        guard !stops.load(ordering: .relaxed) else {
+            throw RequestError(.busy, message: "This gateway is shutting down.")
+        }
         guard await !lacksAuditLog() else { throw AuditWriter.unavailable }
         if let obstacle = try? await information(within: .seconds(1)).machineStatus?.obstacle { throw obstacle }
     }
@@ -81,19 +83,21 @@ final class GrantHandover: Sendable {
     /// Each try warns, because the time to stop may end before the next one.
     private func handOverAtStop(waiting limit: Duration) async {
         let hint: Logger.Metadata = [
-            "hint": "leave the enclave running, and start its gateway again; or members run renclave budget grant"
+            "hint": "leave the enclave running and restart its gateway, or have members run renclave budget grant"
         ]
         guard let own = try? await information(within: limit) else {
             return peers.logger.warning(
-                "the enclave does not answer, so a grant that it may hold is not handed over", metadata: hint)
+                "the enclave is not responding, so any budget grant it holds cannot be handed over to a peer",
+                metadata: hint)
         }
         if own.machine != nil { await waitForExpectedGrant() }
         guard await !handOver(from: own) else { return }
         guard own.machine == nil else {
             return peers.logger.notice(
-                "the grant for the budgets stays on this machine, whose enclave must have its key again within an hour")
+                "the budget grant stays on this machine; its enclave must be unlocked again within an hour to keep it")
         }
-        peers.logger.warning("no peer can take the grant for the budgets; it ends with this enclave", metadata: hint)
+        peers.logger.warning(
+            "no peer can take over the budget grant; it will be lost when this enclave stops", metadata: hint)
     }
 
     /// If a whole fleet of servers stops at once, a grant on its way must still reach a disk.
@@ -154,10 +158,10 @@ final class GrantHandover: Sendable {
                 continue
             }
             return peers.logger.notice(
-                "handed the grant for the budgets to a peer", metadata: ["peer": "\(peer.endpoint)"])
+                "handed over the budget grant to a peer", metadata: ["peer": "\(peer.endpoint)"])
         } while await Self.pauses(since: start)
         peers.logger.error(
-            "the grant for the budgets was lost on its way; members run renclave budget grant", metadata: metadata)
+            "the budget grant was lost during the handover; members must run renclave budget grant", metadata: metadata)
     }
 
     /// A gateway that goes on serving tries for as long as the message is valid.

@@ -62,7 +62,7 @@ final class GrantHolder: ServiceLifecycle.Service {
         repeat {
             let identifier = received.requestIdentifier
             guard let own = await enclave.information(requestIdentifier: identifier) else {
-                return .unavailable(RequestError(.enclaveUnavailable, message: "The enclave does not answer."))
+                return .unavailable(RequestError(.enclaveUnavailable, message: "The enclave is not responding."))
             }
             let survey = await survey(from: own, identifier)
             let place = survey.grantPlace(seenFrom: own)

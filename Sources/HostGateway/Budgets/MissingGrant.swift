@@ -22,8 +22,8 @@ enum MissingGrant: Sendable {
 
     private var wayOut: String {
         switch self {
-        case .lost, .perhapsAt: "the budgets pay nothing until members run renclave budget grant"
-        case .stored(let peer): "the budgets pay nothing until members run renclave unlock for \(peer)"
+        case .lost, .perhapsAt: "budgets can't be spent until members run renclave budget grant"
+        case .stored(let peer): "budgets can't be spent until members run renclave unlock for \(peer)"
         }
     }
 
@@ -43,25 +43,31 @@ enum MissingGrant: Sendable {
 
 extension RequestError {
     static let grantMoves = RequestError(
-        .busy, message: "The grant for the budgets is on its way between two enclaves.",
-        hint: "try again; a handover arrives or lapses within a minute")
+        .busy, message: "The budget grant is being handed over from one enclave to another.",
+        hint: "try again; a handover completes or expires within a minute")
 
     static func grantMayBe(at peer: PeerEndpoint) -> RequestError {
         RequestError(
-            .busy, message: "The peer \(peer) does not answer, and may hold the grant for the budgets.",
-            hint: "bring it back, and try again; if its enclave has stopped for good, members run renclave budget grant"
+            .busy, message: "The peer \(peer) is not responding, and it may hold the budget grant.",
+            hint: """
+                bring the peer back online and try again; if its enclave has stopped permanently, members must run \
+                renclave budget grant
+                """
         )
     }
 
     static func grantIsStored(at peer: PeerEndpoint) -> RequestError {
         RequestError(
-            .busy, message: "The peer \(peer) has stored the grant for the budgets, and is locked.",
-            hint: "try again; if it does not join by itself, members run renclave unlock for it within the hour")
+            .busy, message: "The budget grant is stored on the peer \(peer), which is locked.",
+            hint: """
+                try again; if the peer doesn't rejoin automatically, members must run renclave unlock for it within \
+                the hour
+                """)
     }
 
     static func cannotSign(holder: PeerEndpoint) -> RequestError {
         RequestError(
-            .busy, message: "The peer \(holder) holds the grant for the budgets, and cannot sign now.",
-            hint: "try again; its log has the cause, such as a full disk or older rules")
+            .busy, message: "The peer \(holder) holds the budget grant but can't sign right now.",
+            hint: "try again; check the peer's log for the cause, such as a full disk or outdated rules")
     }
 }

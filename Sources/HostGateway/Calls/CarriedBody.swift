@@ -54,7 +54,7 @@ struct CarriedBody: Sendable {
         let way = requests.isEmpty ? "spend fewer inputs" : "send fewer requests"
         throw RequestError(
             .bodyTooLarge, field: field,
-            message: "A body with \"\(field)\" must have at most \(Limits.secretBodyBytes) bytes.",
+            message: "A request body that contains \"\(field)\" can be at most \(Limits.secretBodyBytes) bytes.",
             hint: "\(way) at a time, or use a sealed wallet without a passphrase")
     }
 }

@@ -27,7 +27,7 @@ enum KeyStanding: Equatable, Sendable {
         switch self {
         case .none: "no key"
         case .waiting(let count): "waiting for \(count) more \(count == 1 ? "share" : "shares")"
-        case .waitingForEnclave: "waiting for the key of another enclave"
+        case .waitingForEnclave: "waiting for the key from another enclave"
         case .loaded: "key loaded"
         }
     }
@@ -53,13 +53,13 @@ struct Readiness: Sendable {
 
     /// - Parameter info: `nil` if the enclave did not answer.
     func checks(_ info: EnclaveInfo?, isStopping: Bool = false) -> [Check] {
-        let end = Check(name: "gateway", isPassed: false, finding: "the gateway was told to stop")
+        let end = Check(name: "gateway", isPassed: false, finding: "the gateway is shutting down")
         var checks = isStopping ? [end] : []
         checks += [
             Check(
                 name: "enclave",
                 isPassed: info != nil,
-                finding: info == nil ? silence : "the enclave answers"
+                finding: info == nil ? silence : "the enclave is responding"
             )
         ]
         if let info {
@@ -68,7 +68,7 @@ struct Readiness: Sendable {
                 Check(
                     name: "state",
                     isPassed: states.contains(info.phase),
-                    finding: "the state is \(info.phase.rawValue) (\(KeyStanding(info).words)), wanted: \(wanted)"
+                    finding: "the state is \(info.phase.rawValue) (\(KeyStanding(info).words)), expected: \(wanted)"
                 )
             )
         }
@@ -77,45 +77,48 @@ struct Readiness: Sendable {
         if let machine = info?.machineStatus, !states.contains(.waitingForBootInstruction) {
             let obstacle = machine.obstacle?.message
             checks.append(
-                Check(name: "machine", isPassed: obstacle == nil, finding: obstacle ?? "its state is written"))
+                Check(name: "machine", isPassed: obstacle == nil, finding: obstacle ?? "the server's state is saved"))
         }
         if let auditProblem {
             let problem = auditProblem()
             checks.append(Self.rules(info?.rules, isFrozen: info?.run?.isFrozen == true))
-            checks.append(Check(name: "audit", isPassed: problem == nil, finding: problem ?? "entries are written"))
+            checks.append(
+                Check(
+                    name: "audit", isPassed: problem == nil, finding: problem ?? "audit log entries are being written"))
         }
         return checks
     }
 
     private var silence: String {
-        "the enclave does not answer" + (lastWords().map { "; it last said: \($0)" } ?? "")
+        "the enclave is not responding" + (lastWords().map { "; its last message was: \($0)" } ?? "")
     }
 
     private static func rules(_ status: RulesStatus?, isFrozen: Bool) -> Check {
-        guard !isFrozen else { return Check(name: "rules", isPassed: false, finding: "they are frozen") }
+        guard !isFrozen else { return Check(name: "rules", isPassed: false, finding: "signing is frozen") }
         guard let status else {
-            return Check(name: "rules", isPassed: false, finding: "the enclave holds no rules before it has its key")
+            return Check(name: "rules", isPassed: false, finding: "the enclave has no rules because it is still locked")
         }
         guard let version = status.version else {
-            let finding = status.problem ?? "the enclave holds no rules; renclave rules load FILE loads them"
+            let finding = status.problem ?? "the enclave has no rules; load them with renclave rules load FILE"
             return Check(name: "rules", isPassed: false, finding: finding)
         }
         let isInForce = status.signs == .byRules
         return Check(
-            name: "rules", isPassed: isInForce, finding: "version \(version) \(isInForce ? "is in force" : "has ended")"
+            name: "rules", isPassed: isInForce, finding: "version \(version) \(isInForce ? "is active" : "has expired")"
         )
     }
 
     /// A manifest names a key before the enclave holds it. Only the key check shows that the enclave does.
     private static func key(_ info: EnclaveInfo?, _ expectedKey: [UInt8]) -> Check {
         guard let info else {
-            return Check(name: "quorum_key", isPassed: false, finding: "unknown, because the enclave does not answer")
+            return Check(name: "quorum_key", isPassed: false, finding: "unknown, because the enclave is not responding")
         }
         guard let quorum = info.quorum, quorum.keyCheck != nil else {
             return Check(name: "quorum_key", isPassed: false, finding: "the enclave holds no quorum key")
         }
         let isExpected = quorum.fingerprint == expectedKey
-        let finding = isExpected ? "the enclave holds the expected quorum key" : "the enclave holds another quorum key"
+        let finding =
+            isExpected ? "the enclave holds the expected quorum key" : "the enclave holds a different quorum key"
         return Check(name: "quorum_key", isPassed: isExpected, finding: finding)
     }
 }

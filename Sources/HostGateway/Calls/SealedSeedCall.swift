@@ -53,10 +53,10 @@ extension Refusal {
     init(_ wanted: WantedApprovals) {
         self.init(
             .forbidden, Reason.approvalRequired.rawValue,
-            "Members of the manifest set must approve that the recipient gets this phrase.")
+            "Members of the manifest set must approve sending this phrase to the recipient.")
         self.wanted = WantedOperation(json: wanted.json, threshold: wanted.threshold, validUntil: wanted.validUntil)
         hint =
-            "each member runs renclave approve-operation with this answer; then send the same request with "
+            "each member must run renclave approve-operation with this response; then resend the request with "
             + "\"approvals\" and \"valid_until_ms\""
     }
 }

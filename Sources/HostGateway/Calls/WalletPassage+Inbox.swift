@@ -146,8 +146,9 @@ extension WalletResult {
 
 extension RequestError {
     fileprivate static let silentRun = RequestError(
-        .busy, message: "The run that must sign this does not answer.", hint: "try again")
+        .busy, message: "The enclave run that must sign this request is not responding.", hint: "try again")
     fileprivate static let forAnotherRun = RequestError(
-        .busy, message: "The approvals of this request are for another instance, which a batch cannot reach.",
-        hint: "send it alone to POST /sign")
+        .busy,
+        message: "This request was approved for a different instance, so it can't be signed as part of this batch.",
+        hint: "send the request on its own to POST /sign")
 }

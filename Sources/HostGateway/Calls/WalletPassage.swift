@@ -159,5 +159,5 @@ extension Step {
 
 extension RequestError {
     /// For a call that a peer has passed on. That peer then looks for the holder again.
-    fileprivate static let notTheHolder = RequestError(.noGrant, message: "This peer does not hold the grant.")
+    fileprivate static let notTheHolder = RequestError(.noGrant, message: "This peer does not hold the budget grant.")
 }

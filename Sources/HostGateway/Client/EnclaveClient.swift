@@ -157,7 +157,7 @@ final class EnclaveClient: Service {
                 let mayBeStarting = error == .noEnclave && .now < began + Self.startingTime
                 if reports, !mayBeStarting, error != lastFailure {
                     logger.warning(
-                        "no connection to the enclave", metadata: ["socket": "\(address)", "cause": "\(error)"])
+                        "cannot connect to the enclave", metadata: ["socket": "\(address)", "cause": "\(error)"])
                     lastFailure = error
                 }
             }

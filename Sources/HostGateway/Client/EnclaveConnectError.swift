@@ -44,16 +44,17 @@ package enum EnclaveConnectError: Error, Equatable, Sendable, CustomStringConver
     package var description: String {
         switch self {
         case .noEnclave: "no enclave is listening on this socket"
-        case .notPermitted: "opening the socket is not permitted: see ENCLAVE_SOCKET_GROUP and the socket's mode"
+        case .notPermitted:
+            "permission denied when opening the socket: check ENCLAVE_SOCKET_GROUP and the socket's file mode"
         case .wrongOwner(let uid, let expected):
-            "the process that listens there runs as uid \(uid), not \(expected): see ENCLAVE_UID"
+            "the process listening on this socket runs as uid \(uid) instead of \(expected): check ENCLAVE_UID"
         case .noCommonVersion(let range):
-            "no protocol version in common: the enclave speaks \(range.lowerBound) to \(range.upperBound)"
+            "no common protocol version: the enclave supports versions \(range.lowerBound) to \(range.upperBound)"
         case .noGreeting:
             "the enclave did not accept the connection: check that it is running, and that ENCLAVE_ALLOWED_UIDS "
                 + "allows this user"
-        case .noPort(let port): "nothing in the virtual machine listens on vsock port \(port)"
-        case .noMachine: "the virtual machine does not answer"
+        case .noPort(let port): "nothing in the virtual machine is listening on vsock port \(port)"
+        case .noMachine: "the virtual machine is not responding"
         case .system(let errno): "\(SystemError(errno))"
         case .other: "the connection failed"
         }

@@ -26,7 +26,8 @@ package struct ConsoleSettings: Sendable {
     /// `CONSOLE_URL`.
     package static let url = Setting<String>(
         name: "CONSOLE_URL",
-        summary: "Where people open the console; that page may call before the rules have a passkey from it, and a "
-            + "chat's notice links to it",
+        summary:
+            "The URL where people open the console; that page can call the gateway even before the rules contain a "
+            + "passkey from it, and chat notices link to it",
         allowed: ConsoleAddress.rule, parse: { $0 })
 }

@@ -13,21 +13,21 @@ extension EnclaveError {
         return switch code {
         case .wrongState where isOfLockedEnclave: "The enclave is locked: it does not hold the quorum key."
         case .wrongState:
-            "The enclave is in the state \((state ?? .unrecoverableError).rawValue), which does not permit this "
-                + "call."
+            "This call is not allowed while the enclave is in the state \((state ?? .unrecoverableError).rawValue)."
         case .badManifest:
             field == nil
-                ? "The manifest cannot be read, or contradicts itself." : "\(subject) makes the manifest invalid."
+                ? "The manifest is malformed or inconsistent." : "\(subject) makes the manifest invalid."
         case .badCommitments:
             field == "share_commitments" || field == nil
                 ? "The share commitments are missing, or do not match this manifest."
-                : "\(subject) of the share commitments cannot be read."
+                : "\(subject) in the share commitments is malformed."
         case .outOfRange: "\(subject) has a value that is not allowed."
-        case .badPublicKey: "\(subject) does not consist of two different points on the curve P-256."
-        case .duplicateMember: "\(subject) occurs twice in its set of members."
-        case .badBody: "\(subject) cannot be read by the enclave."
+        case .badPublicKey:
+            "\(subject) is not a valid public key: it must consist of two different points on the P-256 curve."
+        case .duplicateMember: "\(subject) appears twice in the same member set."
+        case .badBody: "\(subject) is malformed, so the enclave can't read it."
         case .unknownApprover: "\(subject) does not name a member of the manifest set."
-        case .badApproval: "\(subject) is not this member's signature of this operation."
+        case .badApproval: "\(subject) is not a valid signature by this member for this operation."
         default: Self.sentences[code] ?? "The enclave refused this request."
         }
     }
@@ -42,68 +42,73 @@ extension EnclaveError {
     }
 
     private static let sentences: [Code: String] = [
-        .sharesHeld: "The enclave holds shares for its manifest, so it does not accept a manifest.",
-        .manifestFixed: "The enclave holds another manifest, and cannot replace it.",
+        .sharesHeld:
+            "The enclave has already received shares for its current manifest, so it can't accept a manifest now.",
+        .manifestFixed: "The enclave already has a different manifest and can't replace it.",
         .manifestNotApproved: "The manifest set must approve the manifest before the enclave accepts shares.",
         .tooLarge: "The request is too large for the enclave.",
-        .namespaceMismatch: "The shares are for another namespace or nonce than the manifest.",
-        .pivotMismatch: "The manifest is for another executable than the one that this enclave runs.",
-        .measurementMismatch: "The expected measurements, or the root, are not those of the enclave.",
-        .notEnoughApprovals: "Too few members of the manifest set have approved the manifest.",
-        .noManifest: "The enclave holds no manifest.",
-        .noGenesis: "The enclave has no genesis answer to repeat.",
-        .sealedSeedRequired: "This enclave runs production rules: phrases are only given out encrypted.",
-        .manifestMismatch: "The manifest is not the expected one, or not the one that the enclave holds.",
-        .lowerNonce: "The manifest's nonce is not higher than that of the manifest that the enclave holds.",
-        .otherQuorumKey: "The manifest does not name the expected quorum key.",
-        .otherNamespace: "The manifest is for another namespace.",
-        .otherManifestSet: "The manifest has another manifest set than the manifest that the enclave holds.",
-        .shareSetChanged: "The manifest has another share set than the manifest that the enclave holds.",
+        .namespaceMismatch: "The shares' namespace or nonce doesn't match the manifest.",
+        .pivotMismatch: "The manifest is for a different executable than the one this enclave is running.",
+        .measurementMismatch: "The enclave's measurements or root certificate don't match the expected values.",
+        .notEnoughApprovals: "Not enough members of the manifest set have approved the manifest.",
+        .noManifest: "The enclave has no manifest loaded.",
+        .noGenesis: "The enclave has no genesis response to return.",
+        .sealedSeedRequired: "This enclave is in production mode, so it only returns phrases in encrypted form.",
+        .manifestMismatch: "The manifest doesn't match the expected manifest, or the one loaded in the enclave.",
+        .lowerNonce: "The manifest's nonce must be higher than the nonce of the enclave's current manifest.",
+        .otherQuorumKey: "The manifest is not for the expected quorum key.",
+        .otherNamespace: "The manifest is for a different namespace.",
+        .otherManifestSet: "The manifest has a different manifest set than the enclave's current manifest.",
+        .shareSetChanged: "The manifest has a different share set than the enclave's current manifest.",
         .badAttestation: "The attestation document is malformed, or its signature is not valid.",
-        .untrustedAttestation: "The certificates of the attestation document do not lead to a trusted root.",
-        .expiredAttestation: "The certificates of the attestation document have expired, or are not valid yet.",
+        .untrustedAttestation: "The attestation document's certificates don't chain to a trusted root.",
+        .expiredAttestation: "The attestation document's certificates have expired or are not valid yet.",
         .staleAttestation: "The attestation document is too old, or dated in the future.",
-        .badNonce: "The attestation document does not have the nonce of an open challenge of this enclave.",
-        .notASetupDocument: "The attestation document is not from an enclave that waits for a key.",
+        .badNonce: "The attestation document's nonce doesn't match any open challenge from this enclave.",
+        .notASetupDocument: "The attestation document is not from an enclave that is waiting for a key.",
         .debugEnclave: "The attestation document is from an enclave in debug mode, whose memory can be read.",
         .badSignature: "The forwarded key is not signed by the manifest's quorum key.",
         .badCiphertext: "The forwarded key cannot be decrypted with this enclave's setup key, or is invalid.",
-        .keyMismatch: "The forwarded key is not the one that the manifest names.",
-        .badApprovalTime: "The approvals have expired, or \"valid_until_ms\" is more than 7 days ahead.",
+        .keyMismatch: "The forwarded key doesn't match the quorum key in the manifest.",
+        .badApprovalTime: #"The approvals have expired, or "valid_until_ms" is more than 7 days in the future."#,
         .unlistedMachine: "The manifest does not list the enclave's machine.",
         .removedMachine: "The members have removed this machine.",
-        .otherLevel: "The manifest is for another level than the enclave's.",
+        .otherLevel: "The manifest is for a different protection level than this enclave's.",
         .ownMachine: "Both enclaves have the same identity, so one machine is a copy of the other.",
-        .stateOfOtherKey: "This server stores the state of another quorum key.",
+        .stateOfOtherKey: "This server already stores state for a different quorum key.",
         .stateUnwritable: "The enclave cannot write its state file.",
         .busy: "The enclave is busy; try again soon.",
-        .entropyFailed: "The random source failed its test, so nothing was created; the next request tests it again.",
-        .outOfSecureMemory: "The enclave has no free locked memory; try again soon.",
-        .deadlineExceeded: "The enclave did not get to this request in time.",
-        .unknownOperation: "The enclave does not know this request, or a field of it.",
-        .malformedMessage: "The enclave does not know this request, or a field of it.",
-        .internalFailure: "The enclave could not serve this request.",
+        .entropyFailed: """
+        The random number generator failed its self-test, so nothing was created; the next request runs the test \
+        again.
+        """,
+        .outOfSecureMemory: "The enclave is out of locked memory; try again soon.",
+        .deadlineExceeded: "The request timed out before the enclave could process it.",
+        .unknownOperation: "The enclave doesn't recognize this request or one of its fields.",
+        .malformedMessage: "The enclave doesn't recognize this request or one of its fields.",
+        .internalFailure: "The enclave could not process this request because of an internal error.",
     ]
 
     private static let hints: [Code: String] = [
-        .sharesHeld: "send the missing shares, or restart the enclave to load another manifest",
-        .manifestFixed: "restart the enclave to load another manifest",
+        .sharesHeld: "send the remaining shares, or restart the enclave to load a different manifest",
+        .manifestFixed: "restart the enclave to load a different manifest",
         .manifestNotApproved: "to add approvals, send the same manifest again with POST /enclave/boot-standard",
-        .tooLarge: "with a phrase, a passphrase or a share, a request has at most \(Limits.secretBodyBytes) bytes",
+        .tooLarge:
+            "a request that contains a phrase, passphrase or share can be at most \(Limits.secretBodyBytes) bytes",
         .pivotMismatch: "GET /enclave/info shows this enclave's application_hash",
         .measurementMismatch:
-            "the enclave must run the build of the manifest, with the same ENCLAVE_REHEARSE_PRODUCTION and "
-            + "DEV_ATTESTATION_ROOT_FILE",
-        .badCommitments: "send \"share_commitments\" from the answer of the genesis",
+            "the enclave must run the build specified in the manifest, with the same "
+            + "ENCLAVE_REHEARSE_PRODUCTION and DEV_ATTESTATION_ROOT_FILE",
+        .badCommitments: #"send "share_commitments" from the genesis response"#,
         .noManifest:
-            "members run renclave unlock; or load a manifest with POST /enclave/boot-standard, or create a key with "
-            + "POST /enclave/genesis-boot",
-        .noGenesis: "the answer of a genesis is kept until the enclave holds the key",
+            "have members run renclave unlock; or load a manifest with POST /enclave/boot-standard, or create "
+            + "a key with POST /enclave/genesis-boot",
+        .noGenesis: "the genesis response is only kept until the enclave has loaded the key",
         .sealedSeedRequired:
             "send your public key in \"recipient\"; or use renclave seed derive, or renclave seed generate "
             + "with --manifest",
-        .manifestMismatch: "GET /enclave/manifest shows the manifest that an enclave holds, and its hash",
-        .lowerNonce: "a later manifest needs a higher nonce, and the approvals of its manifest set",
+        .manifestMismatch: "GET /enclave/manifest shows an enclave's current manifest and its hash",
+        .lowerNonce: "a newer manifest requires a higher nonce and approvals from its manifest set",
         .otherManifestSet: changedMembers,
         .shareSetChanged: changedMembers,
         .untrustedAttestation: "GET /enclave/info shows an enclave's attestation_root",
@@ -112,25 +117,32 @@ extension EnclaveError {
         .badNonce: "get a nonce with POST /enclave/export-challenge; it is valid for one document and for 60 seconds",
         .notASetupDocument:
             "on the waiting enclave, call POST /enclave/share-manifest, then POST /enclave/generate-attestation",
-        .badCiphertext: "a key is exported for one attestation document: after each share-manifest, export it again",
+        .badCiphertext: """
+        an exported key is only valid for one attestation document: export it again after each share-manifest \
+        call
+        """,
         .unknownApprover: "GET /enclave/members shows the members of the manifest set",
         .badApproval:
-            "an approval is valid only for the same rules with the same line ends, or for the same wallet, content "
-            + "and valid_until_ms",
-        .badApprovalTime: "for a new time, send the request without \"approvals\" and \"valid_until_ms\"",
-        .unlistedMachine: "members add it with renclave ceremony machines --add NAME.machine, and renclave approve",
-        .removedMachine: "on that machine, root erases the state with renclave server forget",
+            "an approval is only valid for the same rules with the same line endings, or for the same wallet, "
+            + "content and valid_until_ms",
+        .badApprovalTime: #"to get a new expiry time, resend the request without "approvals" and "valid_until_ms""#,
+        .unlistedMachine: """
+        members can add the machine with renclave ceremony machines --add NAME.machine, followed by renclave \
+        approve
+        """,
+        .removedMachine: "to erase that machine's state, run renclave server forget on it as root",
         .otherLevel: "run the executable that the members approved, with the same AUTO_UNLOCK",
-        .ownMachine: "give each machine an identity of its own, with renclave server init",
-        .stateOfOtherKey: "unlock that key; or, on that machine, root erases the state with renclave server forget",
-        .stateUnwritable: "free space in STATE_DIRECTORY, or repair the disk, and repeat the call",
+        .ownMachine: "give each machine its own identity with renclave server init",
+        .stateOfOtherKey:
+            "unlock that key instead, or erase the machine's state by running renclave server forget on it as root",
+        .stateUnwritable: "free up space in STATE_DIRECTORY or repair the disk, then try again",
         .unknownOperation:
-            "if the enclave is older than the gateway, update it, or leave out the field that it does not know",
+            "if the enclave is older than the gateway, upgrade it or omit the field it doesn't recognize",
         .malformedMessage:
-            "if the enclave is older than the gateway, update it, or leave out the field that it does not know",
+            "if the enclave is older than the gateway, upgrade it or omit the field it doesn't recognize",
     ]
 
-    private static let changedMembers = "after a change of members, GET /enclave/members has the manifest that counts"
+    private static let changedMembers = "after a change of members, GET /enclave/members returns the current manifest"
 }
 
 extension Phase {
@@ -142,20 +154,21 @@ extension Phase {
         case .waitingForBootInstruction where allowed.contains(.waitingForForwardedKey):
             "load the manifest first, with renclave forward or POST /enclave/share-manifest"
         case .waitingForBootInstruction:
-            "load your key again, with renclave unlock; or, if you never had one, create it with renclave ceremony "
-                + "start"
+            "load your key with renclave unlock; if you don't have a key yet, create one with renclave ceremony start"
         case .waitingForQuorumShards where allowed.contains(.applicationReady):
-            "the members must give their shares first, with renclave unlock"
+            "members must first submit their shares with renclave unlock"
         case .waitingForQuorumShards:
-            "GET /enclave/genesis repeats the answer of a genesis; to start over, restart the enclave"
+            "GET /enclave/genesis returns the genesis response again; to start over, restart the enclave"
         case .waitingForForwardedKey where allowed.contains(.applicationReady):
-            "load the key first, with renclave forward; if no other enclave has it, restart this one, and members run "
-                + "renclave unlock"
-        case .waitingForForwardedKey: "the enclave waits for the key of another enclave; to start over, restart it"
+            "load the key first with renclave forward; if no other enclave has the key, restart this enclave "
+                + "and have members run renclave unlock"
+        case .waitingForForwardedKey:
+            "the enclave is waiting for the key from another enclave; to start over, restart it"
         case .genesisBooted, .quorumKeyProvisioned, .applicationReady:
-            "the enclave holds a key: compare it with GET /enclave/info. For another key, use an empty enclave, "
-                + "because a restart, or on a server renclave server forget, erases this one"
-        case .unrecoverableError: "the enclave has erased its secrets: restart it, and run renclave unlock"
+            "the enclave already holds a key: check which one with GET /enclave/info. For a different key, use "
+                + "an empty enclave, because restarting this one (on a server, running renclave server forget) "
+                + "erases its key"
+        case .unrecoverableError: "the enclave has erased its secrets: restart it, then run renclave unlock"
         }
     }
 }
@@ -190,21 +203,22 @@ extension Refusal {
             case .unavailable:
                 (
                     .enclaveUnavailable, "The enclave cannot be reached.",
-                    "check that the enclave process is running, and that this gateway may open its socket"
+                    "check that the enclave process is running and that this gateway has permission to open its socket"
                 )
             case .olderEnclave:
                 (
-                    .enclaveUnavailable, "The enclave is an older version that does not know a field of the request.",
-                    "update the enclave, or leave out the field that it does not know"
+                    .enclaveUnavailable,
+                    "The enclave is running an older version that doesn't support one of the request's fields.",
+                    "upgrade the enclave, or omit the field it doesn't support"
                 )
-            case .timedOut: (.enclaveTimeout, "The enclave did not answer in time.", nil)
+            case .timedOut: (.enclaveTimeout, "The enclave did not respond in time.", nil)
             case .busy: (.busy, "Too many requests are waiting for the enclave; try again soon.", nil)
             case .tooLarge:
                 (
                     .bodyTooLarge, "The request is too large for the enclave.",
-                    "give the enclave the same MAX_BODY_BYTES as the gateway"
+                    "set MAX_BODY_BYTES to the same value for the enclave and the gateway"
                 )
-            case .wrongAnswer: (.internal, "The enclave's answer does not match the request.", nil)
+            case .wrongAnswer: (.internal, "The enclave's response does not match the request.", nil)
             }
         self.init(RequestError(reason, message: message, hint: hint))
         closes = false

@@ -52,7 +52,7 @@ final class FleetFollower: EnclaveObserver {
             reported.withLock { _ = $0.insert(fault) }
             guard !before.contains(fault) else { return }
             peers.logger.warning(
-                "cannot follow the rules and members of a peer",
+                "cannot sync rules and members from a peer",
                 metadata: ["peer": "\(peer.endpoint)", "cause": "\(cause)"])
         default: break
         }
@@ -81,10 +81,13 @@ final class FleetFollower: EnclaveObserver {
         let news = BootStandardRequest(manifestEnvelope: theirs.manifestEnvelope, commitments: theirs.commitments)
         do {
             _ = try await enclave.ask(.learnMembers, news, requestIdentifier: Self.identifier)
-            peers.logger.notice("took a change of members from a peer", metadata: ["peer": "\(peer.endpoint)"])
+            peers.logger.notice("applied a change of members from a peer", metadata: ["peer": "\(peer.endpoint)"])
         } catch let error as EnclaveError {
             peers.logger.warning(
-                "the enclave refused the members of a peer; restart it, so that it joins with them",
+                """
+                the enclave rejected a peer's change of members; restart the enclave so that it rejoins with the \
+                new members
+                """,
                 metadata: ["peer": "\(peer.endpoint)", "reason": "\(error.code.reason.rawValue)"])
         }
     }
@@ -95,12 +98,12 @@ final class FleetFollower: EnclaveObserver {
         do {
             let result = try await enclave.ask(.loadRules, text, requestIdentifier: Self.identifier)
             guard let refusal = result.refusal else {
-                return peers.logger.notice("took newer rules from a peer", metadata: metadata)
+                return peers.logger.notice("loaded newer rules from a peer", metadata: metadata)
             }
             metadata["reason"] = "\(refusal.reason)"
         } catch let error as EnclaveError {
             metadata["reason"] = "\(error.code.reason.rawValue)"
         }
-        peers.logger.warning("the enclave refused the rules of a peer", metadata: metadata)
+        peers.logger.warning("the enclave rejected a peer's rules", metadata: metadata)
     }
 }

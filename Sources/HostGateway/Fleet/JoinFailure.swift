@@ -62,15 +62,17 @@ extension JoinFailure.Cause: CustomStringConvertible {
         case .unresolved: "its name does not resolve"
         case .tls(let fault): "TLS failed: \(fault)"
         case .ownFile(let problem): "this gateway's \(problem)"
-        case .timedOut: "it did not answer in time"
-        case .badAnswer: "its answer cannot be read"
-        case .refused(let status, let reason): "it refused with \(status)\(reason.map { " \($0)" } ?? "")"
+        case .timedOut: "it did not respond in time"
+        case .badAnswer: "its response is malformed"
+        case .refused(let status, let reason):
+            "it refused the request with status \(status)\(reason.map { " \($0)" } ?? "")"
         case .ownInstance: "it is this instance"
         case .notReady: "it holds no quorum key"
-        case .otherKey: "its quorum key is not the one that EXPECTED_QUORUM_KEY names"
+        case .otherKey: "its quorum key does not match EXPECTED_QUORUM_KEY"
         case .enclaveRefused(let reason): "this instance's enclave refused with \(reason.reason.rawValue)"
-        case .manifestFixed: "this instance's enclave holds another manifest and cannot replace it: restart the enclave"
-        case .interrupted: "this instance's enclave cannot take a key now"
+        case .manifestFixed:
+            "this instance's enclave already has a different manifest and cannot replace it: restart the enclave"
+        case .interrupted: "this instance's enclave cannot accept a key right now"
         }
     }
 }

@@ -143,7 +143,7 @@ struct JoinRound: Sendable {
     /// Logs each failure at level debug. The outcome of the round is logged once, by ``JoiningService``.
     private func note(_ endpoint: PeerEndpoint, _ failure: JoinFailure) {
         logger.debug(
-            "a peer cannot help",
+            "could not get the quorum key from a peer",
             metadata: [
                 "request_id": "\(requestIdentifier)", "peer": "\(endpoint)", "step": "\(failure.step.rawValue)",
                 "cause": "\(failure.cause)",

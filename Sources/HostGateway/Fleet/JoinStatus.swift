@@ -24,7 +24,7 @@ final class JoinStatus: Sendable {
         let reason: String
     }
 
-    private let current = Mutex(Report(state: .idle, reason: "the enclave has not been asked yet"))
+    private let current = Mutex(Report(state: .idle, reason: "the enclave has not been checked yet"))
 
     var report: Report {
         get { current.withLock { $0 } }

@@ -104,11 +104,11 @@ final class JoiningService: Service {
     private func need(_ memory: inout Memory) async -> Need {
         let identifier = identifiers.identifier(proposed: nil)
         guard let info = await enclave.information(requestIdentifier: identifier) else {
-            status.report = .init(state: .idle, reason: "the enclave does not answer")
+            status.report = .init(state: .idle, reason: "the enclave is not responding")
             return .connection
         }
         guard info.phase == .waitingForBootInstruction || info.phase == .waitingForForwardedKey else {
-            status.report = .init(state: .idle, reason: "the enclave does not wait for a peer")
+            status.report = .init(state: .idle, reason: "the enclave is not waiting for a key from a peer")
             return .nothing
         }
         guard expectedKey != nil || info.mode == .development else {
@@ -120,9 +120,9 @@ final class JoiningService: Service {
 
     /// Without the fingerprint, any peer could make a production instance ready under its own key.
     private func refuse(_ memory: inout Memory) {
-        let reason = "EXPECTED_QUORUM_KEY is not set, but in production PEERS requires it"
+        let reason = "EXPECTED_QUORUM_KEY is required when PEERS is set in production"
         status.report = .init(state: .refused, reason: reason)
-        if !memory.hasRefused { logger.error("this instance does not join a fleet", metadata: ["cause": "\(reason)"]) }
+        if !memory.hasRefused { logger.error("this instance cannot join the fleet", metadata: ["cause": "\(reason)"]) }
         memory.hasRefused = true
     }
 
@@ -131,7 +131,9 @@ final class JoiningService: Service {
     private func round(_ info: EnclaveInfo, _ memory: inout Memory) async -> JoinRound.Outcome {
         let begin = ContinuousClock.now
         let identifier = identifiers.identifier(proposed: nil)
-        if memory.lastOutcome == nil { status.report = .init(state: .joining, reason: "the peers are being asked") }
+        if memory.lastOutcome == nil {
+            status.report = .init(state: .joining, reason: "requesting the quorum key from peers")
+        }
         let http = PeerClient.http(on: eventLoopGroup, manner.patience)
         defer { http.closeIdleConnections() }
         let round = JoinRound(
@@ -161,7 +163,7 @@ final class JoiningService: Service {
             status.report = .init(state: .waiting, reason: causes.map { "\(reason): \($0)" } ?? reason)
             guard outcome != memory.lastOutcome else { return }
             metadata["causes"] = causes.map { "\($0)" }
-            logger.info("no peer holds the quorum key; trying again", metadata: metadata)
+            logger.info("no peer holds the quorum key; retrying", metadata: metadata)
         case .failed(let endpoint, let failure):
             status.report = .init(
                 state: .waiting, reason: "\(endpoint), at \(failure.step.rawValue): \(failure.cause)")
@@ -169,7 +171,7 @@ final class JoiningService: Service {
             metadata["peer"] = "\(endpoint)"
             metadata["step"] = "\(failure.step.rawValue)"
             metadata["cause"] = "\(failure.cause)"
-            logger.warning("no peer gave the quorum key; trying again", metadata: metadata)
+            logger.warning("could not get the quorum key from any peer; retrying", metadata: metadata)
         }
     }
 

@@ -61,7 +61,7 @@ struct Peers: Sendable {
                 try await peer.tell(change)
             } catch {
                 logger.warning(
-                    "a peer has not taken the change of members",
+                    "a peer did not accept the change of members",
                     metadata: ["peer": "\(peer.endpoint)", "cause": "\(error)"])
             }
         }

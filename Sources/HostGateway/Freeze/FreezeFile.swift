@@ -25,9 +25,9 @@ struct FreezeFile: Sendable {
     private static func damage(in files: String) -> FileProblem {
         FileProblem(
             LockSettings.audit,
-            "has a record of freezes that is damaged or can't be opened: \(files). Restore it, or copy a peer's. "
-                + "Otherwise ask the members whether signing is frozen, move it away, and let them run renclave freeze "
-                + "again if it is")
+            "has a freeze record that is damaged or can't be opened: \(files). Restore it, or copy it from a "
+                + "peer. Otherwise, ask the members whether signing is frozen, move the record elsewhere, and if "
+                + "signing is frozen, have them run renclave freeze again")
     }
 
     /// The path is copied for the call.

@@ -28,7 +28,7 @@ final class FreezeKeeper: EnclaveObserver {
         state = Mutex((file?.content ?? KeptFreezes(), false))
         if file?.copies?.damage != nil {
             logger.warning(
-                "one of the two files of freezes beside AUDIT_FILE is damaged; it is restored from the other")
+                "one of the two freeze files next to AUDIT_FILE is damaged; restoring it from the other")
         }
     }
 

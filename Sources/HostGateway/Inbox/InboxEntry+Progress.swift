@@ -53,7 +53,7 @@ extension InboxEntry {
     /// How many approvals it has, as a sentence; nil while it has none.
     func progress(given: Int) -> String? {
         guard !signatures.isEmpty else { return nil }
-        return "The rule \"\(text.rule)\" demands \(ApprovalText.words(forApprovals: text.needed)); it has \(given)."
+        return "The rule \"\(text.rule)\" requires \(ApprovalText.words(forApprovals: text.needed)) (\(given) so far)."
     }
 
     /// Records the first signature of its payment.
@@ -152,25 +152,27 @@ extension [InboxEntry] {
         }
         let approved = twins.filter { $0.count() >= $0.text.needed }
         guard runs.isSuperset(of: approved.compactMap(\.text.flexible?.run)) else { return PaymentWarning.silentRun }
-        if let twin = approved.last { return PaymentWarning.twin(twin, "was approved before,") }
+        if let twin = approved.last { return PaymentWarning.twin(twin, "was already approved") }
         // A stale entry can open again, but never beside another one of the same request.
-        return twins.last { $0.isUndecided && $0.key != entry.key }.map { PaymentWarning.twin($0, "already waits") }
+        return twins.last { $0.isUndecided && $0.key != entry.key }.map {
+            PaymentWarning.twin($0, "is already waiting")
+        }
     }
 }
 
 /// The words for an entry that may pay a second time.
 enum PaymentWarning {
     private static let risk =
-        "Approving it pays again, unless the first one and all its replacements can never be mined."
+        "Approving it will pay again, unless the first transaction and all its replacements can never be mined."
 
     static let silentRun =
-        "This payment was approved before, for a run that does not answer and may have signed it. \(risk)"
+        "This payment was already approved for an enclave run that isn't responding and may have signed it. \(risk)"
 
     static func signed(as transaction: String?) -> String {
-        "This payment was signed before\(transaction.map { ", as \($0)" } ?? ""). \(risk)"
+        "This payment was already signed\(transaction.map { " as \($0)" } ?? ""). \(risk)"
     }
 
     fileprivate static func twin(_ twin: InboxEntry, _ progress: String) -> String {
-        "This payment \(progress) as the request \(Hex.encode(twin.identifier)). Approving both can pay twice."
+        "This payment \(progress) as request \(Hex.encode(twin.identifier)). Approving both could pay twice."
     }
 }

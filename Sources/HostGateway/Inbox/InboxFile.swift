@@ -56,10 +56,11 @@ extension StoredInbox: StoredLines {
 extension MirroredFile.Damage where Content == StoredInbox {
     var sentence: String {
         switch self {
-        case .oneCopy: "one of the inbox's two files beside AUDIT_FILE is damaged; it is restored from the other"
+        case .oneCopy: "one of the two inbox files next to AUDIT_FILE is damaged; restoring it from the other"
         case .allCopies:
-            "the inbox beside AUDIT_FILE is damaged, and no copy is whole. Unless peers have them, rejections and "
-                + "warnings of earlier signatures may be lost: before you approve, check with renclave audit show"
+            "the inbox next to AUDIT_FILE is damaged and there is no intact copy. Rejections and warnings "
+                + "about earlier signatures may be lost unless a peer has them: check renclave audit show before you "
+                + "approve anything"
         }
     }
 }

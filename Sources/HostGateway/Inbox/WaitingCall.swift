@@ -111,23 +111,23 @@ extension Refusal {
         refusal.inboxRequest = entry.identifier
         refusal.message = entry.progress(given: given) ?? message
         if let warning = entry.warning { refusal.message += " \(warning)" }
-        refusal.hint = "approvers run renclave inbox approve \(identifier); then send the same request again"
+        refusal.hint = "ask approvers to run renclave inbox approve \(identifier); then send the same request again"
         return refusal
     }
 
     /// The body's own end makes the very text again that is used up.
     fileprivate var signedBefore: Refusal {
         var refusal = self
-        refusal.message = "This request was signed before, and its approvals are used up."
-        refusal.hint = "to ask for a second payment, leave out \"approvals\" and \"valid_until_ms\""
+        refusal.message = "This request was already signed, and its approvals can't be used again."
+        refusal.hint = #"to request a second payment, omit "approvals" and "valid_until_ms""#
         return refusal
     }
 
     fileprivate func rejected(_ rejection: InboxEntry.Rejection, of entry: InboxEntry) -> Refusal {
         var refusal = Refusal(
             RequestError(
-                .rejected, message: "\(rejection.name) has rejected this: \"\(rejection.reason)\".",
-                hint: "to ask once more, change the note"))
+                .rejected, message: "\(rejection.name) rejected this request: \"\(rejection.reason)\".",
+                hint: "to request approval again, change the note"))
         refusal.inboxRequest = entry.identifier
         refusal.rejection = rejection
         refusal.decision = decision

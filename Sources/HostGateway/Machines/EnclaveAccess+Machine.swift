@@ -29,7 +29,7 @@ extension MachineStatus {
         guard awaitsFloor else { return nil }
         return RequestError(
             .floorUnknown,
-            message: "The enclave has restarted, and may have missed a freeze. Start a peer, or run renclave unlock.")
+            message: "The enclave has restarted and may have missed a freeze. Start a peer, or run renclave unlock.")
     }
 }
 

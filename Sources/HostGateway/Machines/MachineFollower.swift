@@ -63,11 +63,11 @@ final class MachineFollower: Sendable {
         let news = BootStandardRequest(manifestEnvelope: theirs.manifestEnvelope, commitments: theirs.commitments)
         do {
             try await enclave.askMachine(.manifest, news.json, requestIdentifier: Self.identifier)
-            peers.logger.notice("stored the manifest of a peer", metadata: ["peer": "\(peer.endpoint)"])
+            peers.logger.notice("stored a peer's manifest", metadata: ["peer": "\(peer.endpoint)"])
         } catch {
             guard refusedManifest.withLock({ exchange(&$0, with: hash) }) != hash else { return }
             peers.logger.warning(
-                "the enclave has not stored the manifest of a peer",
+                "the enclave did not store a peer's manifest",
                 metadata: ["peer": "\(peer.endpoint)", "reason": "\(Refusal(error).reason)"])
         }
     }

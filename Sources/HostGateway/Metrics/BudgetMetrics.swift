@@ -20,20 +20,23 @@ final class BudgetMetrics: Sendable {
     init(registry: PrometheusRegistry) {
         self.registry = registry
         registry.describe(Self.limit, help: "The limit of a budget, in whole units of its asset.")
-        registry.describe(Self.left, help: "What a budget has left. Only the holder of the grant has it.")
-        registry.describe(Self.returns, help: "Time until the next amount returns to a budget, or 0.")
+        registry.describe(
+            Self.left, help: "The amount left in a budget. Reported only by the instance that holds the grant.")
+        registry.describe(
+            Self.returns, help: "Time until the next spent amount becomes available again in a budget, or 0.")
         let gauges: [(String, String, @Sendable (RunStatus) -> Double)] = [
             (
-                "renclave_grant_held", "Whether the enclave holds the grant for the budgets: 1 or 0.",
+                "renclave_grant_held", "Whether the enclave holds the budget grant: 1 or 0.",
                 { $0.custody == .held ? 1 : 0 }
             ),
             (
-                "renclave_grant_valid_until_seconds", "When its grant ends, in seconds since 1970, or 0.",
+                "renclave_grant_valid_until_seconds",
+                "When the enclave's budget grant expires, in seconds since 1970, or 0.",
                 { Double(($0.grant?.validUntil ?? 0) / 1000) }
             ),
-            ("renclave_budgets", "How many budgets the rules have.", { Double($0.budgets.count) }),
+            ("renclave_budgets", "Number of budgets in the rules.", { Double($0.budgets.count) }),
             (
-                "renclave_budget_highest_use", "Of the fullest budget, the share that is spent: 0 to 1.",
+                "renclave_budget_highest_use", "The fraction spent of the most heavily used budget: 0 to 1.",
                 { $0.budgets.compactMap(\.spentShare).max() ?? 0 }
             ),
             ("renclave_frozen", "Whether a freeze has stopped all signing: 1 or 0.", { $0.isFrozen ? 1 : 0 }),

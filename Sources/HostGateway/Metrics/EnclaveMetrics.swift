@@ -68,12 +68,12 @@ package final class EnclaveMetrics: Sendable {
 
         static let help = [
             (rulesVersion, "The version of the rules that the enclave holds, or 0."),
-            (rulesEnd, "When those rules end, in seconds since 1970, or 0."),
-            (callDuration, "Time of a call to the enclave, in seconds."),
+            (rulesEnd, "When the enclave's rules expire, in seconds since 1970, or 0."),
+            (callDuration, "Duration of calls to the enclave, in seconds."),
             (connected, "Whether the gateway is connected to the enclave: 1 or 0."),
-            (reconnects, "Connections to the enclave made after an earlier one was lost."),
+            (reconnects, "Reconnections to the enclave after a lost connection."),
             (keyLoaded, "Whether the enclave has its quorum key: 1 or 0."),
-            (sharesMissing, "Shares that an enclave still waits for."),
+            (sharesMissing, "Number of shares that the enclave is still waiting for."),
         ]
     }
 }

@@ -90,9 +90,9 @@ extension GatewayMetrics {
         static let requestsInFlight = "renclave_http_requests_in_flight"
 
         static let help = [
-            (requests, "Requests answered, by route, method and status."),
-            (requestDuration, "Time from a request's head to the end of its answer, in seconds."),
-            (requestsInFlight, "Requests that are being answered."),
+            (requests, "Requests completed, by route, method and status."),
+            (requestDuration, "Time from receiving a request's headers to finishing its response, in seconds."),
+            (requestsInFlight, "Requests currently in progress."),
         ]
     }
 }

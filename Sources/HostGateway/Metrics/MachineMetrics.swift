@@ -13,11 +13,16 @@ final class MachineMetrics: Sendable {
         func gauge(_ name: String, _ help: String, _ isTrue: @escaping @Sendable (MachineStatus) -> Bool) {
             registry.gauge(name, help: help) { [self] in status.withLock { $0.map(isTrue) == true ? 1 : 0 } }
         }
-        gauge("renclave_state_unwritable", "Whether a server cannot write its state: 1 or 0.") { !$0.isWritable }
-        gauge("renclave_floor_unknown", "Whether a restarted server waits for a peer or a member: 1 or 0.") {
+        gauge("renclave_state_unwritable", "Whether the server is unable to write its state: 1 or 0.") {
+            !$0.isWritable
+        }
+        gauge(
+            "renclave_floor_unknown",
+            "Whether a restarted server is waiting for a peer or a member to confirm its rules: 1 or 0."
+        ) {
             $0.awaitsFloor
         }
-        gauge("renclave_grant_stored", "Whether a locked server has the grant on its disk: 1 or 0.") {
+        gauge("renclave_grant_stored", "Whether a locked server has the budget grant stored on its disk: 1 or 0.") {
             $0.grant == .stored
         }
     }

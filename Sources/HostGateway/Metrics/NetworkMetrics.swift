@@ -37,7 +37,7 @@ final class NetworkMetrics: Sendable {
             (part, Dictionary(uniqueKeysWithValues: Outcome.allCases.map { ($0, counter(part, $0)) }))
         }
         counters = Dictionary(uniqueKeysWithValues: parts)
-        registry.describe(Self.name, help: "Parts of tests of the network, by part and outcome.")
+        registry.describe(Self.name, help: "Network test results, by part and outcome.")
     }
 
     /// Counts each part of a test.

@@ -37,11 +37,11 @@ final class RulesMetrics: Sendable {
         byChain = series(of: Self.chainSignatures, by: "chain", Network.all.map(\.name))
         byReason = series(of: Self.reasonRefusals, by: "reason", Reason.allCases.map(\.rawValue))
         registry.describe(Self.signatures, help: "Signatures, by caller and chain.")
-        registry.describe(Self.refusals, help: "Refused calls of known callers, by the closest rule and the reason.")
+        registry.describe(Self.refusals, help: "Refused calls from known callers, by closest rule and reason.")
         registry.describe(Self.chainSignatures, help: "Signatures, by chain.")
-        registry.describe(Self.reasonRefusals, help: "Refused calls of known callers, by the reason.")
+        registry.describe(Self.reasonRefusals, help: "Refused calls from known callers, by reason.")
         registry.gauge(
-            "renclave_approvals_waiting", help: "Operations that wait for approvals."
+            "renclave_approvals_waiting", help: "Operations waiting for approval."
         ) { [self] in
             waiting.withLock { waiting in
                 waiting = waiting.filter { $0.value > .now() }

@@ -38,7 +38,7 @@ extension NetworkSettings {
     package static let interface = Setting<InterfaceName>(
         name: "NETWORK_TAP_INTERFACE",
         summary: "The interface that /network/status describes",
-        allowed: "the name of an interface, of at most 15 characters",
+        allowed: "an interface name of at most 15 characters",
         defaultText: "tap0",
         parse: { InterfaceName(text: $0) }
     )
@@ -46,7 +46,7 @@ extension NetworkSettings {
     /// `NETWORK_GUEST_CIDR`.
     package static let guest = Setting<InterfaceAddress>(
         name: "NETWORK_GUEST_CIDR",
-        summary: "The guest's address in the network of that interface, shown by /network/status",
+        summary: "The guest's address on that interface's network, as shown by /network/status",
         allowed: "an IPv4 or IPv6 address with its prefix length, such as 10.0.0.2/24",
         defaultText: "192.168.100.2/24",
         parse: { InterfaceAddress(text: $0) }
@@ -64,7 +64,7 @@ extension NetworkSettings {
     /// `NETWORK_DNS_SERVERS`.
     package static let nameServers = Setting<[Endpoint]>(
         name: "NETWORK_DNS_SERVERS",
-        summary: "The name servers that /network/test asks, one after the other until one answers",
+        summary: "The DNS servers that /network/test queries, in order, until one responds",
         allowed: "comma-separated ADDRESS or ADDRESS:PORT, with brackets around an IPv6 address that has a port; "
             + "empty to skip this part",
         defaultText: "8.8.8.8,8.8.4.4,1.1.1.1",
@@ -74,7 +74,7 @@ extension NetworkSettings {
     /// `NETWORK_TEST_ADDRESS`.
     package static let testAddress = Setting<IPAddress?>(
         name: "NETWORK_TEST_ADDRESS",
-        summary: "The outside address that /network/test pings",
+        summary: "The external address that /network/test pings",
         allowed: "an IPv4 or IPv6 address; empty to skip this part",
         defaultText: "8.8.8.8",
         parse: orNothing { IPAddress(text: $0) }

@@ -36,7 +36,7 @@ struct BodyCollector {
         guard count <= limit else { throw tooLarge }
         if count > BodyBudget.freeBytes, count > taken {
             guard budget.take(count - taken) else {
-                throw RequestError(.busy, message: "Too many large requests at a time; try again soon.")
+                throw RequestError(.busy, message: "Too many large requests are in progress; try again soon.")
             }
             taken = count
         }
@@ -67,7 +67,7 @@ struct BodyCollector {
     /// The error for a body above the limit.
     var tooLarge: RequestError {
         RequestError(
-            .bodyTooLarge, message: "The body is larger than \(limit) bytes.",
-            hint: "MAX_BODY_BYTES sets this limit; give gateway and enclave the same value")
+            .bodyTooLarge, message: "The request body is larger than \(limit) bytes.",
+            hint: "MAX_BODY_BYTES sets this limit; use the same value for the gateway and the enclave")
     }
 }

@@ -37,22 +37,22 @@ struct OriginRules: Sendable {
         guard !isFromPage && authority == accepted || isOurs(Self.name(of: authority), isFromPage: isFromPage) else {
             throw RequestError(
                 .badOrigin,
-                message: "This gateway does not serve the host in the Host header.",
+                message: "This gateway doesn't accept the host name in the Host header.",
                 hint: "to allow this host name, add it to HOST_ALLOWED_NAMES"
             )
         }
         guard origins.allSatisfy({ Self.isSame($0, authority) }) else {
             throw RequestError(
-                .badOrigin, message: "A page of another origin may not call this gateway.", hint: Self.wayOut)
+                .badOrigin, message: "Cross-origin requests to this gateway are not allowed.", hint: Self.wayOut)
         }
         if request.fields.isCrossSite, !isOfPinnedPage {
             throw RequestError(
-                .badOrigin, message: "A page of another site may not call this gateway.", hint: Self.wayOut)
+                .badOrigin, message: "Cross-site requests to this gateway are not allowed.", hint: Self.wayOut)
         }
     }
 
     private static let wayOut =
-        "call the gateway from your server, or through a proxy on the page's own origin that keeps the Host header"
+        "call the gateway from your server, or through a same-origin proxy that preserves the Host header"
 
     /// If the gateway does not listen on loopback, any name may lead here, unless the operator lists the allowed ones.
     /// A web page must use a known name, because its own name may resolve to this machine too (DNS rebinding), or an

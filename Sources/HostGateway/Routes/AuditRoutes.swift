@@ -21,7 +21,7 @@ actor AuditRoutes: RouteGroup {
         func listing(_ call: Call, _ parts: @escaping @Sendable (Int64) async -> [LogFile.Part]) -> Route {
             Route(call) { [self] received in
                 guard let since = Int64(received.option("since_ms") ?? "0"), since >= 0 else {
-                    throw RequestError.outOfRange("since_ms", expected: "milliseconds since 1970, in the query")
+                    throw RequestError.outOfRange("since_ms", expected: "a query parameter in milliseconds since 1970")
                 }
                 return .task { await self.list(call, since: since, own: parts(since), received) }
             }
@@ -35,7 +35,7 @@ actor AuditRoutes: RouteGroup {
             },
             Route(AuditCalls.rules) { [self] received in
                 guard let index = Int(received.option("index") ?? "0"), index >= 0 else {
-                    throw RequestError.outOfRange("index", expected: "a number from 0, in the query")
+                    throw RequestError.outOfRange("index", expected: "a query parameter with a number of 0 or more")
                 }
                 return .task { await self.rules(at: index) }
             },
@@ -96,7 +96,7 @@ actor AuditRoutes: RouteGroup {
         }
         let (identifier, from, to) = try (body[keys.file], body[keys.from], body[keys.to])
         guard let file, let page = LogFile.reading(identifier, of: file, { $0.page(from: from, to: to) }) else {
-            throw RequestError.outOfRange("file", expected: "a file that GET /audit/files lists")
+            throw RequestError.outOfRange("file", expected: "a file listed by GET /audit/files")
         }
         return .json { object in
             object.write(AuditCalls.page, String(decoding: page, as: UTF8.self))
@@ -107,13 +107,14 @@ actor AuditRoutes: RouteGroup {
     /// Only an instance of `PEERS` is ever asked.
     private nonisolated func lines(of name: String, _ received: Received) async throws -> Answer {
         guard let peers, await peers.endpoints().contains(where: { "\($0)" == name }) else {
-            throw RequestError.outOfRange("peer", expected: "a peer that GET /audit/files lists")
+            throw RequestError.outOfRange("peer", expected: "a peer listed by GET /audit/files")
         }
         let body = await peers.withClients(requestIdentifier: received.requestIdentifier) { clients in
             try? await clients.first { "\($0.endpoint)" == name }?.ask(AuditCalls.lines, body: received.body)
         }
         guard let body else {
-            throw RequestError(.auditUnavailable, message: "The peer did not send these lines.", hint: "try again")
+            throw RequestError(
+                .auditUnavailable, message: "The peer did not return the requested audit log lines.", hint: "try again")
         }
         return Answer(body: body)
     }

@@ -69,5 +69,5 @@ extension Received {
 
 extension RequestError {
     static let badNonceInQuery = RequestError.outOfRange(
-        "nonce", expected: "16 to 64 bytes in hexadecimal digits, in the query")
+        "nonce", expected: "a query parameter with 16 to 64 bytes in hexadecimal")
 }

@@ -40,7 +40,7 @@ struct InboxRoutes: RouteGroup {
     private func list(_ received: Received) async throws -> Answer {
         let key = try received.option("key").map { digits in
             guard let key = Hex.decode(String(digits)), key.count == 32 else {
-                throw RequestError.outOfRange("key", expected: "64 hexadecimal digits, in the query")
+                throw RequestError.outOfRange("key", expected: "a query parameter with 64 hexadecimal digits")
             }
             return key
         }
@@ -91,7 +91,7 @@ struct InboxRoutes: RouteGroup {
         let view = await inbox.view(requestIdentifier: received.requestIdentifier)
         guard let entry = view.entries.first(where: { $0.identifier == identifier }) else {
             throw RequestError(
-                .unknownRequest, "request", "names nothing in the inbox, or its time is over",
+                .unknownRequest, "request", "doesn't match any request in the inbox, or the request has expired",
                 hint: "run renclave inbox")
         }
         // A run that does not answer may come back, so a stale entry can still be rejected.
@@ -108,7 +108,7 @@ struct InboxRoutes: RouteGroup {
         }
         guard let changed else {
             throw RequestError(
-                .busy, message: "The inbox is full.", hint: "approve with files: renclave approve-operation")
+                .busy, message: "The inbox is full.", hint: "approve using files instead: renclave approve-operation")
         }
         let reach = await inbox.publish([changed.after])
         return (changed.before, inbox.own.addingWarning(to: changed.after, runs: view.runs), reach)
@@ -119,15 +119,15 @@ extension InboxEntry {
     fileprivate func requireOpen() throws(RequestError) {
         switch state {
         case .waiting, .approved: return
-        case .signed: throw RequestError(.requestClosed, message: "This request is already signed.")
+        case .signed: throw RequestError(.requestClosed, message: "This request has already been signed.")
         case .rejected:
             throw RequestError(.requestClosed, message: "\(rejection?.name ?? "") has already rejected this request.")
         case .stale:
             throw RequestError(
                 .requestClosed,
-                message: "This request is stale: its rules have changed, its run does not answer or has lost the "
-                    + "grant, or another entry has taken its place.",
-                hint: "the caller must ask again; then approve what renclave inbox lists")
+                message: "This request can no longer be approved: the rules have changed, its enclave run isn't "
+                    + "responding or has lost the budget grant, or another request has replaced it.",
+                hint: "the caller must send the request again; then approve the new entry in renclave inbox")
         }
     }
 }

@@ -57,8 +57,8 @@ struct MachineRoutes: RouteGroup {
         let own = try await ask(.status, received.nonceAsBody(), received).get()
         guard hasResumed else {
             throw RequestError(
-                .floorUnknown, message: "The enclave has not stored the freezes that this gateway knows.",
-                hint: "renclave status shows whether it can write its state")
+                .floorUnknown, message: "The enclave hasn't stored all the freezes that this gateway knows about.",
+                hint: "run renclave status to check whether the enclave can write its state")
         }
         return Self.answer(with: [own])
     }

@@ -53,7 +53,7 @@ actor PeriodRoutes: RouteGroup {
     }
 
     private static var badCursor: RequestError {
-        .outOfRange("cursor", expected: "a cursor that POST /audit/period or an earlier page has given")
+        .outOfRange("cursor", expected: "a cursor returned by POST /audit/period or by a previous page")
     }
 
     private func logs(of period: Range<Int64>, _ received: Received) async -> Answer {
@@ -127,8 +127,8 @@ actor PeriodRoutes: RouteGroup {
         }
         guard let page = pages?.first else {
             throw RequestError(
-                .auditUnavailable, message: "The gateway of this cursor does not answer, or has restarted.",
-                hint: "begin again with POST /audit/period")
+                .auditUnavailable, message: "The gateway that issued this cursor is not responding or has restarted.",
+                hint: "start over with POST /audit/period")
         }
         return Answer(body: page)
     }

@@ -43,7 +43,7 @@ struct ProposalRoutes: RouteGroup {
         }
         let finding = try await proposals.tryToLoad(document, with: nil, requestIdentifier: received.requestIdentifier)
         guard finding == .lacksOnlyApprovals else {
-            throw RequestError(.proposalClosed, message: "These rules are already in force.")
+            throw RequestError(.proposalClosed, message: "These rules are already active.")
         }
         let version = try JSONNode(parsing: Array(document.utf8)).object().required("version").number(in: 1...(1 << 53))
         let proposal = try RulesProposal(
@@ -110,15 +110,15 @@ extension RulesProposal {
     fileprivate func requireWaiting() throws(RequestError) {
         guard state != .waiting else { return }
         throw RequestError(
-            .proposalClosed, message: "This proposal is \(state.rawValue).",
-            hint: "renclave rules propose FILE gives the same rules a higher version")
+            .proposalClosed, message: "This proposal is no longer open (state: \(state.rawValue)).",
+            hint: "to propose the same rules with a higher version, run renclave rules propose FILE")
     }
 }
 
 extension RequestError {
     fileprivate static let unknownProposal = RequestError(
-        .unknownProposal, "proposal", "names nothing in the inbox", hint: "run renclave inbox --all")
+        .unknownProposal, "proposal", "doesn't match any proposal in the inbox", hint: "run renclave inbox --all")
     fileprivate static let tooManyProposals = RequestError(
-        .inboxFull, message: "Too many proposals wait, or they are too large.",
-        hint: "drop one with renclave inbox reject ID, or approve with files: renclave rules approve FILE")
+        .inboxFull, message: "Too many proposals are pending, or they are too large.",
+        hint: "drop one with renclave inbox reject ID, or approve using files instead: renclave rules approve FILE")
 }

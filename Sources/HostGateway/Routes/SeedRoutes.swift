@@ -59,7 +59,7 @@ struct SeedRoutes: RouteGroup {
                 object.write(keys.language, verdict.language)
                 object.write(keys.reason, verdict.flaw)
                 object.write(keys.position, verdict.position)
-                object.write(keys.hint, verdict.knownInLowerCase ? "the words of a phrase are in lower case" : nil)
+                object.write(keys.hint, verdict.knownInLowerCase ? "the words in a phrase must be lowercase" : nil)
             }
         }
     }

@@ -42,7 +42,7 @@ extension Answer {
             object.write(keys.received, result.sharesReceived)
             object.write(keys.threshold, result.threshold)
             object.write(keys.shares, result.judgements) { $1.write(to: &$0) }
-            let late = "the key is already loaded; the shares of this call are not needed and were not checked"
+            let late = "the key is already loaded, so the shares in this request were not needed and were not checked"
             object.write(keys.hint, isLate ? late : result.hint)
         }
     }
@@ -63,11 +63,11 @@ extension Refusal {
     fileprivate init(otherKey result: InjectSharesResult) {
         self.init(
             .unprocessableContent, "key_mismatch",
-            "The shares do not give the key that the manifest names, so at least one is wrong. All members must send "
-                + "their shares again.")
+            "The shares don't reconstruct the quorum key in the manifest, so at least one of them is wrong. "
+                + "All members must send their shares again.")
         state = result.phase
         shares = result.judgements.map { .init(memberAlias: $0.memberAlias, flaw: $0.flaw ?? .keyMismatch) }
-        hint = "to find a wrong share at once, send \"share_commitments\" with POST /enclave/boot-standard"
+        hint = #"to detect a wrong share immediately, send "share_commitments" with POST /enclave/boot-standard"#
     }
 
     /// No share of the call was accepted. The reason is that of the first share.
@@ -84,11 +84,11 @@ extension InjectSharesResult {
     fileprivate var hint: String? {
         let flaws = judgements.compactMap(\.flaw)
         if flaws.contains(.shareStillEncrypted) {
-            return "a member decrypts a share with: "
-                + "renclave share decrypt --key KEYFILE --genesis GENESIS.json --alias NAME --json"
+            return "the member must first decrypt the share with: renclave share decrypt --key KEYFILE --genesis "
+                + "GENESIS.json --alias NAME --json"
         }
         if flaws.contains(.sealedShareRequired) || flaws.contains(.approvalRequired) {
-            return "a member seals a share to this enclave, and approves it, with: renclave share seal"
+            return "the member must seal the share to this enclave and approve it with: renclave share seal"
         }
         guard quorumPublicKey == nil, flaws.contains(.badApproval) || flaws.contains(.badShare) else { return nil }
         return "if the enclave has restarted since the share was sealed, seal it again with: renclave share seal"
@@ -102,12 +102,13 @@ extension InjectSharesResult.Flaw {
     fileprivate func sentence(_ alias: String, place: Int) -> String {
         switch self {
         case .unknownMember: "The share set has no member with the alias in \"shares[\(place)]\"."
-        case .badShare: "The share of \"\(alias)\" is not the one that was made for this member."
-        case .shareStillEncrypted: "The share of \"\(alias)\" is still encrypted to this member."
-        case .sealedShareRequired: "The share of \"\(alias)\" is not sealed, but this enclave requires sealed shares."
-        case .approvalRequired: "The share of \"\(alias)\" comes without the member's approval."
-        case .badApproval: "The approval that came with the share of \"\(alias)\" is not valid."
-        case .keyMismatch: "The share of \"\(alias)\" and the others do not give the key that the manifest names."
+        case .badShare: "The share for \"\(alias)\" is not the one that was issued to this member."
+        case .shareStillEncrypted: "The share for \"\(alias)\" is still encrypted to the member's key."
+        case .sealedShareRequired: "The share for \"\(alias)\" is not sealed, but this enclave requires sealed shares."
+        case .approvalRequired: "The share for \"\(alias)\" was sent without the member's approval."
+        case .badApproval: "The approval sent with the share for \"\(alias)\" is invalid."
+        case .keyMismatch:
+            "The share for \"\(alias)\" and the other shares don't reconstruct the quorum key in the manifest."
         }
     }
 }

@@ -29,7 +29,7 @@ struct UploadRoutes: RouteGroup {
         let upload = try Upload(request: body, sender: received.client?.name, time: Moment.now.milliseconds)
         guard received.client?.role != .seed || upload.kind == .callerKey || upload.kind == .wallet else {
             throw RequestError(
-                .wrongRole, message: "A token with the role seed can upload only a caller's key or a wallet.",
+                .wrongRole, message: "A token with the seed role can only upload a caller's key or a wallet.",
                 hint: "use a member's token")
         }
         let event = WebhookEvent.uploaded(upload, notice: try body[UploadCalls.notice])

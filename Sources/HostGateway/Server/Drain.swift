@@ -28,7 +28,9 @@ final class Drain: Service {
         try? await gracefulShutdown()
         guard time > .zero, !Task.isCancelled else { return }
         begun.store(true, ordering: .relaxed)
-        logger.notice("told to stop: still serving, but not ready", metadata: ["duration_ms": "\(time.milliseconds)"])
+        logger.notice(
+            "shutting down: still serving requests, but reporting not ready",
+            metadata: ["duration_ms": "\(time.milliseconds)"])
         try? await Task.sleep(for: time)
     }
 }

@@ -11,7 +11,7 @@ extension Refusal {
 
     /// RFC 9112, section 3.
     static let targetTooLong = Refusal(
-        .uriTooLong, "headers_too_large", "The request's target is longer than \(headerLimit).")
+        .uriTooLong, "headers_too_large", "The request URL is longer than \(headerLimit).")
 
     static let tooManyConnections = Refusal(
         RequestError(.busy, message: "Too many clients are connected; try again soon."))
@@ -19,10 +19,12 @@ extension Refusal {
     static let tooMuchWaits = Refusal(
         RequestError(.busy, message: "Too much data is waiting to be read; try again soon."))
 
-    static let notAnswered = Refusal(.gatewayTimeout, "request_timeout", "The request was not answered in time.")
+    static let notAnswered = Refusal(
+        .gatewayTimeout, "request_timeout", "The request timed out before the gateway could respond.")
 
     /// The client's fault: RFC 9110, section 15.5.9.
-    static let notComplete = Refusal(.requestTimeout, "request_timeout", "The complete request did not arrive in time.")
+    static let notComplete = Refusal(
+        .requestTimeout, "request_timeout", "Timed out waiting for the client to send the complete request.")
 
     /// For input that the parser or ``RequestReader`` could not read.
     init(unreadable error: any Error) {

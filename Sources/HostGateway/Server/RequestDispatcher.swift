@@ -44,17 +44,17 @@ struct RequestDispatcher: Sendable {
         case .otherMethods(let routes): return .otherMethods(routes)
         case .none where path == "/derive-key":
             throw RequestError(
-                .notFound, message: "Private keys do not leave the enclave.",
-                hint: "POST /derive-address gives addresses and public keys, and POST /sign signs")
+                .notFound, message: "Private keys never leave the enclave.",
+                hint: "use POST /derive-address to get addresses and public keys, and POST /sign to sign")
         case .none where path == "/" && head.method == .post || path == "/upcheck" || path.hasPrefix("/api/v1/eth1/"):
             throw RequestError(
-                .notFound, message: "There is no such path.",
+                .notFound, message: "This API path does not exist.",
                 hint:
-                    "for JSON-RPC and Web3Signer's calls, use the URL of \"renclave signer WALLET\""
+                    #"for JSON-RPC and Web3Signer calls, use the URL served by "renclave signer WALLET""#
             )
         case .none:
             throw RequestError(
-                .notFound, message: "There is no such path.",
+                .notFound, message: "This API path does not exist.",
                 hint: nearestPath(to: path.lowercased()).map { "did you mean \"\($0)\"?" })
         }
     }
@@ -101,15 +101,15 @@ struct RequestDispatcher: Sendable {
         if isGzip || MediaType.isEncoded(fields) {
             throw RequestError(
                 .unsupportedMediaType,
-                message: "The body is compressed, which is not supported.",
+                message: "Compressed request bodies are not supported.",
                 hint: "send it as plain JSON, without Content-Encoding"
             )
         }
         guard MediaType.isJSON(fields) else {
             throw RequestError(
                 .unsupportedMediaType,
-                message: "The body must be declared as application/json, in UTF-8.",
-                hint: "curl needs -H 'Content-Type: application/json'"
+                message: "The request body must have the content type application/json and be encoded in UTF-8.",
+                hint: "with curl, add -H 'Content-Type: application/json'"
             )
         }
     }
@@ -136,14 +136,14 @@ struct RequestDispatcher: Sendable {
     private func checkFraming(_ head: ClientHead) throws(Refusal) {
         var refusal: Refusal
         if head.authority == nil {
-            refusal = Refusal(.badRequest, "bad_request", "A request needs exactly one Host header.")
+            refusal = Refusal(.badRequest, "bad_request", "The request must have exactly one Host header.")
         } else if let coding = head.fields.transferEncoding?.lowercased(), coding != "chunked" {
             // RFC 9112, sections 6.1 and 6.3: an unknown coding is answered with 501 if `chunked` still marks the end
             // of the body.
             let isFramed = coding.hasSuffix("chunked") && !coding.dropLast("chunked".count).contains("chunked")
             refusal = Refusal(
                 isFramed ? .notImplemented : .badRequest, "bad_request",
-                "The only transfer coding supported is chunked.")
+                "The only supported Transfer-Encoding is chunked.")
         } else {
             return
         }

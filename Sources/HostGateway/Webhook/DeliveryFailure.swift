@@ -13,25 +13,25 @@ struct DeliveryFailure {
     private(set) var pause: Int?
 
     init(_ reply: HTTPReply) {
-        let advice = reply.status == 400 ? "; check that WEBHOOK_FORMAT fits the receiver" : ""
-        cause = "the status \(reply.status)\(advice)"
+        let advice = reply.status == 400 ? "; check that WEBHOOK_FORMAT matches the receiving service" : ""
+        cause = "HTTP status \(reply.status)\(advice)"
         pause = reply.headers.first(name: "Retry-After").flatMap(Self.seconds)
         if pause == nil, reply.status == 429 { pause = 5 }
     }
 
     init(_ error: any Error) {
         guard TLSFault(error) == nil else {
-            cause = "TLS has failed; the certificate must be for this name, and from one of the system's authorities"
+            cause = "TLS failed; the certificate must match the host name and be issued by a CA that the system trusts"
             return
         }
         cause =
             switch error {
             case let problem as FileProblem: problem.description
-            case is TimeLimitExceeded: "no answer in time"
-            case HTTPClientError.closed: "the connection ended before the response"
+            case is TimeLimitExceeded: "timed out waiting for a response"
+            case HTTPClientError.closed: "the connection closed before a response arrived"
             case HTTPClientError.tooLong: "the response is too long"
             case is HTTPParserError: "the response is not HTTP"
-            default: "no connection"
+            default: "could not connect"
             }
     }
 

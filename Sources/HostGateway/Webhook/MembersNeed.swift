@@ -66,18 +66,24 @@ enum MembersNeed: String, Sendable {
     var words: String {
         switch self {
         case .locked:
-            "The enclave is locked, and no peer has the key. Run \(command). On a server, do it within an hour of the "
-                + "restart, or members must also confirm the budgets again."
-        case .noRules: "The enclave holds no rules. To see your next step, run: renclave status"
-        case .rulesEnded: "The rules have ended."
-        case .frozen: "Signing is frozen. Remove the cause, then run \(command)."
+            "The enclave is locked, and no peer has the key. Run \(command). On a server, do this within an "
+                + "hour of the restart, or members will also have to confirm the budgets again."
+        case .noRules: "The enclave has no rules. To see your next step, run: renclave status"
+        case .rulesEnded: "The rules have expired."
+        case .frozen: "Signing is frozen. Resolve the cause, then run \(command)."
         case .noGrant:
-            "No enclave that answers holds the grant for the budgets. Unless its holder comes back, run \(command)."
+            """
+            No reachable enclave holds the budget grant. Unless the enclave that held it comes back online, run \
+            \(command).
+            """
         case .grantLocked:
-            "A locked peer has stored the grant for the budgets, and does not join. Run \(command) for it."
+            "The budget grant is stored on a locked peer that hasn't rejoined. Run \(command) for that peer."
         case .floorUnknown:
-            "The enclave has unlocked itself, and no peer confirms its rules. Start a peer, or run \(command)."
-        case .grantEnded: "The grant for the budgets has ended. Run \(command)."
+            """
+            The enclave unlocked itself, but no peer has confirmed that its rules are current. Start a peer, or \
+            run \(command).
+            """
+        case .grantEnded: "The budget grant has expired. Run \(command)."
         }
     }
 }

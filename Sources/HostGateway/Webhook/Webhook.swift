@@ -63,10 +63,12 @@ final class Webhook: ServiceLifecycle.Service {
         self.settings = settings
         self.logger = logger
         http = HTTPClient(on: group, connectTimeout: .seconds(5), bodyLimit: 65_536)
-        registry.gauge("renclave_webhook_waiting", help: "Events that WEBHOOK_URL has not taken yet.") { [self] in
+        registry.gauge("renclave_webhook_waiting", help: "Events not yet delivered to WEBHOOK_URL.") { [self] in
             Double(waiting.withLock { $0.count })
         }
-        registry.gauge("renclave_webhook_lost", help: "Events that were given up since the gateway started.") {
+        registry.gauge(
+            "renclave_webhook_lost", help: "Events dropped without being delivered since the gateway started."
+        ) {
             [self] in
             Double(lost.load(ordering: .relaxed))
         }
@@ -128,7 +130,7 @@ final class Webhook: ServiceLifecycle.Service {
         http.closeIdleConnections()
         let dropped = waiting.withLock { $0.count }
         if dropped > 0 {
-            logger.warning("stopped with events that WEBHOOK_URL has not taken", metadata: ["count": "\(dropped)"])
+            logger.warning("stopped before all events were delivered to WEBHOOK_URL", metadata: ["count": "\(dropped)"])
         }
     }
 
@@ -143,7 +145,8 @@ final class Webhook: ServiceLifecycle.Service {
         if let pause = problem?.pause { pauseEnd.withLock { $0 = .now + .seconds(min(pause, Self.longestPause)) } }
         if let problem, !Task.isCancelled {
             logger.warning(
-                "WEBHOOK_URL has not taken an event", metadata: ["type": "\(event.type)", "cause": "\(problem.cause)"])
+                "could not deliver an event to WEBHOOK_URL",
+                metadata: ["type": "\(event.type)", "cause": "\(problem.cause)"])
         }
         waiting.withLock { waiting in
             guard let place = waiting.firstIndex(where: { $0.event.identifier == event.identifier }) else { return }
@@ -169,7 +172,7 @@ final class Webhook: ServiceLifecycle.Service {
             request.headers.add(name: "webhook-timestamp", value: time)
             if let secret = try settings.secret() {
                 guard let signature = secret.signature(of: body, id: event.identifier, timestamp: time) else {
-                    throw FileProblem(WebhookSettings.secret, "cannot be used, for lack of memory")
+                    throw FileProblem(WebhookSettings.secret, "cannot be used because the gateway is out of memory")
                 }
                 request.headers.add(name: "webhook-signature", value: signature)
             }

@@ -85,12 +85,15 @@ extension WebhookEvent {
         let (text, until) = (entry.text, Moment(milliseconds: entry.text.validUntil).text)
         let needed = ApprovalText.words(forApprovals: text.needed)
         let end: [String?] = [
-            entry.because.map { "Why it waits: \($0.text)" }, entry.warning,
+            entry.because.map { "Why it needs approval: \($0.text)" }, entry.warning,
             "To approve: renclave inbox approve \(Hex.encode(entry.identifier))",
         ]
         let head: [String?] = [
-            PaymentHeadline(of: text).map { "\($0.title): \($0.words)" },
-            "\(text.caller) needs \(needed) by \(until), under the rule \"\(text.rule)\".",
+            PaymentHeadline(of: text.forNotice).map { "\($0.title): \($0.words)" },
+            """
+            A request from \(text.caller) is waiting for \(needed) under the rule "\(text.rule)". It expires at \
+            \(until).
+            """,
         ]
         var event = WebhookEvent("approval.waiting", entry, head.compactMap(\.self), end: end.compactMap(\.self))
         // Each start of a gateway tells it again. By this id, a receiver can drop the repeats.
@@ -100,7 +103,9 @@ extension WebhookEvent {
 
     static func approved(_ entry: InboxEntry) -> WebhookEvent {
         let names = entry.signatures.map(\.name).joined(separator: ", ")
-        return WebhookEvent("approval.approved", entry, ["Approved by \(names). \(entry.text.caller) can ask again."])
+        return WebhookEvent(
+            "approval.approved", entry,
+            ["Approved by \(names). \(entry.text.caller) can now resend the request to get it signed."])
     }
 
     static func rejected(_ entry: InboxEntry) -> WebhookEvent {
@@ -116,11 +121,11 @@ extension WebhookEvent {
 
     /// The end of a long summary has the warnings, the totals and the fee.
     private init(_ type: String, _ entry: InboxEntry, _ head: [String], end: [String] = []) {
-        let text = entry.text
+        let text = entry.text.forNotice
         let summary = text.summary.suffix(Self.mostLines).map { "\($0.label): \($0.text)" }
-        let cut = text.summary.count > Self.mostLines ? ["(The inbox has further lines.)"] : []
-        let identifier = text.paymentID.map { ["The caller's payment id, unchecked: \"\($0)\""] } ?? []
-        let note = text.note.map { ["The caller's note, unchecked: \"\($0)\""] } ?? []
+        let cut = text.summary.count > Self.mostLines ? ["(See the inbox for the full details.)"] : []
+        let identifier = text.paymentID.map { ["Caller's payment ID (unverified): \"\($0)\""] } ?? []
+        let note = text.note.map { ["Caller's note (unverified): \"\($0)\""] } ?? []
         self.init(
             type, about: .request(entry.identifier),
             lines: [head, cut, summary, identifier, note, end].flatMap(\.self),
@@ -137,9 +142,10 @@ extension WebhookEvent {
 
 extension WebhookEvent {
     static func budget(_ name: String, left: String, isSpent: Bool) -> WebhookEvent {
-        let state = isSpent ? "is spent" : "is nearly spent"
+        let state = isSpent ? "is used up" : "is running low"
         return WebhookEvent(
-            isSpent ? "budget.spent" : "budget.low", lines: ["The budget \"\(name)\" \(state). It has \(left) left."],
+            isSpent ? "budget.spent" : "budget.low",
+            lines: ["The budget \"\(name)\" \(state). It has \(left.withLeadingAmountGrouped) left."],
             data: ["budget": .string(name), "left": .string(left)])
     }
 
@@ -151,7 +157,7 @@ extension WebhookEvent {
             "enclave.frozen",
             lines: [
                 "The enclave on \(host) is frozen \(log.words).",
-                "It signs nothing until members run renclave unfreeze.",
+                "It won't sign anything until members run renclave unfreeze.",
             ],
             data: ["host": .string(host), "rules_version": .number(version), "freezes": .array(freezes)])
     }
@@ -160,8 +166,8 @@ extension WebhookEvent {
         WebhookEvent(
             "enclave.lost_key",
             lines: [
-                "The enclave on \(host) has lost its key.",
-                "If it runs again and no peer has the key, another event says what to do.",
+                "The enclave on \(host) has stopped or restarted, and no longer has the quorum key in memory.",
+                "If it comes back and can't get the key from a peer, another notice will tell you what to do.",
             ],
             data: ["host": .string(host)])
     }
@@ -169,7 +175,7 @@ extension WebhookEvent {
     static func membersNeeded(_ need: MembersNeed, on host: String) -> WebhookEvent {
         WebhookEvent(
             "members.needed",
-            lines: ["On \(host), members are needed.", need.words] + (need == .rulesEnded ? howToRenew : []),
+            lines: ["Members need to take action on \(host).", need.words] + (need == .rulesEnded ? howToRenew : []),
             data: ["host": .string(host), "cause": .string(need.rawValue), "command": .string(need.command)])
     }
 
@@ -180,14 +186,14 @@ extension WebhookEvent {
     }
 
     /// Each command has its own line, because an inert line has no `&&`.
-    private static var howToRenew: [String] { ["To renew them, a member runs:"] + RulesEnding.renewal }
+    private static var howToRenew: [String] { ["To renew them, a member must run:"] + RulesEnding.renewal }
 
     static func auditUnwritable(on host: String) -> WebhookEvent {
         WebhookEvent(
             "audit.unwritable",
             lines: [
-                "The gateway on \(host) cannot write its audit log, so this instance signs nothing.",
-                "Its log has the cause, such as a full disk.",
+                "The gateway on \(host) can't write its audit log, so this instance has stopped signing.",
+                "Check the gateway's log for the cause, such as a full disk.",
             ],
             data: ["host": .string(host)])
     }
@@ -199,18 +205,18 @@ extension WebhookEvent {
     static func waiting(_ proposal: RulesProposal) -> WebhookEvent {
         // What permits more must not be cut off.
         let changes = proposal.changes.filter(\.permitsMore) + proposal.changes.filter { !$0.permitsMore }
-        var lines = ["\(proposal.proposer) proposes new rules."]
-        if let note = proposal.note { lines.append("The note, unchecked: \"\(note)\"") }
+        var lines = ["\(proposal.proposer) has proposed new rules."]
+        if let note = proposal.note { lines.append("Note (unverified): \"\(note)\"") }
         lines += changes.prefix(mostLines).map {
-            "\($0.permitsMore ? "PERMITS MORE" : "Change"), unchecked: \($0.text)"
+            "\($0.permitsMore ? "PERMITS MORE" : "Change") (unverified): \($0.text)"
         }
-        if changes.count > mostLines { lines.append("(The inbox has further lines.)") }
+        if changes.count > mostLines { lines.append("(See the inbox for the full details.)") }
         return WebhookEvent("proposal.waiting", proposal, lines + [howToApprove(proposal)]).repeatable(for: proposal)
     }
 
     static func approved(_ proposal: RulesProposal, by member: String) -> WebhookEvent {
         let count = proposal.approvals.count
-        let head = "\(member) has approved the rules that \(proposal.proposer) proposes."
+        let head = "\(member) has approved the rules proposed by \(proposal.proposer)."
         let next = count < proposal.needed ? [howToApprove(proposal)] : []
         return WebhookEvent(
             "proposal.approved", proposal, [head, "The proposal has \(count) of \(proposal.needed) approvals."] + next)
@@ -218,17 +224,17 @@ extension WebhookEvent {
 
     static func loaded(_ proposal: RulesProposal) -> WebhookEvent {
         let names = proposal.approvals.map(\.given.memberAlias).joined(separator: ", ")
-        let head = "The rules that \(proposal.proposer) proposed are active, approved by \(names)."
+        let head = "The rules proposed by \(proposal.proposer) are now active. Approved by \(names)."
         return WebhookEvent("proposal.loaded", proposal, [head]).repeatable(for: proposal)
     }
 
     static func dropped(_ proposal: RulesProposal, _ drop: RulesProposal.Drop) -> WebhookEvent {
-        let head = "\(drop.name) has dropped the proposal of version \(proposal.version): \"\(drop.reason)\""
+        let head = "\(drop.name) has dropped the proposal for rules version \(proposal.version): \"\(drop.reason)\""
         return WebhookEvent("proposal.dropped", proposal, [head])
     }
 
     private static func howToApprove(_ proposal: RulesProposal) -> String {
-        "To read and approve it, members run: renclave inbox approve \(proposal.name)"
+        "To review and approve it, members can run: renclave inbox approve \(proposal.name)"
     }
 
     private init(_ type: String, _ proposal: RulesProposal, _ lines: [String]) {
@@ -255,14 +261,14 @@ extension WebhookEvent {
     static func uploaded(_ upload: Upload, notice: String?) -> WebhookEvent? {
         let head: String
         switch upload.kind {
-        case .memberKey: head = "\(upload.name) has joined, and waits to become a member."
-        case .callerKey: head = "The caller \(upload.name) has joined, and waits to be added to the rules."
-        case .wallet: head = "The wallet \(upload.name) waits to be added to the rules."
+        case .memberKey: head = "\(upload.name) has joined and is waiting to become a member."
+        case .callerKey: head = "The caller \(upload.name) has joined and is waiting to be added to the rules."
+        case .wallet: head = "The wallet \(upload.name) is waiting to be added to the rules."
         case .quorumFile:
             guard let notice else { return nil }
             head = notice
         }
-        let source = "Sent by \(upload.sender ?? "a client without a token"), unchecked."
+        let source = "Sent by \(upload.sender ?? "a client without a token") (unverified)."
         return WebhookEvent(
             "upload.added", lines: [head, source, "To see your next step: renclave status"],
             data: [

@@ -64,15 +64,17 @@ package struct WebhookSettings: Sendable {
     /// `WEBHOOK_URL`.
     package static let url = Setting<String>(
         name: "WEBHOOK_URL",
-        summary: "Where to post events: approvals, budgets that run out, and whatever needs members",
+        summary: "The URL to post events to: approvals, budgets running low, and anything that members need to act on",
         allowed: WebhookFormat.standard.urlRule, parse: { $0 })
     /// `WEBHOOK_FORMAT`.
     package static let format = Setting<WebhookFormat>(
-        name: "WEBHOOK_FORMAT", summary: "The body of those events: for a program, or for a chat",
+        name: "WEBHOOK_FORMAT",
+        summary: "The format of webhook events: standard for programs, or a chat service's format",
         allowed: WebhookFormat.allCases.map(\.rawValue).joined(separator: ", "),
         defaultText: WebhookFormat.standard.rawValue, parse: { WebhookFormat(rawValue: $0) })
     /// `WEBHOOK_SECRET_FILE`.
     package static let secret = Setting<String>(
-        name: "WEBHOOK_SECRET_FILE", summary: "The secret that signs those events, as Standard Webhooks describes",
-        allowed: "the path of a file", parse: { $0 })
+        name: "WEBHOOK_SECRET_FILE",
+        summary: "The file with the secret for signing webhook events, following the Standard Webhooks specification",
+        allowed: "a file path", parse: { $0 })
 }

@@ -10,9 +10,9 @@ import Settings
 struct HostFlags: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "renclave-host",
-        abstract: "Serve the REST API, and pass requests to the enclave.",
+        abstract: "Serve the REST API and forward requests to the enclave.",
         discussion: """
-            Flags override the environment, which overrides the file that CONFIG_FILE names.
+            Flags override environment variables, which override the file specified by CONFIG_FILE.
             Exit codes: 2 invalid setting, 69 port or address not available, 70 internal failure, 71 protection \
             missing, 77 not permitted.
             """,

@@ -33,7 +33,7 @@ enum RenclaveHost {
         }
         guard ProcessPrivacy.apply() else {
             end(
-                "the kernel refuses to disable core files, or to filter system calls",
+                "cannot start safely: the kernel refused to disable core dumps or to filter system calls",
                 .protectionMissing)
         }
         let logger = makeLogger(
@@ -66,7 +66,7 @@ enum RenclaveHost {
         } catch let problem as FileProblem {
             end("\(problem)", .misuse)
         } catch is CancellationError {
-            logger.warning("stopped before all requests were answered")
+            logger.warning("stopped before all requests were completed")
         } catch let failure as IOError {
             end(failure)
         } catch {
@@ -79,15 +79,18 @@ enum RenclaveHost {
         let cause = SystemError(failure.errnoCode)
         switch failure.errnoCode {
         case EADDRINUSE:
-            end("the port is in use by another process; set another HOST_PORT", .addressUnavailable)
+            end("the port is in use by another process; set HOST_PORT to a different port", .addressUnavailable)
         case EADDRNOTAVAIL:
-            end("this machine does not have the address in HOST_ADDRESS", .addressUnavailable)
+            end("HOST_ADDRESS is not an address of this machine", .addressUnavailable)
         case EACCES, EPERM:
             end(
-                "this user may not listen on this address and port: \(cause); set HOST_PORT to 1024 or more",
+                """
+                this user is not allowed to listen on this address and port: \(cause); set HOST_PORT to 1024 or \
+                higher
+                """,
                 .notPermitted)
         default:
-            end("listening failed: \(cause)", .internalFailure)
+            end("could not listen for connections: \(cause)", .internalFailure)
         }
     }
 

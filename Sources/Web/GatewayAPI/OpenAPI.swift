@@ -19,8 +19,8 @@ package enum OpenAPI {
                 "title": "renclave", "version": .string(Version.product),
                 "license": ["name": "MIT", "identifier": "MIT"],
                 "description": .string(
-                    "Signs payments in an enclave, under rules that the members of its key approve. In a request, "
-                        + "`null` in an optional field means that the field is absent."),
+                    "Signs payments in an enclave, under rules approved by the members who control its key. In "
+                        + "a request, an optional field set to `null` is treated as absent."),
             ],
             "servers": [["url": "/"]],
             "paths": .members(
@@ -34,7 +34,7 @@ package enum OpenAPI {
                 "securitySchemes": ["token": ["type": "http", "scheme": "bearer"]],
                 "responses": [
                     "Refusal": [
-                        "description": "The call is refused.",
+                        "description": "The request was refused.",
                         "content": [
                             "application/json": ["schema": ["$ref": "#/components/schemas/Error"]],
                             "application/problem+json": ["schema": ["$ref": "#/components/schemas/Problem"]],
@@ -89,9 +89,9 @@ package enum OpenAPI {
     private static func answers(_ call: Call) -> [(String, JSONValue)] {
         let schema = (call.answer.outerFields ?? .none).schema(.answer)
         return switch call.answer {
-        case .object, .wrapped: [("200", answer("The answer.", schema))]
+        case .object, .wrapped: [("200", answer("A successful response.", schema))]
         case .either(let fields, let others):
-            [("200", answer("The answer.", ["anyOf": [fields.schema(.answer), others.schema(.answer)]]))]
+            [("200", answer("A successful response.", ["anyOf": [fields.schema(.answer), others.schema(.answer)]]))]
         case .report: [("200", answer("The check passed.", schema)), ("503", answer("The check failed.", schema))]
         case .document(let type):
             [("200", ["description": "The document.", "content": .members([(type, .object([]))])])]

@@ -26,11 +26,11 @@ package struct RulesEnding: Equatable, Sendable {
     /// What will happen.
     package var sentences: String {
         let time = daysLeft == 0 ? "a day" : "\(daysLeft + 1) days"
-        return "The rules end within \(time), at \(end.text). Then nothing is signed."
+        return "The rules expire within \(time), at \(end.text). After that, nothing can be signed."
     }
 
     /// What will happen, and what to do before, for a terminal.
     package var warning: String {
-        "\(sentences) To renew them, a member runs: \(Self.renewal.joined(separator: " && "))"
+        "\(sentences) To renew them, a member must run: \(Self.renewal.joined(separator: " && "))"
     }
 }

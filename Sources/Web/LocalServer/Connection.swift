@@ -83,7 +83,7 @@ struct Connection<Handler: Responder> {
         _ head: HTTPRequestHead, from incoming: inout Incoming, into body: inout [UInt8], limit: Int
     ) async throws {
         var tooLarge: RequestError {
-            RequestError(.bodyTooLarge, message: "The body has more than \(limit) bytes.")
+            RequestError(.bodyTooLarge, message: "The request body is larger than \(limit) bytes.")
         }
         let announced = head.headers.first(name: "Content-Length").flatMap { UInt64($0) } ?? 0
         guard announced <= limit else { throw tooLarge }
@@ -96,7 +96,8 @@ struct Connection<Handler: Responder> {
             case .body(let bytes):
                 body += bytes.readableBytesView
                 guard budget.take(bytes.readableBytes) else {
-                    throw RequestError(.busy, message: "The server holds too many large requests.", hint: "try again")
+                    throw RequestError(
+                        .busy, message: "The server is handling too many large requests.", hint: "try again")
                 }
                 guard body.count <= limit else { throw tooLarge }
             case .end: return

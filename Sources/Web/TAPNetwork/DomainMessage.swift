@@ -20,12 +20,12 @@ package enum DomainMessageFault: Error, Equatable, Sendable {
 extension DomainMessageFault: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .cutShort: "it ends too early"
-        case .wrongIdentifier: "it belongs to another question"
-        case .notAnAnswer: "it is not an answer"
-        case .wrongQuestion: "it is about another name"
-        case .badName: "a name in it is malformed"
-        case .badRecord: "a record in it is malformed"
+        case .cutShort: "it is truncated"
+        case .wrongIdentifier: "it belongs to a different query"
+        case .notAnAnswer: "it is not a DNS response"
+        case .wrongQuestion: "it is for a different name"
+        case .badName: "it contains a malformed name"
+        case .badRecord: "it contains a malformed record"
         }
     }
 }

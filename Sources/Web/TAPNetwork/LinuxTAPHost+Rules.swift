@@ -51,7 +51,7 @@ extension LinuxTAPHost {
         guard exitStatus == 0 else {
             if text.contains("Operation not permitted") { throw .notPermitted }
             let line = text.split(separator: "\n").first.map(String.init)
-            throw .ruleProgramFailed(line ?? "it ended with status \(exitStatus)")
+            throw .ruleProgramFailed(line ?? "it exited with status \(exitStatus)")
         }
         return text
     }

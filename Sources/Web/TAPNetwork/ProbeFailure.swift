@@ -61,25 +61,25 @@ package enum ProbeFailure: Error, Equatable, Sendable {
 extension ProbeFailure: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .timedOut: "there was no answer in time"
+        case .timedOut: "timed out waiting for a response"
         case .networkUnreachable: "there is no route to that network"
         case .hostUnreachable: "the host cannot be reached"
         case .refused: "the host is reachable, but the port is closed"
         case .notPermitted: "the kernel does not permit it"
         case .system(let errno): "a system call failed with error number \(errno)"
-        case .badKernelAnswer: "the kernel's answer is invalid"
+        case .badKernelAnswer: "the kernel's response is invalid"
         case .noNameServer: "no name server is set"
-        case .badNameAnswer(let fault): "the name server's answer is invalid: \(fault)"
-        case .nameServerRefusal(1): "the name server did not understand the question"
+        case .badNameAnswer(let fault): "the name server's response is invalid: \(fault)"
+        case .nameServerRefusal(1): "the name server did not understand the query"
         case .nameServerRefusal(2): "the name server failed"
         case .nameServerRefusal(3): "the name does not exist"
-        case .nameServerRefusal(5): "the name server refuses to answer"
-        case .nameServerRefusal(let code): "the name server answered with code \(code)"
+        case .nameServerRefusal(5): "the name server refused the query"
+        case .nameServerRefusal(let code): "the name server responded with error code \(code)"
         case .noAddress: "the name has no IPv4 address"
-        case .truncatedAnswer: "the answer was cut short before the first address"
-        case .connectionClosed: "the connection closed before an answer"
-        case .notHTTP: "the answer is not HTTP/1"
-        case .status(let status): "the status is \(status)"
+        case .truncatedAnswer: "the response was truncated before the first address"
+        case .connectionClosed: "the connection closed before a response arrived"
+        case .notHTTP: "the response is not HTTP/1"
+        case .status(let status): "the server returned status \(status)"
         }
     }
 }

@@ -8,7 +8,10 @@ import TextFormats
 package struct WebhookSecret: Sendable, CustomReflectable {
     /// Completes a sentence about the file.
     package static let rule =
-        "must hold whsec_ and 24 to 64 bytes in base64, such as from: openssl rand -base64 32; or two such lines"
+        """
+        must contain whsec_ followed by 24 to 64 bytes in base64 (for example, from openssl rand -base64 32), or \
+        two such lines
+        """
 
     private let keys: [[UInt8]]
 

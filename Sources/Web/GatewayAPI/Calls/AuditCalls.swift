@@ -11,14 +11,15 @@ package enum AuditCalls {
         /// The fields.
         package static let keys = Part()
 
-        package let name = Field("name", Text(), "The file's name, without its folder.")
-        package let file = Field("file", Text(1...64), "Identifies the file, also after it is renamed.")
+        package let name = Field("name", Text(), "The file name, without the directory.")
+        package let file = Field("file", Text(1...64), "Identifies the file, even after it is renamed.")
         package let start = Field(
-            "start", Text().optional, "An earlier line of the file, with the attestation of the run at `from`.")
+            "start", Text().optional, "An earlier line in the file that contains the attestation of the run at `from`.")
         package let from = Field("from", Whole<Int>(), "The offset of the first line.")
         package let to = Field("to", Whole<Int>(), "The offset after the last line.")
-        package let head = Field("head", Text(1...64).optional, "Equal for a file and its copies.")
-        package let copyOf = Field("copy_of", Text(1...512).optional, "For a copy: the host and port of its peer.")
+        package let head = Field("head", Text(1...64).optional, "The same for a file and all its copies.")
+        package let copyOf = Field(
+            "copy_of", Text(1...512).optional, "For a copy: the host and port of the peer it was copied from.")
     }
 
     /// The files of one instance.
@@ -26,9 +27,10 @@ package enum AuditCalls {
         /// The fields.
         package static let keys = Log()
 
-        package let peer = Field("peer", Text(1...512).optional, "The peer that has it; absent for this instance.")
-        package let gateway = Field("gateway", Text().optional, "Tells gateways apart. Absent if it did not answer.")
-        package let files = Field("files", List(Object(Part.keys)), "Empty without `AUDIT_FILE`.")
+        package let peer = Field(
+            "peer", Text(1...512).optional, "The peer that has this log. Absent for this instance.")
+        package let gateway = Field("gateway", Text().optional, "Identifies the gateway. Absent if it did not respond.")
+        package let files = Field("files", List(Object(Part.keys)), "Empty if `AUDIT_FILE` is not set.")
     }
 
     /// The logs of a fleet.
@@ -36,11 +38,11 @@ package enum AuditCalls {
     /// Says that the list of logs may be incomplete.
     package static let namedPeers = Field(
         "named_peers", Truth().optional,
-        "`true` if `PEERS` has a host name. An instance that left the DNS is not listed.")
+        "`true` if `PEERS` contains a host name. Instances that are no longer in DNS are not listed.")
 
     /// `GET /audit/files`.
     package static let files = Call(
-        .get, "/audit/files", "Tells where the entries since a time are, in the audit logs of the fleet.",
+        .get, "/audit/files", "Locates the entries since a given time in the fleet's audit logs.",
         option: ("since_ms", "Milliseconds since 1970. The default is 0."),
         answer: .object(Fields([logs, namedPeers])), access: .gateway, reasons: [.outOfRange],
         roles: [.member, .peer], needsEntry: false)
@@ -58,13 +60,13 @@ package enum AuditCalls {
     }
 
     /// One page of a file.
-    package static let page = Field("lines", Text(), "Whole lines, up to 256 KiB.")
+    package static let page = Field("lines", Text(), "Complete lines, up to 256 KiB.")
     /// Where the next page begins.
     package static let next = Field("next", Whole<Int>(), "The offset after these lines.")
 
     /// `POST /audit/lines`.
     package static let lines = Call(
-        .post, "/audit/lines", "Gives lines of a file that `GET /audit/files` or `/audit/copies` has listed.",
+        .post, "/audit/lines", "Returns lines from a file listed by `GET /audit/files` or `/audit/copies`.",
         body: .required(Fields([Log.keys.peer, Part.keys.file, Part.keys.from, Part.keys.to])), sample: "@part.json",
         answer: .object(Fields([page, next])), access: .gateway, reasons: [.outOfRange, .auditUnavailable],
         roles: [.member, .peer], needsEntry: false)
@@ -73,12 +75,13 @@ package enum AuditCalls {
     package static let versionCount = Field("count", Whole<Int>(), "How many versions this instance has kept.")
     /// One of them.
     package static let version = Field(
-        "rules", Sealed().optional, "As `GET /rules` gave them. Absent if `index` is not below `count`.")
+        "rules", Sealed().optional,
+        "The rules as `GET /rules` returned them. Absent unless `index` is less than `count`.")
 
     /// `GET /audit/rules`.
     package static let rules = Call(
-        .get, "/audit/rules", "Gives a version of the rules that this instance has held, with its approvals.",
-        option: ("index", "Counts from 0, the oldest. The default is 0."),
+        .get, "/audit/rules", "Returns a version of the rules that this instance has held, with its approvals.",
+        option: ("index", "The position in the history, where 0 is the oldest. The default is 0."),
         answer: .object(Fields([versionCount, version])), access: .gateway, reasons: [.outOfRange],
         roles: [.member], needsEntry: false)
 

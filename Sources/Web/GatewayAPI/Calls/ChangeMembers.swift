@@ -8,7 +8,7 @@ package import Protocol
 package enum ChangeMembers {
     /// The declaration.
     package static let call = Call(
-        .post, "/enclave/change-members", "Splits the quorum key again, among the members of another manifest.",
+        .post, "/enclave/change-members", "Splits the quorum key again among the members of a new manifest.",
         body: .required(Fields(request)), sample: "@change.json", answer: .object(Fields(answer)),
         reasons: [
             .wrongState, .badManifest, .otherQuorumKey, .otherNamespace, .lowerNonce, .measurementMismatch,
@@ -24,17 +24,20 @@ package enum ChangeMembers {
     struct Request: FieldSet {
         let manifest = Field(
             "manifest_envelope", Sealed(),
-            "The manifest with the new members, a higher nonce, and the approvals of its own manifest set. Everyone "
-                + "who joins must approve it.")
+            "The manifest with the new members, a higher nonce, and approvals from its own manifest set. Every "
+                + "new member must approve it.")
         let approvals = Field(
             "approvals", List(Object(Approval.keys), 1...4 * Limits.members),
-            "The approvals of the present members: as many as the manifest set and as the share set need.")
+            """
+            Approvals from the current members: enough to meet the thresholds of both the manifest set and the \
+            share set.
+            """)
         let validUntil = Field(
             "valid_until_ms", Whole<Int64>(),
-            "Until when the approvals are valid, in milliseconds since 1970, at most 7 days ahead.")
+            "When the approvals expire, in milliseconds since 1970. At most 7 days in the future.")
         let commitments = Field(
             "share_commitments", Sealed().optional,
-            "The commitments to the present shares. Required if the enclave has none.")
+            "The commitments to the current shares. Required if the enclave has none.")
     }
 
     /// One approval. A member of both sets gives two.
@@ -46,10 +49,10 @@ package enum ChangeMembers {
             case shareSet = "share_set"
         }
 
-        let role = Field("role", Choice<Role>(), "The set for which the member approves.")
+        let role = Field("role", Choice<Role>(), "The set that the member is approving for.")
         let memberAlias = Field(
-            "member_alias", Text(Limits.aliasBytes, isVisible: true), "Who approves: a present member.")
-        let signature = Field("signature", Bytes("a signature", 64), "The signature by the member's key.")
+            "member_alias", Text(Limits.aliasBytes, isVisible: true), "The current member who is approving.")
+        let signature = Field("signature", Bytes("a signature", 64), "The member's signature.")
     }
 
     /// The answer. Nothing in it is secret.
@@ -58,7 +61,7 @@ package enum ChangeMembers {
         package let shares = Field(
             "encrypted_shares", List(Object(GenesisBoot.Share.keys)), "One for each new member of the share set.")
         package let commitments = Field(
-            "share_commitments", Sealed(), "The commitments to the new shares, for every later boot.")
+            "share_commitments", Sealed(), "The commitments to the new shares, needed for every later boot.")
     }
 }
 
@@ -66,13 +69,13 @@ package enum ChangeMembers {
 package enum PresentMembers {
     /// `GET /enclave/members`.
     package static let call = Call(
-        .get, "/enclave/members", "Returns the manifest of the members whose approvals count.",
+        .get, "/enclave/members", "Returns the manifest that lists the current members, whose approvals count.",
         answer: .object(Fields(ManifestKeys.answer)), reasons: [.wrongState],
         roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     /// `POST /enclave/members`.
     package static let tell = Call(
-        .post, "/enclave/members", "Tells the enclave of a change of members that another enclave has made.",
+        .post, "/enclave/members", "Notifies the enclave of a change of members made by another enclave.",
         body: .required(Fields(ManifestKeys.request)), sample: "@members.json",
         answer: .object(Fields(ManifestKeys.answer)),
         reasons: [

@@ -18,9 +18,9 @@ package struct ErrorAnswer: FieldSet {
     /// The fields.
     package static let keys = ErrorAnswer()
 
-    package let sentence = Field("error", Text(), "One sentence for people.")
+    package let sentence = Field("error", Text(), "A human-readable error message.")
     package let code = Field("code", Whole<Int>(400...599), "The HTTP status.")
-    package let reason = Field("reason", Word(of: Reason.self), "The reason, for programs.")
+    package let reason = Field("reason", Word(of: Reason.self), "A machine-readable error code.")
     package let request = Field("request_id", Text(), "As in `X-Request-Id`.")
     package let field = Field(
         "field", Text().optional, "The field that caused the error, such as `share_members[3].pub_key`.")
@@ -37,24 +37,24 @@ package struct ErrorAnswer: FieldSet {
         "If no share was accepted: the result for each share.")
     package let operation = Field(
         "operation", Sealed().optional,
-        "For `approval_required` with status 403: what members must approve. It has `kind`, "
-            + "`quorum_key_fingerprint`, the wallet, and the fields of the request that say what is done."
+        "For `approval_required` with status 403: the operation that members must approve. It contains `kind`, "
+            + "`quorum_key_fingerprint`, the wallet, and the request fields that describe the operation."
     )
     package let approvalsNeeded = Field(
         "approvals_needed", Whole<UInt32>().optional, "How many members must approve `operation`.")
     package let validUntil = Field(
         "valid_until_ms", Whole<Int64>().optional,
-        "Until when their approvals are valid, in milliseconds since 1970. Send it with `approvals`.")
+        "When the approvals expire, in milliseconds since 1970. Send it with `approvals`.")
     package let inboxRequest = Field(
-        "request", Digits(16).optional, "For `approval_required` and `rejected`: the operation's id in the inbox.")
+        "request", Digits(16).optional, "For `approval_required` and `rejected`: the operation's ID in the inbox.")
     package let because = WaitingCause.field
     package let rejectedBy = Field("rejected_by", Text().optional, "For `rejected`: the approver's name.")
-    package let rejectionReason = Field("rejection_reason", Text().optional, "That person's own words.")
+    package let rejectionReason = Field("rejection_reason", Text().optional, "The reason that the approver gave.")
     package let budget = Field("budget", Text().optional, "For `over_budget`: the budget's name.")
-    package let left = Field("left", Text().optional, "What that budget has left, such as `0.5 ETH`.")
+    package let left = Field("left", Text().optional, "The amount left in that budget, such as `0.5 ETH`.")
     package let retryAfter = Field(
         "retry_after_ms", Whole<Int64>().optional,
-        "Milliseconds until that budget has enough. It is absent if its whole limit is too little.")
+        "Milliseconds until that budget has enough available. Absent if the request exceeds the budget's entire limit.")
     package let receipt = RulesCalls.receipt
     package let hint = Field("hint", Text().optional, "What to do next, if known.")
 
@@ -63,10 +63,10 @@ package struct ErrorAnswer: FieldSet {
         /// The fields.
         package static let keys = Problem()
 
-        package let type = Field("type", Text(), "`urn:renclave:problem:` and the reason.")
+        package let type = Field("type", Text(), "`urn:renclave:problem:` followed by the reason.")
         package let title = Field("title", Text(), "The name of the HTTP status.")
         package let status = Field("status", Whole<Int>(400...599), "The HTTP status.")
-        package let detail = Field("detail", Text(), "One sentence for people.")
+        package let detail = Field("detail", Text(), "A human-readable error message.")
 
         /// These fields, and all of the usual form except its first two.
         static let all = Fields(Fields(keys).all + Fields(ErrorAnswer.keys).all.dropFirst(2))

@@ -53,7 +53,7 @@ package enum ExportChallengeCall {
 package enum ExportKey {
     /// The declaration.
     package static let call = Call(
-        .post, "/enclave/export-key", "Encrypts the quorum key to a waiting enclave that proves what it is.",
+        .post, "/enclave/export-key", "Encrypts the quorum key to a waiting enclave after verifying its attestation.",
         body: .required(Fields(request)), sample: "@export.json",
         answer: .wrapped("ExportKeyResponse", Fields(ForwardedKey.keys)),
         reasons: [
@@ -74,7 +74,7 @@ package enum ExportKey {
             "The setup document of the waiting enclave.")
         let succession = Field(
             "share_commitments", Sealed().optional,
-            "For a manifest with other members: the share commitments that came with it.")
+            "For a manifest with different members: the share commitments that came with it.")
     }
 }
 
@@ -110,7 +110,10 @@ package struct ForwardedKey: FieldSet {
         "The quorum key's signature over `encrypted_quorum_key`.")
     package let rules = Field(
         "rules", Sealed().optional,
-        "The rules, and the lowest version that the receiver may take. Without it, production signs nothing.")
+        """
+        The rules, and the lowest version that the receiving enclave may accept. Without this field, a production \
+        enclave won't sign anything.
+        """)
 }
 
 /// `POST /enclave/inject-key`.

@@ -8,7 +8,8 @@ package import Protocol
 package enum GenerateAttestation {
     /// The declaration.
     package static let call = Call(
-        .post, "/enclave/generate-attestation", "Returns a signed document that says what runs in the enclave.",
+        .post, "/enclave/generate-attestation",
+        "Returns a signed document that attests to what is running in the enclave.",
         body: .optional(Fields(request)), sample: #"'{"nonce":"00ff"}'"#,
         answer: .wrapped("GenerateAttestationResponse", Fields(answer)),
         reasons: [.wrongState, .manifestMismatch, .measurementMismatch],

@@ -22,7 +22,8 @@ package enum GenesisBoot {
 
     /// The declaration of the call that repeats the answer.
     package static let again = Call(
-        .get, "/enclave/genesis", "Returns the answer of the last genesis again, until the enclave holds the key.",
+        .get, "/enclave/genesis",
+        "Returns the last genesis response again. Available until the enclave has loaded the key.",
         answer: .object(Fields(answer)), reasons: [.noGenesis],
         roles: [.member], needsEntry: false)
 
@@ -36,20 +37,24 @@ package enum GenesisBoot {
         static let namespaceName = NamespaceKeys.name
         static let namespaceNonce = NamespaceKeys.nonce
         static let manifestMembers = Field(
-            "manifest_members", List(Object(MemberKeys.request), 1...Limits.members), "Who approves manifests.")
+            "manifest_members", List(Object(MemberKeys.request), 1...Limits.members),
+            "The members who approve manifests.")
         static let shareMembers = Field(
             "share_members", List(Object(MemberKeys.request), 2...Limits.members),
-            "Who gets a share. A member's position in this list, counted from 1, is the share's x.")
+            """
+            The members who receive a share. A member's position in this list, starting at 1, is the share's x \
+            coordinate.
+            """)
         static let recoveryKey = Field(
             "dr_key", Bytes("a public key", Limits.publicKeyBytes).optional,
             "A disaster recovery key. The master seed is also encrypted to it.")
         static let nonce = Field(
             "nonce", Bytes("a nonce", Limits.attestationNonceBytes).optional,
-            "Included in the attestation document in the answer.")
+            "Included in the attestation document in the response.")
         static let isForQuorumOS = Field(
             "qos_client", Truth().optional,
-            "`true` for a ceremony with QuorumOS's `qos_client` 0.13: the manifest names no commit, `genesis_output` "
-                + "has the layout of that release, and the attestation document has no `nonce`.")
+            "`true` for a ceremony with QuorumOS's `qos_client` 0.13: the manifest specifies no commit, "
+                + "`genesis_output` uses that release's layout, and the attestation document has no `nonce`.")
         static let manifestThreshold = Field(
             "manifest_threshold", Whole<UInt32>(1...UInt32(Limits.members)),
             "How many approvals a manifest needs.")
@@ -85,8 +90,9 @@ package enum GenesisBoot {
         }
 
         let type = Field("type", Choice<Kind>().optional, "The type of the envelope.")
-        let timestamp = Field("timestampMs", Text().optional, "When it was written; not used.")
-        let organization = Field("organizationId", Text().optional, "Who wrote it; not used.")
+        let timestamp = Field("timestampMs", Text().optional, "When the request was created. Ignored.")
+        let organization = Field(
+            "organizationId", Text().optional, "The organization that created the request. Ignored.")
         let parameters = Field("parameters", Object(Parameters.keys).optional, "The request itself.")
     }
 
@@ -104,7 +110,7 @@ package enum GenesisBoot {
         let shareMembers = Common.shareMembers
         let shareThreshold = Common.shareThreshold.optional
         let threshold = Field(
-            "threshold", Common.shareThreshold.form.optional, "Replaces both thresholds if they are equal.")
+            "threshold", Common.shareThreshold.form.optional, "Sets both thresholds to the same value.")
         let pivot = Field("pivot", Object(Pivot.keys).optional, "The executable that the manifest is for.")
         let recoveryKey = Common.recoveryKey
         let nonce = Common.nonce
@@ -116,7 +122,7 @@ package enum GenesisBoot {
 
         let hash = Field(
             "hash", Bytes("a hash", 32).optional,
-            "The `application_hash` of the enclave. If absent or 32 zeros: the enclave uses its own.")
+            "The enclave's `application_hash`. If absent or 32 zeros, the enclave uses its own.")
         let arguments = Field(
             "args", List(Text(), 0...64).optional,
             "The arguments of the executable. Only an empty list is accepted.")
@@ -133,7 +139,7 @@ extension GenesisBoot {
         package let ephemeralKey = Field(
             "ephemeral_key", Bytes("a public key", Limits.publicKeyBytes), "Members seal their shares to this key.")
         package let manifest = Field(
-            "manifest_envelope", Sealed(), "The manifest, without approvals yet.")
+            "manifest_envelope", Sealed(), "The manifest, with no approvals yet.")
         package let manifestHash = Field("manifest_hash", Bytes("a hash", 32), "The hash of the manifest.")
         package let state = Field("waiting_state", Choice<Phase>(), "Always `WaitingForQuorumShards`.")
         package let threshold = Field("threshold", Whole<UInt32>(), "How many shares are needed to rebuild the key.")
@@ -159,7 +165,7 @@ extension GenesisBoot {
         /// The fields.
         package static let keys = Share()
 
-        package let member = Field("share_set_member", Object(MemberKeys.keys), "Whose share it is.")
+        package let member = Field("share_set_member", Object(MemberKeys.keys), "The member that the share belongs to.")
         package let ciphertext = Field(
             "encrypted_quorum_key_share", Bytes("an encrypted share", 130), "The share, encrypted to the member's key.")
         package let hash = Field("share_hash", Bytes("a hash", 64), "The SHA-512 of the share.")

@@ -9,7 +9,8 @@ import TextFormats
 package enum InjectShares {
     /// The declaration.
     package static let call = Call(
-        .post, "/enclave/inject-shares", "Takes one or more shares, and rebuilds the key as soon as there are enough.",
+        .post, "/enclave/inject-shares",
+        "Accepts one or more shares, and rebuilds the key as soon as there are enough.",
         body: .required(Fields(request)), sample: "@shares.json", answer: .object(Fields(answer)),
         reasons: [
             .wrongState, .manifestNotApproved, .namespaceMismatch, .unknownMember, .badShare, .shareStillEncrypted,
@@ -39,7 +40,7 @@ package enum InjectShares {
 
         let memberAlias = Field(
             "member_alias", Text(Limits.aliasBytes, isVisible: true),
-            "Whose share it is.")
+            "The member that the share belongs to.")
         let plain = Field(
             // An encrypted share is accepted here, because the enclave's answer explains what to do with it.
             "decrypted_share", Hidden(Bytes("a share", 33, or: 130)).optional,
@@ -57,11 +58,11 @@ package enum InjectShares {
     struct Approval: FieldSet {
         static let keys = Approval()
 
-        let signature = Field("signature", Bytes("a signature", 64), "The signature by the member's key.")
+        let signature = Field("signature", Bytes("a signature", 64), "The member's signature.")
         let rulesVersion = Field(
             "rules_version", Whole<Int64>().optional,
-            "The highest version of the rules that the member has seen. If absent: 0.")
-        let freezes = Field("freezes", Freeze.list.optional, "The open freezes that the member knows.")
+            "The highest rules version that the member has seen. The default is 0.")
+        let freezes = Field("freezes", Freeze.list.optional, "The active freezes that the member knows about.")
     }
 
     /// The answer if at least one share was accepted.
@@ -72,7 +73,7 @@ package enum InjectShares {
             "reconstructed_quorum_key", Bytes("a public key", Limits.publicKeyBytes).optional,
             "The quorum key, once it is rebuilt.")
         package let received = Field(
-            "shares_received", Whole<UInt32>(), "How many different shares the enclave holds.")
+            "shares_received", Whole<UInt32>(), "How many distinct shares the enclave has received.")
         package let threshold = Field("threshold", Whole<UInt32>(), "How many shares are needed to rebuild the key.")
         package let shares = Field(
             "shares", List(Object(Judgement.keys)), "The result for each share in the request.")
@@ -84,7 +85,7 @@ package enum InjectShares {
         /// The fields.
         package static let keys = Judgement()
 
-        package let memberAlias = Field("member_alias", Text(), "Whose share it is.")
+        package let memberAlias = Field("member_alias", Text(), "The member that the share belongs to.")
         package let isAccepted = Field("accepted", Truth(), "Whether it was accepted.")
         package let reason = Field(
             "reason", Choice<InjectSharesResult.Flaw>().optional, "Why it was not accepted.")

@@ -16,7 +16,7 @@ package struct MemberKeys: FieldSet {
     struct Request: FieldSet {
         let alias = Field("alias", aliasForm.optional, "The name of the member, unique in each set.")
         let memberAlias = Field(
-            "member_alias", aliasForm.optional, "Another name for `alias`; exactly one of the two is required.")
+            "member_alias", aliasForm.optional, "A synonym for `alias`. Exactly one of the two is required.")
         let publicKey = Field(
             "pub_key", Bytes("a public key", Limits.publicKeyBytes),
             "The public key of the member, unique in each set.")
@@ -53,5 +53,5 @@ extension MemberRecord {
 enum NamespaceKeys {
     static let name = Field("namespace_name", Text(Limits.namespaceNameBytes), "The name of the namespace.")
     static let nonce = Field(
-        "namespace_nonce", Whole<UInt32>(), "The nonce of the manifest. A later manifest has a higher nonce.")
+        "namespace_nonce", Whole<UInt32>(), "The manifest's nonce. Newer manifests have higher nonces.")
 }

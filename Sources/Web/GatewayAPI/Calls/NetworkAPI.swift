@@ -7,7 +7,8 @@ package import Contract
 package enum NetworkAPI {
     /// `GET /network/status`.
     package static let status = Call(
-        .get, "/network/status", "Shows the network settings and the results of the last test; sends no packet.",
+        .get, "/network/status",
+        "Shows the network settings and the results of the last test, without sending any packets.",
         answer: .object(Fields(Standing.keys)), access: .gateway,
         roles: [.monitor], needsEntry: false)
 
@@ -19,7 +20,7 @@ package enum NetworkAPI {
 
     /// `GET /network/test`.
     package static let lastTest = Call(
-        .get, "/network/test", "Returns the report of the last test; sends no packet.",
+        .get, "/network/test", "Returns the results of the last test, without sending any packets.",
         answer: .object(Fields(LastReport.keys)), access: .gateway,
         roles: [.monitor], needsEntry: false)
 
@@ -40,7 +41,7 @@ package enum NetworkAPI {
             "dns_servers", List(Text()), "The servers in `NETWORK_DNS_SERVERS`.")
         package let interface = Field(
             "interface", Object(Interface.keys).orNull,
-            "What the kernel says about the interface; `null` if the kernel cannot be asked.")
+            "The interface details reported by the kernel; `null` if they are unavailable.")
         package let reach = Field(
             "connectivity", Object(Reach.keys), "What can be reached: `true`, `false`, or `null` if it was not tested.")
         package let isQEMU = Field(
@@ -55,7 +56,7 @@ package enum NetworkAPI {
 
         package let exists = Field(
             "exists", Truth(), "Whether there is an interface with that name.")
-        package let isUp = Field("up", Truth(), "Whether it is switched on.")
+        package let isUp = Field("up", Truth(), "Whether the interface is up.")
         package let mtu = Field("mtu", Whole<UInt32>(), "The size of the largest packet, in bytes.")
         package let addresses = Field(
             "addresses", List(Text()), "Its addresses, with their prefix lengths.")
@@ -80,18 +81,21 @@ package enum NetworkAPI {
         /// The fields.
         package static let keys = Report()
 
-        package let hasRun = Field("success", Truth(), "Always `true`, whatever the results.")
+        package let hasRun = Field("success", Truth(), "Always `true`, regardless of the results.")
         package let gateway = Field(
-            "gateway_ping", Object(Ping.keys), "Whether `NETWORK_GATEWAY` answered at least one echo request.")
+            "gateway_ping", Object(Ping.keys), "Whether `NETWORK_GATEWAY` replied to at least one echo request.")
         package let outside = Field(
-            "external_ping", Object(Ping.keys), "The same for `NETWORK_TEST_ADDRESS`.")
+            "external_ping", Object(Ping.keys), "Whether `NETWORK_TEST_ADDRESS` replied to at least one echo request.")
         package let name = Field(
             "dns_test", Object(Lookup.keys),
-            "Whether a server of `NETWORK_DNS_SERVERS` has an IPv4 address for `NETWORK_TEST_HOSTNAME`.")
+            "Whether a server in `NETWORK_DNS_SERVERS` resolved `NETWORK_TEST_HOSTNAME` to an IPv4 address.")
         package let page = Field(
             "http_test", Object(Page.keys),
-            "Whether `GET` of `NETWORK_TEST_URL` gets a status from 200 to 399. Redirects are not followed.")
-        package let duration = Field("total_duration_ms", Whole<Int64>(), "Whole milliseconds.")
+            """
+            Whether a `GET` request to `NETWORK_TEST_URL` returned a status from 200 to 399. Redirects are not \
+            followed.
+            """)
+        package let duration = Field("total_duration_ms", Whole<Int64>(), "The duration, in whole milliseconds.")
     }
 
     /// The results of the last test, if there was one.
@@ -106,7 +110,7 @@ package enum NetworkAPI {
         package let page = Report.keys.page.optional
         package let duration = Report.keys.duration.optional
         package let isTested = Field(
-            "tested", Truth(), "Whether there was a test. If not, this is the only field.")
+            "tested", Truth(), "Whether a test has been run. If not, this is the only field.")
         package let end = NetworkAPI.end
     }
 
@@ -114,9 +118,9 @@ package enum NetworkAPI {
 
     private static let isPassed = Field("success", Truth(), "Whether this part succeeded.")
     private static let cause = Field(
-        "cause", Text().optional, "Why it failed, for people.")
+        "cause", Text().optional, "A human-readable explanation of the failure.")
     private static let isSkipped = Field(
-        "skipped", Truth().optional, "`true` if a setting for it is empty; `success` is then `false`.")
+        "skipped", Truth().optional, "`true` if a setting that this part needs is empty; `success` is then `false`.")
 
     /// Echo requests.
     package struct Ping: FieldSet {
@@ -126,9 +130,9 @@ package enum NetworkAPI {
         package let isPassed = NetworkAPI.isPassed
         package let target = Field("target", Text().orNull, "The address; `null` if its setting is empty.")
         package let sent = Field("packets_sent", Whole<Int>(), "The number of echo requests or connection attempts.")
-        package let received = Field("packets_received", Whole<Int>(), "How many of them were answered.")
+        package let received = Field("packets_received", Whole<Int>(), "How many of them got a reply.")
         package let time = Field(
-            "avg_time_ms", Milliseconds().orNull, "The average time from request to answer.")
+            "avg_time_ms", Milliseconds().orNull, "The average round-trip time.")
         package let method = Field(
             "method", Word("icmp", "tcp").optional,
             "`tcp` if the kernel does not let the gateway send echo requests.")
@@ -143,7 +147,7 @@ package enum NetworkAPI {
 
         package let isPassed = NetworkAPI.isPassed
         package let name = Field("hostname", Text().orNull, "The name; `null` if its setting is empty.")
-        package let duration = Field("duration_ms", Whole<Int64>(), "Whole milliseconds.")
+        package let duration = Field("duration_ms", Whole<Int64>(), "The duration, in whole milliseconds.")
         package let cause = NetworkAPI.cause
         package let isSkipped = NetworkAPI.isSkipped
     }
@@ -154,7 +158,7 @@ package enum NetworkAPI {
         package static let keys = Page()
 
         package let isPassed = NetworkAPI.isPassed
-        package let url = Field("url", Text().orNull, "The page; `null` if its setting is empty.")
+        package let url = Field("url", Text().orNull, "The URL; `null` if its setting is empty.")
         package let duration = Lookup.keys.duration
         package let status = Field("status", Whole<Int>().optional, "The HTTP status, if there was one.")
         package let cause = NetworkAPI.cause

@@ -7,11 +7,13 @@ package import Contract
 /// is verified.
 package enum PeriodCalls {
     /// The start of the period.
-    package static let since = Field("since_ms", Whole<Int64>(0...1 << 47), "Its start, in milliseconds since 1970.")
+    package static let since = Field(
+        "since_ms", Whole<Int64>(0...1 << 47), "The start of the period, in milliseconds since 1970.")
     /// The end of the period.
-    package static let until = Field("until_ms", Whole<Int64>(0...1 << 47), "The first time after it.")
+    package static let until = Field(
+        "until_ms", Whole<Int64>(0...1 << 47), "The end of the period (exclusive), in milliseconds since 1970.")
     /// Names a page.
-    package static let cursor = Field("cursor", Text(1...256), "From `cursors`, or `next`.")
+    package static let cursor = Field("cursor", Text(1...256), "A value from `cursors` or `next`.")
 
     /// The audit log of one instance.
     package struct Log: FieldSet {
@@ -21,12 +23,14 @@ package enum PeriodCalls {
         package let peer = AuditCalls.Log.keys.peer
         package let gateway = AuditCalls.Log.keys.gateway
         package let begins = Field(
-            "begins_ms", Whole<Int64>().optional, "The time of its oldest entry. Absent if it has none.")
+            "begins_ms", Whole<Int64>().optional, "The time of the log's oldest entry. Absent if the log is empty.")
         package let cursors = Field(
-            "cursors", List(Text(1...256)), "The first page of each file that the period is in, the newest first.")
+            "cursors", List(Text(1...256)),
+            "A cursor for the first page of each file that covers the period, newest first.")
         package let heads = Field("heads", List(Text(1...64)).optional, "For a peer: the `head` of each of its files.")
         package let copies = Field(
-            "copies", List(Object(Copy.keys)).optional, "Its copies of files that no listed instance has any more.")
+            "copies", List(Object(Copy.keys)).optional,
+            "This instance's copies of files that no listed instance still has.")
     }
 
     /// A copy of a file of a peer's log.
@@ -36,8 +40,8 @@ package enum PeriodCalls {
 
         package let copyOf = AuditCalls.Part.keys.copyOf.required()
         package let head = AuditCalls.Part.keys.head
-        package let ends = Field("ends_ms", Whole<Int64>().optional, "The time of its last entry.")
-        package let cursor = Field("cursor", Text(1...256), "Its first page.")
+        package let ends = Field("ends_ms", Whole<Int64>().optional, "The time of the copy's last entry.")
+        package let cursor = Field("cursor", Text(1...256), "The cursor for the copy's first page.")
     }
 
     /// The logs of a fleet.
@@ -45,7 +49,7 @@ package enum PeriodCalls {
 
     /// `POST /audit/period`.
     package static let period = Call(
-        .post, "/audit/period", "Finds a period in the audit logs here and at all peers.",
+        .post, "/audit/period", "Locates a time period in the audit logs of this instance and all its peers.",
         body: .required(Fields([since, until])), sample: #"'{"since_ms":1798761600000,"until_ms":1801440000000}'"#,
         answer: .object(Fields([logs])), access: .gateway, reasons: [.outOfRange], roles: [.approver, .member, .peer],
         needsEntry: false)
@@ -56,10 +60,11 @@ package enum PeriodCalls {
         package static let keys = Signature()
 
         package let identifier = Field(
-            "id", Text().optional, "Equal for all signatures of one transaction, also in other logs.")
-        package let entry = Field("entry", Sealed(), "Its entry in the audit log.")
+            "id", Text().optional, "The same for all signatures of one transaction, including those in other logs.")
+        package let entry = Field("entry", Sealed(), "The signature's audit log entry.")
         package let earlierActions = Field(
-            "earlier_actions", List(Sealed()), "Its first actions, if they have entries of their own.")
+            "earlier_actions", List(Sealed()),
+            "The signature's earlier actions, if they were logged as separate entries.")
     }
 
     /// A page of signatures.
@@ -68,14 +73,16 @@ package enum PeriodCalls {
         package static let keys = Page()
 
         package let signatures = Field(
-            "signatures", List(Object(Signature.keys)), "The newest first. It can be empty before the last page.")
+            "signatures", List(Object(Signature.keys)),
+            "The signatures, newest first. May be empty even if this is not the last page.")
         package let hasGaps = Field("gaps", Truth(), "Whether something is missing, such as a damaged line.")
-        package let next = Field("next", Text().optional, "The cursor of the earlier page. Absent after the last.")
+        package let next = Field(
+            "next", Text().optional, "The cursor for the next (older) page. Absent on the last page.")
     }
 
     /// `POST /audit/signatures`.
     package static let signatures = Call(
-        .post, "/audit/signatures", "Gives a page of the signatures that `POST /audit/period` has found.",
+        .post, "/audit/signatures", "Returns a page of the signatures found by `POST /audit/period`.",
         body: .required(Fields([cursor])), sample: "@cursor.json", answer: .object(Fields(Page.keys)),
         access: .gateway, reasons: [.outOfRange, .auditUnavailable], roles: [.approver, .member, .peer],
         needsEntry: false)

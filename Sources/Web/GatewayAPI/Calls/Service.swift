@@ -15,17 +15,18 @@ package enum Service {
         package static let keys = Health()
         /// The declaration.
         package static let call = Call(
-            .get, "/health", "Answers 200 while the enclave answers and is not in `UnrecoverableError`, otherwise 503.",
+            .get, "/health",
+            "Returns 200 if the enclave is responding and is not in `UnrecoverableError`, otherwise 503.",
             answer: .report(Fields(keys)), access: .gateway,
             roles: nil, needsEntry: false)
 
-        package let status = Field("status", Word("healthy", "unhealthy"), "Whether the enclave can serve.")
-        package let enclave = Field("enclave", Word("connected", "unreachable"), "Whether the enclave answers.")
+        package let status = Field("status", Word("healthy", "unhealthy"), "Whether the enclave can serve requests.")
+        package let enclave = Field("enclave", Word("connected", "unreachable"), "Whether the enclave is responding.")
         package let version = Service.version
         package let uptime = Service.uptime
         package let isUnprotected = Field(
             "unprotected", Truth().optional,
-            "`true` if the gateway listens beyond loopback, without tokens or client certificates.")
+            "`true` if the gateway listens on a non-loopback address without tokens or client certificates.")
     }
 
     /// `GET /livez`.
@@ -34,11 +35,11 @@ package enum Service {
         package static let keys = Liveness()
         /// The declaration.
         package static let call = Call(
-            .get, "/livez", "Answers 200 while the gateway runs, whatever the enclave does.",
+            .get, "/livez", "Returns 200 as long as the gateway is running, regardless of the enclave's state.",
             answer: .object(Fields(keys)), access: .gateway,
             roles: nil, needsEntry: false)
 
-        package let status = Field("status", Word("alive"), "Always the same.")
+        package let status = Field("status", Word("alive"), "Always `alive`.")
         package let version = Service.version
         package let uptime = Service.uptime
     }
@@ -49,7 +50,7 @@ package enum Service {
         package static let keys = Readiness()
         /// The declaration.
         package static let call = Call(
-            .get, "/readyz", "Answers 200 if the instance can serve requests, otherwise 503.",
+            .get, "/readyz", "Returns 200 if the instance can serve requests, otherwise 503.",
             option: ("verbose", "Lists each check."), answer: .report(Fields(keys)), access: .gateway,
             roles: nil, needsEntry: false)
 
@@ -71,7 +72,7 @@ package enum Service {
                 "name", Word("gateway", "enclave", "state", "quorum_key", "rules", "audit", "machine"),
                 "What is checked. Checks that do not apply are left out.")
             package let isPassed = Field("ok", Truth(), "Whether it passed.")
-            package let finding = Field("reason", Text(), "The result, for people.")
+            package let finding = Field("reason", Text(), "A human-readable result.")
         }
 
         /// The progress of joining a fleet.
@@ -80,8 +81,8 @@ package enum Service {
             package static let keys = Join()
 
             package let state = Field(
-                "state", Word("idle", "joining", "waiting", "refused"), "The progress.")
-            package let reason = Field("reason", Text(), "The reason, for people.")
+                "state", Word("idle", "joining", "waiting", "refused"), "The progress of joining the fleet.")
+            package let reason = Field("reason", Text(), "A human-readable explanation.")
         }
     }
 
@@ -93,15 +94,15 @@ package enum Service {
         package static let ownCapabilities = ["network_connectivity"]
         /// The declaration.
         package static let call = Call(
-            .get, "/info", "Shows what the service can do, even while the enclave does not answer.",
+            .get, "/info", "Shows the service's capabilities, even when the enclave is not responding.",
             option: ("verbose", "Adds `installation`."), answer: .object(Fields(keys)), access: .gateway,
             roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
         package let version = Service.version
-        package let service = Field("service", Text(), "A constant by which older clients recognise the service.")
+        package let service = Field("service", Text(), "A constant that older clients use to recognize the service.")
         package let enclave = Field(
             "enclave_id", Text(),
-            "As in `/enclave/info`; `unavailable` while the enclave does not answer.")
+            "As in `/enclave/info`; `unavailable` while the enclave is not responding.")
         package let capabilities = Field(
             "capabilities", List(Text()),
             "What this build can do: "

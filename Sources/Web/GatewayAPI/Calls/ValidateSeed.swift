@@ -8,7 +8,8 @@ package import Protocol
 package enum ValidateSeed {
     /// The declaration.
     package static let call = Call(
-        .post, "/validate-seed", "Checks whether a phrase is valid; an invalid phrase is an answer, not an error.",
+        .post, "/validate-seed",
+        "Checks whether a phrase is valid. An invalid phrase returns a normal response, not an error.",
         body: .required(Fields(request)), sample: #"'{"seed_phrase":"…"}'"#, answer: .object(Fields(answer)),
         roles: [.seed], needsEntry: false)
 
@@ -24,8 +25,9 @@ package enum ValidateSeed {
             "The words. They are normalised to NFKD, and any run of white space counts as one space.")
         let language = Field(
             "language", Choice<SeedLanguage>().optional,
-            "The only word list to try. If absent, all are tried in this order until one has a valid checksum. If none "
-                + "has, `reason` is for the list that contains the most words of the phrase.")
+            "The word list to check against. If absent, all lists are tried in this order until one gives a "
+                + "valid checksum. If none does, `reason` refers to the list that contains the most words from the "
+                + "phrase.")
     }
 
     /// The answer.
@@ -40,9 +42,9 @@ package enum ValidateSeed {
             "reason", Choice<SeedVerdict.Flaw>().optional, "Why the phrase is not valid.")
         package let position = Field(
             "position", Whole<UInt32>().optional,
-            "For `unknown_word`: the first such word, counted from 0.")
+            "For `unknown_word`: the zero-based position of the first unknown word.")
         package let hint = Field(
-            "hint", Text().optional, "What may help, for example if a word is only valid in lower case.")
+            "hint", Text().optional, "A suggested fix, for example when a word is only valid in lowercase.")
     }
 }
 

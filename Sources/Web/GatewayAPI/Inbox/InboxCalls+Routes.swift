@@ -5,16 +5,18 @@ package import Contract
 
 extension InboxCalls {
     /// The entries.
-    package static let entries = Field("requests", List(Object(InboxEntry.fields)), "The oldest first.")
+    package static let entries = Field("requests", List(Object(InboxEntry.fields)), "The requests, oldest first.")
 
     /// How many other gateways the fleet has.
-    package static let peers = Field("peers", Whole<Int>().optional, "How many peers it was sent to, if there are any.")
+    package static let peers = Field(
+        "peers", Whole<Int>().optional, "How many peers the rejection was sent to, if there are any.")
     /// How many of them have a rejection.
     package static let storedByPeers = Field(
-        "stored_by_peers", Whole<Int>().optional, "How many of them have stored it. The others get it when they return."
+        "stored_by_peers", Whole<Int>().optional,
+        "How many peers have stored it. The rest receive it when they come back online."
     )
     /// Tells a gateway that it has called itself.
-    package static let gateway = Field("gateway", Text(1...64), "Tells gateways apart.")
+    package static let gateway = Field("gateway", Text(1...64), "Identifies the gateway.")
 
     private static let reasons: [Reason] = [
         .wrongState, .rulesRequired, .unknownRequest, .requestClosed, .unknownMember, .badApproval,
@@ -22,8 +24,8 @@ extension InboxCalls {
 
     /// `GET /inbox`.
     package static let list = Call(
-        .get, "/inbox", "Lists the operations that wait for approvals, or were decided, here and at all peers.",
-        option: ("key", "Only the entries with this `key`."), answer: .object(Fields([entries, run])),
+        .get, "/inbox", "Lists pending and decided approval requests on this instance and all its peers.",
+        option: ("key", "Returns only the entries with this `key`."), answer: .object(Fields([entries, run])),
         access: .gateway, roles: [.approver, .member, .peer], needsEntry: false)
 
     /// `POST /inbox/approve`.
@@ -34,20 +36,20 @@ extension InboxCalls {
 
     /// `POST /inbox/reject`.
     package static let reject = Call(
-        .post, "/inbox/reject", "Rejects an operation, so that its caller gets `rejected`.",
+        .post, "/inbox/reject", "Rejects an operation, so that its caller receives `rejected`.",
         body: .required(Fields([request, reason] + signature)), sample: "@rejection.json",
         answer: .object(Fields(InboxEntry.fields.all + [peers, storedByPeers])), reasons: reasons,
         roles: [.approver, .member], needsEntry: false)
 
     /// `POST /inbox/copy`.
     package static let copy = Call(
-        .post, "/inbox/copy", "Takes a peer's copy of an entry, so that it outlives that peer.",
+        .post, "/inbox/copy", "Stores a peer's copy of an entry, so that the entry survives if that peer is lost.",
         body: .required(InboxEntry.fields), sample: "@entry.json", answer: .object(.none), access: .gateway,
         roles: [.peer], needsEntry: false)
 
     /// `POST /inbox/copies`.
     package static let copies = Call(
-        .post, "/inbox/copies", "Stores a peer's copies of several entries, with one write.",
+        .post, "/inbox/copies", "Stores a peer's copies of several entries in a single write.",
         body: .required(Fields([entries])), sample: "@entries.json", answer: .object(Fields([gateway])),
         access: .gateway, roles: [.peer], needsEntry: false)
 }

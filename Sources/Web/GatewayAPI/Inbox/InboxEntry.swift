@@ -106,35 +106,38 @@ extension InboxEntry {
         package static let keys = Keys()
 
         let identifier = InboxCalls.request
-        let key = Field("key", Digits(32), "The same for all entries of one request of a caller.")
+        let key = Field("key", Digits(32), "The same for all entries that belong to one caller's request.")
         let text = InboxCalls.text
-        let state = Field("state", Choice<State>(), "How far it is.")
+        let state = Field("state", Choice<State>(), "The request's current state.")
         let askedAt = Field(
-            "asked_ms", Whole<Int64>(ApprovalText.times), "When the caller first asked, in milliseconds since 1970.")
+            "asked_ms", Whole<Int64>(ApprovalText.times),
+            "When the caller first sent the request, in milliseconds since 1970.")
         let approvers = Field(
-            "approvers", List(Text(Limits.aliasBytes), 0...2 * Limits.members), "Whose approvals count.")
+            "approvers", List(Text(Limits.aliasBytes), 0...2 * Limits.members), "The people whose approvals count.")
         let approvals = Field(
-            "approvals", List(Object(ApprovalKeys.fields), 0...2 * Limits.members), "Who has approved.")
+            "approvals", List(Object(ApprovalKeys.fields), 0...2 * Limits.members), "The approvals so far.")
         let rejection = Field("rejection", Object(RejectionKeys.keys).optional, "Who has rejected it, and why.")
         let signedAt = Field("signed_ms", Whole<Int64>(ApprovalText.times).optional, "When it was first signed.")
-        let transaction = Field("transaction_id", Text(1...128).optional, "The id on the chain.")
+        let transaction = Field("transaction_id", Text(1...128).optional, "The on-chain transaction ID.")
         let warning = Field("warning", Text(1...512).optional, "Present if approving it may pay a second time.")
         let because = WaitingCause.field
-        let rules = Field("rules", Object(StampKeys.keys).optional, "The rules under which its text was written.")
+        let rules = Field(
+            "rules", Object(StampKeys.keys).optional, "The rules that were active when the request's text was created.")
         let hasLostGrant = Field(
-            "grant_moved", Truth().optional, "Present if budgets count it, and its run has given their grant away.")
+            "grant_moved", Truth().optional,
+            "Present if the request counts against a budget and its run has handed over the budget grant.")
     }
 
     private struct StampKeys: FieldSet {
         static let keys = StampKeys()
 
-        let version = Field("version", Whole<Int64>(1...1 << 53), "Their version.")
-        let digest = Field("digest", Digits(16), "Of their parts that concern this caller.")
+        let version = Field("version", Whole<Int64>(1...1 << 53), "The rules version.")
+        let digest = Field("digest", Digits(16), "A digest of the parts of the rules that apply to this caller.")
     }
 
     private enum ApprovalKeys {
-        static let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When the gateway got it.")
-        static let isVoid = Field("void", Truth().optional, "Present if the enclave no longer counts it.")
+        static let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When the gateway received the approval.")
+        static let isVoid = Field("void", Truth().optional, "Present if the enclave no longer counts this approval.")
         static let fields = Fields(Fields(ApproverSignature.Keys.keys).all + [time, isVoid])
     }
 

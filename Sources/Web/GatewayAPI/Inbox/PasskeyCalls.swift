@@ -11,28 +11,30 @@ package enum PasskeyCalls {
 
     /// The passkeys that wait.
     package static let offers = Field(
-        "passkeys", List(Object(OfferedPasskey.fields)), "Those of this gateway, then those of its peers.")
+        "passkeys", List(Object(OfferedPasskey.fields)), "This gateway's passkeys, followed by its peers'.")
 
     /// `POST /passkeys`.
     package static let offer = Call(
-        .post, "/passkeys", "Leaves a new passkey, for a member to add to the rules.",
+        .post, "/passkeys", "Submits a new passkey for a member to add to the rules.",
         body: .required(OfferedPasskey.fields), sample: "@passkey.json", answer: .object(.none), access: .gateway,
         roles: [.approver, .member], needsEntry: false)
 
     /// `GET /passkeys`.
     package static let offered = Call(
-        .get, "/passkeys", "Lists the passkeys that were left here and at all peers.",
+        .get, "/passkeys", "Lists the passkeys submitted to this instance and all its peers.",
         answer: .object(Fields([offers])), access: .gateway, roles: [.member, .peer], needsEntry: false)
 }
 
 /// An entry for `approvers` in the rules, as the console makes it. It is public.
 package struct OfferedPasskey: Hashable, Sendable {
     private enum Keys {
-        static let name = Field("name", Text(Limits.aliasBytes, isVisible: true), "Whose it claims to be.")
-        static let origin = Field("origin", Text(1...267, isVisible: true), "The page on which it was made.")
-        static let identifier = Field("id", Text(1...1364, isVisible: true), "Its id, in base64url.")
-        static let point = Field("public_key", Digits(65), "On P-256, uncompressed.")
-        static let passkey = Field("passkey", Object(Fields([origin, identifier, point])), "As in the rules.")
+        static let name = Field(
+            "name", Text(Limits.aliasBytes, isVisible: true), "The claimed owner of the passkey (unverified).")
+        static let origin = Field("origin", Text(1...267, isVisible: true), "The origin where the passkey was created.")
+        static let identifier = Field("id", Text(1...1364, isVisible: true), "The passkey's ID, in base64url.")
+        static let point = Field("public_key", Digits(65), "An uncompressed P-256 public key.")
+        static let passkey = Field(
+            "passkey", Object(Fields([origin, identifier, point])), "The passkey, in the same format as in the rules.")
     }
 
     static let fields = Fields([Keys.name, Keys.passkey])

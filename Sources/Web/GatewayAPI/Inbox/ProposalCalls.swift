@@ -6,11 +6,12 @@ package import Contract
 /// The calls by which a change of rules travels through the inbox. ``RulesProposal`` has the fields of one proposal.
 package enum ProposalCalls {
     /// The proposals.
-    package static let proposals = Field("proposals", List(Object(RulesProposal.fields)), "The oldest first.")
+    package static let proposals = Field(
+        "proposals", List(Object(RulesProposal.fields)), "The proposals, oldest first.")
 
     /// A member's approval of the grant, beside that of the rules.
     package static let grant = Field(
-        "grant", Object(SignedText.Keys.keys).optional, "The member's approval of the grant for the budgets, unchecked."
+        "grant", Object(SignedText.Keys.keys).optional, "The member's approval of the budget grant (unverified)."
     )
 
     /// The approval of a file is never outdated, so the gateway takes none.
@@ -27,12 +28,14 @@ package enum ProposalCalls {
 
     /// `GET /proposals`.
     package static let list = Call(
-        .get, "/proposals", "Lists the proposed rules, here and at all peers.", answer: .object(Fields([proposals])),
+        .get, "/proposals", "Lists the proposed rules on this instance and all its peers.",
+        answer: .object(Fields([proposals])),
         access: .gateway, roles: [.approver, .member, .peer], needsEntry: false)
 
     /// `POST /proposals`.
     package static let propose = Call(
-        .post, "/proposals", "Puts rules into the inbox, if the enclave would load them with enough approvals.",
+        .post, "/proposals",
+        "Adds proposed rules to the inbox, provided that the enclave would load them once they have enough approvals.",
         body: .required(Fields([keys.document, keys.proposer, keys.note, keys.changes, keys.needed])),
         sample: "@proposal.json", answer: .object(RulesProposal.fields),
         reasons: flaws + [.proposalClosed, .inboxFull],
@@ -57,7 +60,8 @@ package enum ProposalCalls {
 
     /// `POST /proposals/copy`.
     package static let copy = Call(
-        .post, "/proposals/copy", "Takes a peer's copy of a proposal, so that it outlives that peer.",
+        .post, "/proposals/copy",
+        "Stores a peer's copy of a proposal, so that the proposal survives if that peer is lost.",
         body: .required(RulesProposal.fields), sample: "@proposal.json", answer: .object(.none), access: .gateway,
         roles: [.peer], needsEntry: false)
 }

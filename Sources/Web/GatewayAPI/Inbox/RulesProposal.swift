@@ -107,35 +107,40 @@ extension RulesProposal {
         package static let keys = Keys()
 
         package let identifier = Field(
-            "proposal", Digits(16), "The id in the inbox: the first 16 bytes of the SHA-256 of its `document`.")
-        let version = Field("version", Whole<Int64>(1...1 << 53), "As in the document.")
-        let state = Field("state", Choice<State>(), "How far it is.")
+            "proposal", Digits(16),
+            "The proposal's ID in the inbox: the first 16 bytes of the SHA-256 of its `document`.")
+        let version = Field("version", Whole<Int64>(1...1 << 53), "The version in the document.")
+        let state = Field("state", Choice<State>(), "The proposal's current state.")
         package let document = RulesCalls.document
         package let proposer = Field(
-            "proposed_by", Text(Limits.aliasBytes, isVisible: true), "Who proposes it, unchecked.")
+            "proposed_by", Text(Limits.aliasBytes, isVisible: true), "Who proposed it (unverified).")
         let proposedAt = Field(
             "proposed_ms", Whole<Int64>(ApprovalText.times), "When it was proposed, in milliseconds since 1970.")
         package let note = Field("note", Text(1...256, isVisible: true).optional, "The proposer's note.")
         package let changes = Field(
             "changes", List(Object(Change.Keys.keys), 0...RulesProposal.mostChanges),
-            "What it changes, in the proposer's words, unchecked. A member's tool finds the changes itself.")
+            """
+            The changes as the proposer describes them (unverified). Each member's tool works out the changes \
+            independently.
+            """)
         package let needed = Field(
-            "approvals_needed", Whole<Int>(1...Limits.members), "How many members must approve, unchecked.")
+            "approvals_needed", Whole<Int>(1...Limits.members), "How many members must approve (unverified).")
         let approvals = Field(
             "approvals", List(Object(RulesProposal.approvalFields), 0...RulesProposal.mostApprovals),
-            "Who has approved. While a version is void, only those who have named it.")
+            "The approvals so far. While a version is void, only approvals that name that version are listed.")
         let grants = Field(
             "grants", List(Object(SignedText.Keys.keys), 0...RulesProposal.mostApprovals),
-            "Members' approvals of the grant for the budgets, unchecked.")
+            "Members' approvals of the budget grant (unverified).")
         let drop = Field("dropped", Object(Drop.Keys.keys).optional, "Who has dropped it, and why.")
         let loadedAt = Field(
-            "loaded_ms", Whole<Int64>(ApprovalText.times).optional, "When a gateway first saw it in force.")
+            "loaded_ms", Whole<Int64>(ApprovalText.times).optional,
+            "When a gateway first saw these rules become active.")
     }
 
     /// All fields.
     package static let fields = Fields(Keys.keys)
 
-    fileprivate static let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When the gateway got it.")
+    fileprivate static let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When the gateway received it.")
     private static let approvalFields = Fields(
         Fields(SealedSeed.Approval.keys).all + RulesApproval.proposalFields + [time])
 
@@ -190,7 +195,8 @@ extension RulesProposal.Change {
     fileprivate struct Keys: FieldSet {
         static let keys = Keys()
 
-        let text = Field("text", Text(1...RulesProposal.changeBytes, isVisible: true), "One line.")
+        let text = Field(
+            "text", Text(1...RulesProposal.changeBytes, isVisible: true), "A one-line description of the change.")
         let permitsMore = Field("permits_more", Truth(), "Whether it may permit more than before.")
     }
 
@@ -207,7 +213,8 @@ extension RulesProposal.Drop {
         /// The fields.
         package static let keys = Keys()
 
-        package let name = Field("name", Text(Limits.aliasBytes, isVisible: true), "Who drops it, unchecked.")
+        package let name = Field(
+            "name", Text(Limits.aliasBytes, isVisible: true), "Who dropped the proposal (unverified).")
         let reason = InboxCalls.reason
         let time = RulesProposal.time
     }

@@ -42,7 +42,7 @@ package struct Upload: Equatable, Sendable {
             try body[keys.kind], name: try body[keys.name], content: try body[keys.content], sender: sender, time: time)
         guard content.utf8.count <= kind.mostBytes else {
             throw RequestError(
-                .outOfRange, keys.content.name, "must have at most \(kind.mostBytes) bytes for this kind")
+                .outOfRange, keys.content.name, "can be at most \(kind.mostBytes) bytes for this kind of upload")
         }
     }
 
@@ -56,13 +56,14 @@ package struct Upload: Equatable, Sendable {
         /// The fields.
         package static let keys = Keys()
 
-        package let kind = Field("kind", Choice<Kind>(), "What the content is.")
+        package let kind = Field("kind", Choice<Kind>(), "The type of content.")
         package let name = Field(
             "name", Text(Limits.aliasBytes, isVisible: true), "The name of the member, caller, wallet or quorum.")
         package let content = Field(
             "content", Text(1...Kind.quorumFile.mostBytes),
             "JSON, which the gateway doesn't read. Only a quorum file can exceed \(Kind.wallet.mostBytes) bytes.")
-        let sender = Field("sender", Text(Limits.aliasBytes, isVisible: true).optional, "The name of its token.")
+        let sender = Field(
+            "sender", Text(Limits.aliasBytes, isVisible: true).optional, "The name of the token that uploaded it.")
         let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When it arrived, in milliseconds since 1970.")
     }
 
@@ -84,7 +85,7 @@ package struct Upload: Equatable, Sendable {
 package struct Invitee: Equatable, Sendable {
     private enum Keys {
         static let name = Field("name", Text(1...128, isVisible: true), "The name of the token.")
-        static let role = Field("role", Choice<Role>(), "What it may call.")
+        static let role = Field("role", Choice<Role>(), "The token's role, which determines the calls it can make.")
     }
 
     static let fields = Fields([Keys.name, Keys.role])
@@ -114,26 +115,27 @@ package enum UploadCalls {
     /// What the client may see.
     package static let uploads = Field(
         "uploads", List(Object(Upload.fields)),
-        "The oldest first. The roles `seed` and `monitor` get only quorum files and their own uploads.")
+        "The uploads, oldest first. The `seed` and `monitor` roles only see quorum files and their own uploads.")
     /// Who can join.
     package static let invited = Field(
         "invited", List(Object(Invitee.fields)),
-        "This gateway's tokens with the roles `member` and `seed`. Only members and operators get them.")
+        "This gateway's tokens with the `member` or `seed` role. Only visible to members and operators.")
     /// The client.
-    package static let client = Field("you", Object(Invitee.fields).optional, "The token of this request.")
+    package static let client = Field("you", Object(Invitee.fields).optional, "The token used for this request.")
     /// For the chat.
     package static let notice = Field(
-        "notice", Text(1...256, isVisible: true).optional, "For a quorum file: what to tell the webhook, unchecked.")
+        "notice", Text(1...256, isVisible: true).optional,
+        "For a quorum file: the message to send to the webhook (unverified).")
 
     /// `GET /uploads`.
     package static let list = Call(
-        .get, "/uploads", "Lists the public keys, sealed wallets and quorum files here and at all peers.",
+        .get, "/uploads", "Lists the public keys, sealed wallets and quorum files on this instance and all its peers.",
         answer: .object(Fields([uploads, invited, client])), access: .gateway,
         roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     /// `POST /uploads`.
     package static let add = Call(
-        .post, "/uploads", "Leaves a public key, a sealed wallet or a quorum file for the others.",
+        .post, "/uploads", "Uploads a public key, a sealed wallet or a quorum file for others to fetch.",
         body: .required(Fields([Upload.Keys.keys.kind, Upload.Keys.keys.name, Upload.Keys.keys.content, notice])),
         sample: "@upload.json", answer: .object(.none), access: .gateway, roles: [.seed, .member], needsEntry: false)
 }

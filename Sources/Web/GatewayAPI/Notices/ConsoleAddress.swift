@@ -5,7 +5,7 @@
 package struct ConsoleAddress: Sendable {
     /// What ``init(_:)`` demands, for errors.
     package static let rule =
-        "a URL with https, or http://localhost, of at most 200 letters, digits and signs among -._~:/%"
+        "an https URL or http://localhost, at most 200 characters long, using only letters, digits and -._~:/%"
 
     /// The URL.
     package let text: String

@@ -20,7 +20,7 @@ package enum WebhookFormat: String, CaseIterable, Sendable {
         switch self {
         case .telegram: "a URL that ends in /botTOKEN/sendMessage?chat_id=ID, for Telegram"
         case .ntfy: "a URL that ends in the name of a topic, for ntfy"
-        case .standard, .slack, .discord, .teams, .mattermost: "a URL with http or https, without a user name"
+        case .standard, .slack, .discord, .teams, .mattermost: "an http or https URL without a user name"
         }
     }
 
