@@ -152,13 +152,13 @@ package struct Call: Sendable {
 
 extension Call.Answer {
     /// The identifier in a wrapped answer.
-    package static let identifier = Field("id", Text(), "As in `X-Request-Id`.")
+    package static let identifier = Field("id", Text(), "The same value as the `X-Request-Id` header.")
 
     /// The result in a wrapped answer: an object with one member of this name.
     package static func result(_ name: String, _ fields: Fields) -> Field<Object> {
         Field(
             "result", Object(Fields([Field(name, Object(fields), "The result.")])),
-            "The result, under the name of the call.")
+            "The result, keyed by the name of the call.")
     }
 
     /// The result in parsed JSON; nil if the JSON is not a wrapped answer of this call.

@@ -15,13 +15,13 @@ package enum SeedHint {
         guard isSpaced || origin.map({ isSimple($0.type) && isSimple($0.data) }) == false else { return nil }
         let texts = origin.map { [("seed_type", $0.type), ("seed_data", $0.data)] } ?? []
         let spaced = texts.first { hasOuterSpace(Array($1.utf8).span) }?.0 ?? (isSpaced ? "passphrase" : nil)
-        if let spaced { return "\(spaced) begins or ends with white space, which counts as part of it" }
+        if let spaced { return "\(spaced) starts or ends with whitespace, which is treated as part of the value" }
         let hasCombining = { (text: String) in
             text.unicodeScalars.contains { $0.properties.canonicalCombiningClass != .notReordered }
         }
         guard let (name, _) = texts.first(where: { hasCombining($1) }) else { return nil }
-        return "\(name) has an accent as a separate character; if you send the accented letter as one character, "
-            + "you get another phrase"
+        return "\(name) contains an accent as a separate character; sending the accented letter as a single character "
+            + "produces a different phrase"
     }
 
     /// Whether a text begins or ends with ASCII white space, as text from a file often does.

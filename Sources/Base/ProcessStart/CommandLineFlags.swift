@@ -13,7 +13,7 @@ package enum CommandLineFlags {
         guard CommandLine.arguments.count != 1 else { return nil }
         // Swift reads them from /proc. A flag that cannot be read must not be ignored.
         guard !CommandLine.arguments.isEmpty else {
-            StandardError.write("the command line cannot be read: /proc is not mounted\n")
+            StandardError.write("can't read the command line because /proc isn't mounted; mount it and retry\n")
             exit(ExitStatus.misuse.rawValue)
         }
         do {

@@ -52,8 +52,8 @@ package enum EnclaveAddress: Equatable, Sendable, CustomStringConvertible {
 
     /// The setting of the gateway.
     package static let ofGateway = setting(
-        summary: "Where the enclave listens: a Unix socket, the vsock port of a virtual machine, or such a port behind "
-            + "a Unix socket of vhost-device-vsock or Firecracker",
+        summary: "Where the enclave listens: a Unix socket, a virtual machine's vsock port, or a vsock port behind the "
+            + "Unix socket of vhost-device-vsock or Firecracker",
         allowed: "an absolute path of at most 107 bytes, vsock:CID:PORT, or vsock:PATH:PORT",
         parse: { text in
             guard text.hasPrefix(scheme) else { return path(text).map { .unix(path: $0) } }

@@ -12,7 +12,7 @@ package enum LogFormat: String, Sendable, CaseIterable {
     package static let setting = Setting<LogFormat>(
         name: "LOG_FORMAT",
         summary: "The format of log lines",
-        allowed: "text or json, in either case",
+        allowed: "text or json (case-insensitive)",
         defaultText: "text",
         parse: { LogFormat(rawValue: $0.lowercased()) }
     )
@@ -34,8 +34,8 @@ package enum LogLevelSetting {
     /// `LOG_LEVEL`.
     package static let logLevel = Setting<LogLevel>(
         name: "LOG_LEVEL",
-        summary: "The lowest severity that is logged",
-        allowed: "trace, debug, info, notice, warning (or warn), error, critical, in either case",
+        summary: "The minimum severity to log",
+        allowed: "trace, debug, info, notice, warning (or warn), error, critical (case-insensitive)",
         defaultText: "info",
         parse: { LogLevel(text: $0) }
     )
@@ -43,8 +43,8 @@ package enum LogLevelSetting {
     /// `RUST_LOG`, which accepts any text.
     package static let rustLog = Setting<RustLog>(
         name: "RUST_LOG",
-        summary: "The same, used if LOG_LEVEL is not set; directives for single modules are ignored",
-        allowed: "any text; the first trace, debug, info, warn, error or off (critical) without a module counts",
+        summary: "The log level to use if LOG_LEVEL is not set; per-module directives are ignored",
+        allowed: "any text; the first trace, debug, info, warn, error or off (critical) without a module name is used",
         parse: { RustLog($0) }
     )
 
@@ -58,7 +58,7 @@ package enum LogLevelSetting {
         guard let rustLog = try reader.optionalValue(rustLog) else { return (.info, nil) }
         let level = rustLog.level ?? .info
         guard rustLog.hasIgnoredPart else { return (level, nil) }
-        return (level, "a part of RUST_LOG has no effect; the log level is \(level.rawValue). Set LOG_LEVEL instead")
+        return (level, "part of RUST_LOG was ignored; the log level is \(level.rawValue). Set LOG_LEVEL instead")
     }
 }
 

@@ -15,7 +15,8 @@ extension SettingsError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .badValue(let name, let source, let value, let allowed):
-            "\(name) is \"\(PrintableText(value))\" (\(source.phrase(for: name))); allowed: \(allowed)"
+            "\(name) is \"\(PrintableText(value))\" (\(source.phrase(for: name))), which is invalid; "
+                + "allowed: \(allowed)"
         case .unreadableFile(let path, let source, let fault):
             "CONFIG_FILE is \"\(PrintableText(path))\" (\(source.phrase(for: "CONFIG_FILE"))); \(fault)"
         case .badLine(let path, let line, let fault):

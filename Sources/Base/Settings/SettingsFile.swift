@@ -16,11 +16,11 @@ package enum SettingsFileFault: Error, Equatable {
 extension SettingsFileFault: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .failed(ENOENT): "there is no such file"
-        case .failed(EACCES): "this user is not allowed to read it"
-        case .failed(let errno): "reading it failed with error number \(errno)"
+        case .failed(ENOENT): "the file doesn't exist"
+        case .failed(EACCES): "this user doesn't have permission to read the file"
+        case .failed(let errno): "reading the file failed with errno \(errno)"
         case .notRegularFile: "it is not a regular file"
-        case .tooLarge: "it is larger than \(SettingsFile.maximumBytes) bytes"
+        case .tooLarge: "the file is larger than \(SettingsFile.maximumBytes) bytes"
         case .notText(let fault): fault.words
         }
     }

@@ -17,15 +17,17 @@ package enum SettingsLineFault: Error, Equatable {
 extension SettingsLineFault: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .notNameAndValue: "this is not NAME=value; a comment begins with #"
-        case .badName: "a name has only upper-case letters, digits and underscores, with no space before or after it"
-        case .exported: "write NAME=value without export"
-        case .unmatchedQuotes: "quotation marks must surround the whole value, and must not occur inside it"
-        case .commentAfterValue: "a comment needs its own line; a value with \" #\" in it needs quotation marks"
+        case .notNameAndValue: "expected NAME=value, or a comment that starts with #"
+        case .badName:
+            "a setting name can contain only uppercase letters, digits and underscores, with no spaces around it"
+        case .exported: #"remove "export" and write only NAME=value"#
+        case .unmatchedQuotes: "quotation marks must surround the whole value and can't appear inside it"
+        case .commentAfterValue: #"put comments on their own line, or quote the value if it contains " #""#
         case .controlCharacter: "the line contains a control character; delete it"
-        case .repeated(let firstLine): "line \(firstLine) sets this name too; keep one of the two"
-        case .namesAFile: "CONFIG_FILE cannot be set in the file that it names"
-        case .unknownName(let name): "there is no setting \"\(PrintableText(name))\"; --help lists all"
+        case .repeated(let firstLine): "this setting is already set on line \(firstLine); remove one of the two lines"
+        case .namesAFile: "CONFIG_FILE can't be set inside the settings file; remove this line"
+        case .unknownName(let name):
+            "there is no setting \"\(PrintableText(name))\"; run with --help to list all settings"
         }
     }
 }

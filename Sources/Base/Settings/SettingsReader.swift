@@ -18,8 +18,8 @@ package struct SettingsReader: Sendable {
     /// The setting that names the file.
     package static let configFile = Setting<String>(
         name: "CONFIG_FILE",
-        summary: "A file of NAME=value lines, used for settings that neither a flag nor the environment sets",
-        allowed: "the path of a regular file, UTF-8, at most \(SettingsFile.maximumBytes) bytes",
+        summary: "A file of NAME=value lines, used for settings that aren't set by a flag or an environment variable",
+        allowed: "the path to a regular UTF-8 file of at most \(SettingsFile.maximumBytes) bytes",
         parse: { $0.isEmpty ? nil : $0 }
     )
 

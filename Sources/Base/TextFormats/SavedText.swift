@@ -156,7 +156,7 @@ extension SavedText {
 
 extension String {
     /// What ``isPlainName`` demands, for errors.
-    package static let plainNameRule = "1 to 64 letters, digits, points, hyphens or underscores"
+    package static let plainNameRule = "1 to 64 letters, digits, periods, hyphens or underscores"
 
     /// Whether the text can stand in a header, a log and the name of a file.
     package var isPlainName: Bool {

@@ -7,7 +7,7 @@ package import Protocol
 package enum ManifestKeys {
     /// The declaration of `GET /enclave/manifest`.
     package static let call = Call(
-        .get, "/enclave/manifest", "Returns the manifest that the enclave holds.", answer: .object(Fields(answer)),
+        .get, "/enclave/manifest", "Returns the enclave's current manifest.", answer: .object(Fields(answer)),
         reasons: [.noManifest],
         roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
@@ -21,7 +21,7 @@ package enum ManifestKeys {
         package let envelope = Field("manifest_envelope", Sealed(), "The manifest with its approvals.")
         package let commitments = Field(
             "share_commitments", Sealed().optional,
-            "From the answer of the genesis. In production, `boot-standard` requires them.")
+            "From the genesis response. `boot-standard` requires them in production.")
         package let hash = Field(
             "manifest_hash", Bytes("a hash", 32).optional, "The expected hash of the manifest.")
     }
@@ -29,9 +29,10 @@ package enum ManifestKeys {
     /// The answer.
     package struct Answer: FieldSet {
         package let envelope = Field(
-            "manifest_envelope", Sealed(), "The manifest with the approvals that the enclave holds.")
+            "manifest_envelope", Sealed(), "The enclave's manifest, with its approvals.")
         package let hash = Field("manifest_hash", Bytes("a hash", 32), "The hash of the manifest.")
-        package let commitments = Field("share_commitments", Sealed().optional, "If the enclave has them.")
+        package let commitments = Field(
+            "share_commitments", Sealed().optional, "The share commitments, if the enclave has them.")
     }
 }
 
@@ -54,7 +55,7 @@ package enum BootStandard {
     package struct Answer: FieldSet {
         package let state = Field("state", Choice<Phase>(), "The state after the call.")
         package let ephemeralKey = Field(
-            "ephemeral_key", Bytes("a public key", Limits.publicKeyBytes), "Members seal their shares to this key.")
+            "ephemeral_key", Bytes("a public key", Limits.publicKeyBytes), "Members encrypt their shares to this key.")
         package let manifestHash = Field("manifest_hash", Bytes("a hash", 32), "The hash of the manifest.")
         package let threshold = Field("threshold", Whole<UInt32>(), "How many shares are needed to rebuild the key.")
         package let approvals = Field(

@@ -13,26 +13,26 @@ package enum BudgetCalls {
     /// The approvals of a grant.
     package static let approvals = Field(
         "approvals", List(Object(SignedText.Keys.keys), 1...Limits.members),
-        "The terms of the grant, as each member has signed them.")
+        "The terms of the grant, as signed by each member.")
 
     /// The rules for a run that does not have them yet.
-    package static let rules = Field("rules", Sealed().optional, "The body of `POST /rules`, which is loaded first.")
+    package static let rules = Field("rules", Sealed().optional, "A `POST /rules` body. These rules are loaded first.")
 
     /// What makes a status fresh.
     package static let nonce = Field(
-        "nonce", Digits(Limits.headNonceBytes).optional, "Random bytes, which each status repeats.")
+        "nonce", Digits(Limits.headNonceBytes).optional, "Random bytes that are echoed in each status.")
 
     /// So that a grant is dropped only for a message that the receiver takes.
     package static let mostBytes = Field(
-        "max_body_bytes", Whole<Int>().optional, "The largest handover that this gateway takes.")
+        "max_body_bytes", Whole<Int>().optional, "The size of the largest handover that this gateway accepts.")
 
     /// One signed status.
     private static let status = Call.Answer.object(Fields(SignedText.Keys.keys))
 
     /// `GET /budgets`.
     package static let show = Call(
-        .get, "/budgets", "Tells what the budgets have left, and which run of the fleet holds their grant.",
-        option: ("nonce", "16 to 64 random bytes in hexadecimal digits, which each status repeats."),
+        .get, "/budgets", "Returns how much is left in each budget, and which run in the fleet holds the grant.",
+        option: ("nonce", "16 to 64 random bytes in hex, echoed in each status."),
         answer: .object(
             Fields([RunStatus.Keys.keys.budgets, RunStatus.Keys.keys.grant, RunStatus.Keys.keys.isFrozen, runs])),
         reasons: [.outOfRange, .wrongState], roles: [.monitor, .seed, .approver, .member, .peer], needsEntry: false)
@@ -40,7 +40,7 @@ package enum BudgetCalls {
     /// `POST /budgets/grant`.
     package static let grant = Call(
         .post, "/budgets/grant",
-        "Gives a run the grant for the budgets, or renews it. Peers get one that is for another run.",
+        "Gives a run the budget grant, or renews it. A grant for another run is forwarded to the peers.",
         body: .required(Fields([approvals, rules])), sample: "@grant.json", answer: status,
         reasons: [
             .wrongState, .unknownMember, .badApproval, .notEnoughApprovals, .otherRun, .grantUsed, .grantEnded,
@@ -51,32 +51,33 @@ package enum BudgetCalls {
 
     /// What members have left with the gateway.
     package static let offers = Field(
-        "offers", List(Object(SignedText.Keys.keys)), "The last approvals of grants, unchecked.")
+        "offers", List(Object(SignedText.Keys.keys)), "The most recent grant approvals. Not verified.")
 
     private static let offerLists = Call.Answer.object(Fields([offers, FreezeCalls.kept, FreezeCalls.keptResumptions]))
 
     /// `POST /budgets/offers`.
     package static let offer = Call(
-        .post, "/budgets/offers", "Leaves approvals of a grant with the gateway, for the member who approves last.",
+        .post, "/budgets/offers", "Stores grant approvals on the gateway for the last member who approves.",
         body: .required(Fields([approvals])), sample: "@grant.json", answer: offerLists, access: .gateway,
         roles: [.member], needsEntry: false)
 
     /// `GET /budgets/offers`.
     package static let offered = Call(
-        .get, "/budgets/offers", "Gives the approvals of grants that members have left with the gateway and its peers.",
+        .get, "/budgets/offers", "Returns the grant approvals that members have stored on the gateway and its peers.",
         answer: offerLists, access: .gateway, roles: [.member, .peer], needsEntry: false)
 
     /// `POST /budgets/challenge`.
     package static let challenge = Call(
         .post, "/budgets/challenge",
-        "Lets the enclave expect the grant from a peer for 60 seconds, and gives its status.",
+        "Prepares the enclave to receive the grant from a peer within 60 seconds, and returns its status.",
         body: .optional(.none), answer: .object(Fields(Fields(SignedText.Keys.keys).all + [mostBytes])),
         reasons: [.wrongState, .grantInForce, .auditUnavailable, .floorUnknown, .stateUnwritable, .unlistedMachine],
         roles: [.peer], needsEntry: false)
 
     /// `POST /budgets/handover`.
     package static let handover = Call(
-        .post, "/budgets/handover", "Gives the enclave the grant that a peer has dropped, with its counts.",
+        .post, "/budgets/handover",
+        "Gives the enclave the grant that a peer has released, along with its spending counts.",
         body: .required(Fields(SignedText.Keys.keys)), sample: "@handover.json", answer: status,
         reasons: [.wrongState, .badSignature, .handoverUsed, .handoverLate, .handoverForOtherRun, .stateUnwritable],
         roles: [.peer], needsEntry: false)

@@ -24,12 +24,12 @@ package enum GenerateSeed {
     package struct Request: FieldSet {
         package let strength = Field(
             "strength", Choice<SeedStrength>().optional,
-            "Bits of entropy, for 12, 15, 18, 21 or 24 words. If absent: 256.")
+            "Bits of entropy, for 12, 15, 18, 21 or 24 words. Defaults to 256.")
         package let passphrase = Field(
             "passphrase", Secret(0...Limits.passphraseBytes).optional,
-            "The BIP39 passphrase of the seed.")
+            "The BIP39 passphrase for the seed.")
         package let language = Field(
-            "language", Choice<SeedLanguage>().optional, "The word list. If absent: `english`.")
+            "language", Choice<SeedLanguage>().optional, "The word list. Defaults to `english`.")
         package let seedType = Field(
             "seed_type", Text(Limits.seedTypeBytes).optional,
             "Derives the phrase from the quorum key, together with `seed_data`.")
@@ -38,14 +38,14 @@ package enum GenerateSeed {
 
         package let recipient = Field(
             "recipient", Bytes("a public key", Limits.publicKeyBytes).optional,
-            "Your public key. The answer is encrypted to it, so the gateway cannot read it. Required in production."
+            "Your public key. The response is encrypted to it, so the gateway cannot read it. Required in production."
         )
         package let approvals = Field(
             "approvals", List(Object(SealedSeed.Approval.keys), 1...Limits.members).optional,
-            "Approvals by members, or by other approvers whom the rule names, after `approval_required`.")
+            "Approvals from members, or from other approvers listed in the rule. Send them after `approval_required`.")
         package let validUntil = Field(
             "valid_until_ms", Whole<Int64>().optional,
-            "Until when the approvals are valid, in milliseconds since 1970. Required with `approvals`.")
+            "When the approvals expire, in milliseconds since 1970. Required with `approvals`.")
 
         package static let combinations: [Fields.Combination] = [
             .init(has: ["seed_type", "seed_data", "recipient", "approvals", "valid_until_ms"]),
@@ -66,7 +66,7 @@ package enum GenerateSeed {
         package let seed = Field(
             "seed", Digits(64).optional, "The BIP39 seed, if a passphrase was sent.")
         package let language = Field(
-            "language", Choice<SeedLanguage>().optional, "The word list, if the request names one.")
+            "language", Choice<SeedLanguage>().optional, "The word list, if the request specified one.")
         package let seedType = Field(
             "seed_type", Text().optional, "For a derived phrase: the value from the request.")
         package let seedData = Field(

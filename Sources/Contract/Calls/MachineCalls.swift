@@ -18,15 +18,16 @@ package enum MachineCalls {
 
     /// `GET /machines`.
     package static let show = Call(
-        .get, "/machines", "Tells what each server has stored.",
-        option: ("nonce", "16 to 64 random bytes in hexadecimal digits, which each document repeats."),
+        .get, "/machines", "Returns what each server has stored.",
+        option: ("nonce", "16 to 64 random bytes in hex, echoed in each document."),
         answer: statuses, reasons: [.outOfRange, .wrongState, .otherLevel],
         roles: [.monitor, .approver, .member, .peer],
         needsEntry: false)
 
     /// `POST /machines/manifest`.
     package static let manifest = Call(
-        .post, "/machines/manifest", "Lets each server store an approved manifest, for other machines or a new build.",
+        .post, "/machines/manifest",
+        "Stores an approved manifest on each server, for a change of machines or a new build.",
         body: .required(Fields([envelope, commitments, BudgetCalls.nonce])), sample: "@manifest.json",
         answer: statuses,
         reasons: [
@@ -36,19 +37,19 @@ package enum MachineCalls {
 
     /// `GET /machines/manifest`.
     package static let storedManifest = Call(
-        .get, "/machines/manifest", "Gives the newest approved manifest that this server has stored.",
+        .get, "/machines/manifest", "Returns the newest approved manifest that this server has stored.",
         answer: .object(Fields([envelope, commitments])), reasons: [.wrongState, .otherLevel, .noManifest],
         roles: [.monitor, .approver, .member, .peer], needsEntry: false)
 
     /// `POST /machines/resume`.
     package static let resume = Call(
-        .post, "/machines/resume", "Lets this server sign by its stored rules without waiting for a peer.",
+        .post, "/machines/resume", "Lets this server sign under its stored rules without waiting for a peer.",
         body: .optional(.none), answer: statuses, reasons: [.wrongState, .otherLevel, .floorUnknown],
         roles: [.member], needsEntry: false)
 
     /// `POST /machines/freeze`.
     package static let freeze = Call(
-        .post, "/machines/freeze", "Lets each server store a freeze. The body is that of `POST /freeze`.",
+        .post, "/machines/freeze", "Stores a freeze on each server. The body is the same as for `POST /freeze`.",
         body: .required(FreezeCalls.freeze.request), sample: "@freeze.json", answer: statuses,
         reasons: [.wrongState, .otherLevel, .unknownMember, .badApproval, .badSignature, .frozen, .stateUnwritable],
         roles: [.member, .peer], needsEntry: false)
@@ -59,11 +60,14 @@ package struct AttestedText: Equatable, Sendable {
     struct Keys: FieldSet {
         static let keys = Keys()
 
-        let text = Field("text", Text(1...Limits.defaultBodyBytes), "JSON, as one string.")
+        let text = Field("text", Text(1...Limits.defaultBodyBytes), "JSON, encoded as a string.")
         let document = Field(
             "attestation_doc", Digits(Limits.attestationDocumentBytes),
-            "Its user data are `renclave/machine-status/v1`, a zero byte, and the SHA-256 of the text.")
-        let peer = Field("peer", Text().optional, "The peer that it comes from, unchecked.")
+            """
+            The attestation document. Its user data is `renclave/machine-status/v1`, a zero byte, and the SHA-256 \
+            of `text`.
+            """)
+        let peer = Field("peer", Text().optional, "The peer that this came from. Not verified.")
     }
 
     package let text: [UInt8]

@@ -71,30 +71,35 @@ extension MachineStatus {
         /// The fields.
         package static let keys = Keys()
 
-        let time = Field("time_ms", Whole<Int64>(), "The enclave's time.")
-        let run = Field("run", Digits(16).optional, "Absent while the enclave is locked.")
-        let stored = Field("stored", Object(StoredKeys.keys).optional, "Absent without a state that can be read.")
+        let time = Field("time_ms", Whole<Int64>(), "The enclave's current time.")
+        let run = Field("run", Digits(16).optional, "The run ID. Absent while the enclave is locked.")
+        let stored = Field(
+            "stored", Object(StoredKeys.keys).optional, "The stored state. Absent if there is no readable state.")
         let grant = Field("grant", Choice<Grant>(), "`none`, `held`, or `stored` while the enclave is locked.")
-        let autoUnlock = Field("auto_unlock", Truth(), "The setting `AUTO_UNLOCK`.")
-        let hasUnlockedItself = Field("unlocked_itself", Truth(), "Whether this run got the key from the disk.")
-        let awaitsFloor = Field("awaits_floor", Truth(), "Whether it refuses to sign with `floor_unknown`.")
+        let autoUnlock = Field("auto_unlock", Truth(), "The value of the `AUTO_UNLOCK` setting.")
+        let hasUnlockedItself = Field("unlocked_itself", Truth(), "Whether this run loaded the key from disk.")
+        let awaitsFloor = Field(
+            "awaits_floor", Truth(), "Whether the enclave is refusing to sign with `floor_unknown`.")
         let isWritable = Field("writable", Truth(), "Whether the last write succeeded.")
         let isRemoved = Field("removed", Truth().optional, "Present if the members have removed this machine.")
-        let problem = Field("problem", Text().optional, "What is wrong with the state, and the way out.")
+        let problem = Field("problem", Text().optional, "What is wrong with the state, and how to fix it.")
     }
 
     struct StoredKeys: FieldSet {
         static let keys = StoredKeys()
 
         let quorumKey = Field("quorum_key_fingerprint", Digits(32), "The key that the state belongs to.")
-        let manifestHash = Field("manifest_hash", Digits(32), "Of the newest approved manifest.")
-        let manifestNonce = Field("manifest_nonce", Whole<UInt32>(), "Of that manifest.")
-        let rulesVersion = Field("rules_version", Whole<Int64>(), "Of the newest rules, or the version that is void.")
-        let rulesHash = Field("rules_hash", Digits(32).optional, "Of the rules whose text it stores.")
+        let manifestHash = Field("manifest_hash", Digits(32), "The hash of the newest approved manifest.")
+        let manifestNonce = Field("manifest_nonce", Whole<UInt32>(), "The nonce of the newest approved manifest.")
+        let rulesVersion = Field(
+            "rules_version", Whole<Int64>(), "The version of the newest rules, or the voided version.")
+        let rulesHash = Field("rules_hash", Digits(32).optional, "The hash of the stored rules document.")
         let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
-        let freezes = Field("freeze_log", Object(FreezeLog.Keys.keys).optional, "All that it knows about freezes.")
+        let freezes = Field(
+            "freeze_log", Object(FreezeLog.Keys.keys).optional, "Everything the server knows about freezes.")
         let freshUntil = Field(
-            "fresh_until_ms", Whole<Int64>().optional, "After this time, the state gives neither key nor grant.")
+            "fresh_until_ms", Whole<Int64>().optional,
+            "After this time, the key and the grant can no longer be restored from the state.")
     }
 
     /// Reads the text. Its signature is not verified.

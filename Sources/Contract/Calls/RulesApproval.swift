@@ -11,11 +11,11 @@ package struct RulesApproval: Equatable, Sendable {
     /// Keeps a proposal from ending a later freeze in the released form.
     package static let liftsFreeze = Field(
         "lifts_freeze", Whole<Int64>(0...(1 << 53)).optional,
-        "For a proposal: the highest version that the member knows to be void or replaced.")
+        "For a proposal: the highest version that the member knows has been voided or replaced.")
     /// Keeps a proposal from undoing rules that its approvers never saw.
     package static let base = Field(
         "base", Object(RulesMark.Keys.keys).optional,
-        "For a proposal: the rules against which the member was shown the changes.")
+        "For a proposal: the rules that the member's list of changes was based on.")
     /// What the approval of a proposal has beyond that of a file.
     package static let proposalFields: [any DeclaredField] = [liftsFreeze, base]
 

@@ -7,7 +7,7 @@ import Protocol
 package enum RulesCalls {
     /// The rules as a text, because approvals cover its exact bytes.
     package static let document = Field(
-        "document", Text(1...Limits.rulesBytes), "The file of the rules, as one string.")
+        "document", Text(1...Limits.rulesBytes), "The contents of the rules file, as a string.")
     /// A line of `FILE.approvals`.
     package static let approvalFields = Fields(
         Fields(SealedSeed.Approval.keys).all + RulesApproval.proposalFields + [
@@ -20,7 +20,8 @@ package enum RulesCalls {
 
     /// During a freeze, `rules approve` puts the member's resumption there too.
     package static let resumptionBesideApproval = Field(
-        "resumption", Object(SignedText.Keys.keys).optional, "Counts as in `POST /unfreeze`, once the rules are loaded."
+        "resumption", Object(SignedText.Keys.keys).optional,
+        "Processed as in `POST /unfreeze` after the rules are loaded."
     )
 
     /// The resumptions in a body of `POST /rules`.
@@ -35,11 +36,11 @@ package enum RulesCalls {
     /// The approvals of the rules.
     package static let approvals = Field(
         "approvals", List(Object(approvalFields), 1...Limits.members),
-        "The approvals of members of the manifest set.")
+        "Approvals from members of the manifest set.")
     /// The proof of an entry.
     package static let receipt = Field(
         "receipt", Sealed().optional,
-        "If the audit log has an entry for it: that entry's `run`, `number`, `hash` and `signature`.")
+        "The `run`, `number`, `hash` and `signature` of the audit log entry, if there is one.")
     /// The version of loaded rules.
     package static let version = Field("version", Whole<Int64>(), "The version of the rules.")
 
@@ -56,15 +57,16 @@ package enum RulesCalls {
 
     /// The enclave writes their signatures as digits, where a gateway's other responses have lists.
     private static let heldApprovals = Field(
-        approvals.name, List(Object(heldApprovalFields), 1...Limits.members), "The approvals that loaded them.")
+        approvals.name, List(Object(heldApprovalFields), 1...Limits.members),
+        "The approvals that the rules were loaded with.")
     private static let heldApprovalFields = Fields([
-        SealedSeed.Approval.keys.memberAlias, Field("signature", Digits(64), "By that member's key."),
+        SealedSeed.Approval.keys.memberAlias, Field("signature", Digits(64), "The member's signature."),
         RulesApproval.liftsFreeze, RulesApproval.base,
     ])
 
     /// `GET /rules`.
     package static let held = Call(
-        .get, "/rules", "Gives the rules that the enclave holds, in the form in which they are loaded.",
+        .get, "/rules", "Returns the enclave's current rules, in the format used to load them.",
         answer: .object(Fields([document.optional, heldApprovals.optional])),
         roles: [.monitor, .seed, .approver, .member, .peer], needsEntry: false)
 
@@ -78,35 +80,36 @@ package enum RulesCalls {
     }
 
     /// What members have left with the gateway.
-    package static let offers = Field("offers", List(Object(Offer.keys)), "The last offers, unchecked.")
+    package static let offers = Field("offers", List(Object(Offer.keys)), "The most recent offers. Not verified.")
 
     /// The answer to an offer.
-    package static let offerCount = Field("count", Whole<Int>(), "How many offers the gateway keeps, at most 16.")
+    package static let offerCount = Field(
+        "count", Whole<Int>(), "The number of offers stored on the gateway, at most 16.")
 
     /// `POST /rules/offers`.
     package static let offer = Call(
-        .post, "/rules/offers", "Leaves rules with the gateway, for the member whose share completes the key.",
+        .post, "/rules/offers", "Stores rules on the gateway for the member who submits the last share.",
         body: .required(Fields(Offer.keys)), sample: "@approved-rules.json",
         answer: .object(Fields([offerCount])), access: .gateway,
         roles: [.member], needsEntry: false)
 
     /// `GET /rules/offers`.
     package static let offered = Call(
-        .get, "/rules/offers", "Gives the rules that members have left with the gateway.",
+        .get, "/rules/offers", "Returns the rules that members have stored on the gateway.",
         answer: .object(Fields([offers])), access: .gateway,
         roles: [.member], needsEntry: false)
 
     /// `GET /audit/head`.
     package static let head = Call(
-        .get, "/audit/head", "Gives the enclave's signed word about the last entry of its audit log.",
-        option: ("nonce", "Required: 16 to 64 fresh random bytes in hexadecimal digits."),
+        .get, "/audit/head", "Returns the enclave's signed statement of the last entry in its audit log.",
+        option: ("nonce", "Required: 16 to 64 fresh random bytes in hex."),
         answer: .object(
             Fields([
-                Field("run", Digits(16), "Names this start of the enclave."),
-                Field("number", Whole<Int64>(), "Of the last entry."),
-                Field("hash", Digits(32), "Of the last entry."),
-                Field("nonce", Digits(Limits.headNonceBytes), "From the request."),
-                Field("signature", Digits(64), "By the enclave's live key."),
+                Field("run", Digits(16), "Identifies this run of the enclave."),
+                Field("number", Whole<Int64>(), "The number of the last entry."),
+                Field("hash", Digits(32), "The hash of the last entry."),
+                Field("nonce", Digits(Limits.headNonceBytes), "The nonce from the request."),
+                Field("signature", Digits(64), "The signature by the enclave's live key."),
             ])), reasons: [.outOfRange, .wrongState, .auditUnavailable],
         roles: [.monitor, .seed, .member], needsEntry: false)
 
@@ -116,19 +119,21 @@ package enum RulesCalls {
         package static let keys = Status()
 
         package let signs = Field(
-            "signs", Word(of: RulesStatus.Signing.self), "Only development without rules signs everything.")
-        package let version = Field("version", Whole<Int64>().optional, "Of the rules that the enclave holds.")
+            "signs", Word(of: RulesStatus.Signing.self),
+            "What the enclave signs. Only a development enclave without rules signs everything.")
+        package let version = Field("version", Whole<Int64>().optional, "The version of the enclave's current rules.")
         package let validUntil = Field(
-            "valid_until_ms", Whole<Int64>().optional, "When they end, in milliseconds since 1970.")
+            "valid_until_ms", Whole<Int64>().optional, "When the rules expire, in milliseconds since 1970.")
         package let lowestVersion = Field(
-            "lowest_version", Whole<Int64>().optional, "No older rules are accepted. If it is absent, no rules are.")
+            "lowest_version", Whole<Int64>().optional,
+            "The lowest rules version that the enclave accepts. If absent, no rules are accepted.")
         package let problem = Field(
             "problem", Text().optional, "Why this build cannot use the rules that came with the key.")
         package let isFrozen = Field("frozen", Truth().optional, "Present if a freeze has stopped all signing.")
         package let freezes = FreezeCalls.open
         package let grant = Field(
             "grant", Word(of: RunStatus.Custody.self).optional,
-            "With budgets: whether this enclave holds their grant, or expects it from a peer.")
+            "If the rules have budgets: whether this enclave holds the grant, or is expecting it from a peer.")
     }
 }
 

@@ -40,7 +40,7 @@ extension RulesMark {
         /// The fields.
         package static let keys = Keys()
 
-        let version = Field("version", Whole<Int64>(0...(1 << 54)), "The version; 0 for no rules.")
+        let version = Field("version", Whole<Int64>(0...(1 << 54)), "The rules version, or 0 if there are no rules.")
         let hash = Field("hash", Digits(32).optional, "The document's SHA-256, if it is known.")
     }
 

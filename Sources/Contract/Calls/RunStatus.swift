@@ -125,40 +125,47 @@ extension RunStatus {
         /// The fields.
         package static let keys = Keys()
 
-        let run = Field("run", Digits(16), "The run that holds it.")
+        let run = Field("run", Digits(16), "The run that this status describes.")
         let nonce = BudgetCalls.nonce
-        let time = Field("time_ms", Whole<Int64>(), "The enclave's time.")
-        let rulesVersion = Field("rules_version", Whole<Int64>(0...(1 << 54)), "Of its rules.")
-        let rulesValidUntil = Field("rules_valid_until_ms", Whole<Int64>().optional, "When they end.")
+        let time = Field("time_ms", Whole<Int64>(), "The enclave's current time.")
+        let rulesVersion = Field("rules_version", Whole<Int64>(0...(1 << 54)), "The version of the run's rules.")
+        let rulesValidUntil = Field("rules_valid_until_ms", Whole<Int64>().optional, "When the rules expire.")
         let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
         let lastActive = Field(
-            "last_active", Object(RulesMark.Keys.keys).optional, "The newest rules that were active.")
-        let freezes = Field("freeze_log", Object(FreezeLog.Keys.keys).optional, "All that it knows about freezes.")
-        let ticket = Field("ticket", Digits(32), "Names the next grant or handover.")
-        let custody = Field("custody", Choice<Custody>(), "Its part in the grant.")
-        let grant = Field("grant", Object(GrantKeys.keys).optional, "Absent if no run holds the grant.")
-        let budgets = Field("budgets", List(Object(BudgetKeys.keys)), "The budgets of the rules in force.")
+            "last_active", Object(RulesMark.Keys.keys).optional, "The most recently active rules.")
+        let freezes = Field(
+            "freeze_log", Object(FreezeLog.Keys.keys).optional, "Everything the run knows about freezes.")
+        let ticket = Field("ticket", Digits(32), "Identifies the next grant or handover.")
+        let custody = Field(
+            "custody", Choice<Custody>(),
+            "Whether this run holds the grant, is expecting it, or has one that has expired.")
+        let grant = Field("grant", Object(GrantKeys.keys).optional, "The grant. Absent if no run holds it.")
+        let budgets = Field("budgets", List(Object(BudgetKeys.keys)), "The budgets in the active rules.")
     }
 
     struct GrantKeys: FieldSet {
         static let keys = GrantKeys()
 
-        let identifier = Field("id", Digits(32), "The same after every renewal and handover.")
-        let run = Field("run", Digits(16), "The run that holds it.")
-        let since = Field("since_ms", Whole<Int64>(), "When a run first took it, in milliseconds since 1970.")
-        let validUntil = Field("valid_until_ms", Whole<Int64>(), "When it ends.")
+        let identifier = Field("id", Digits(32), "The grant ID. It stays the same across renewals and handovers.")
+        let run = Field("run", Digits(16), "The run that holds the grant.")
+        let since = Field(
+            "since_ms", Whole<Int64>(), "When a run first accepted the grant, in milliseconds since 1970.")
+        let validUntil = Field("valid_until_ms", Whole<Int64>(), "When the grant expires.")
     }
 
     struct BudgetKeys: FieldSet {
         static let keys = BudgetKeys()
 
-        let name = Field("name", Text(), "As in the rules.")
-        let limit = Field("limit", Text(), "Such as `10 ETH`.")
-        let window = Field("window", Text(), "Such as `24h`.")
-        let left = Field("left", Text().optional, "What can be signed now. It is absent without the grant.")
-        let returning = Field("next_return", Text().optional, "The next amount that returns, if any is spent.")
-        let returnsIn = Field("next_return_in_ms", Whole<Int64>().optional, "Milliseconds until then.")
-        let fullIn = Field("full_in_ms", Whole<Int64>().optional, "Milliseconds until all that is spent is back.")
+        let name = Field("name", Text(), "The budget's name in the rules.")
+        let limit = Field("limit", Text(), "The budget's limit, such as `10 ETH`.")
+        let window = Field("window", Text(), "The budget's period, such as `24h`.")
+        let left = Field("left", Text().optional, "The amount that can be signed now. Absent without the grant.")
+        let returning = Field(
+            "next_return", Text().optional, "The next amount that becomes available again, if anything has been spent.")
+        let returnsIn = Field(
+            "next_return_in_ms", Whole<Int64>().optional, "Milliseconds until `next_return` becomes available.")
+        let fullIn = Field(
+            "full_in_ms", Whole<Int64>().optional, "Milliseconds until the full budget is available again.")
     }
 
     private static let fields = Fields(Keys.keys)

@@ -13,11 +13,11 @@ package enum SealedSeed {
     package struct Answer: FieldSet {
         package let phrase = Field(
             "sealed_phrase", Text(),
-            "The clear answer, encrypted to `recipient`: an envelope in lower-case hexadecimal digits.")
+            "The plaintext response, encrypted to `recipient`, as an envelope in lowercase hex.")
         package let proof = Field(
             "proof", Digits(64).optional,
-            "The enclave's signature over the request and `sealed_phrase`. A development enclave without a manifest "
-                + "gives none.")
+            "The enclave's signature over the request and `sealed_phrase`. Absent on a development enclave "
+                + "without a manifest.")
         package let receipt = RulesCalls.receipt
     }
 
@@ -27,8 +27,8 @@ package enum SealedSeed {
         package static let keys = Approval()
 
         let memberAlias = Field(
-            "member_alias", Text(Limits.aliasBytes), "The name of the person who approves.")
-        let signature = Field("signature", Bytes("a signature", 64), "The signature by that person's key.")
+            "member_alias", Text(Limits.aliasBytes), "The approver's name.")
+        let signature = Field("signature", Bytes("a signature", 64), "The approver's signature.")
     }
 
     /// What members approve for a derived phrase.
@@ -36,13 +36,14 @@ package enum SealedSeed {
         /// The fields.
         package static let keys = Operation()
 
-        package let kind = Field("kind", Word("export"), "The recipient gets a derived phrase.")
+        package let kind = Field(
+            "kind", Word("export"), "The type of operation: a derived phrase is exported to the recipient.")
         package let quorumKey = Field(
             "quorum_key_fingerprint", Digits(32), "The SHA-256 of the quorum key.")
-        package let seedType = Field("seed_type", Text(), "From the request.")
-        package let seedData = Field("seed_data", Text(), "From the request.")
+        package let seedType = Field("seed_type", Text(), "The value from the request.")
+        package let seedData = Field("seed_data", Text(), "The value from the request.")
         package let strength = Field("strength", Choice<SeedStrength>(), "Bits of entropy.")
-        package let recipient = Field("recipient", Digits(Limits.publicKeyBytes), "From the request.")
+        package let recipient = Field("recipient", Digits(Limits.publicKeyBytes), "The value from the request.")
     }
 }
 

@@ -11,10 +11,10 @@ package struct SignedText: Equatable, Sendable {
         /// The fields.
         package static let keys = Keys()
 
-        let text = Field("text", Text(1...Limits.defaultBodyBytes), "JSON, as one string.")
-        let signature = Field("signature", Bytes("a signature", 64), "By the quorum key, or by the member.")
-        let member = Field("member_alias", Text(Limits.aliasBytes).optional, "Who signed, if it is a member.")
-        let peer = Field("peer", Text().optional, "In an answer: the peer that it comes from, unchecked.")
+        let text = Field("text", Text(1...Limits.defaultBodyBytes), "JSON, encoded as a string.")
+        let signature = Field("signature", Bytes("a signature", 64), "The signature by the quorum key or the member.")
+        let member = Field("member_alias", Text(Limits.aliasBytes).optional, "The member who signed, if a member did.")
+        let peer = Field("peer", Text().optional, "In responses: the peer that this came from. Not verified.")
     }
 
     package let text: [UInt8]

@@ -10,79 +10,88 @@ package enum WalletCalls {
     /// The fields that name a wallet.
     package struct Source: FieldSet {
         package let wallet = Field("wallet", Text().optional, "A sealed wallet from `POST /wallets`.")
-        package let otherName = Field("encrypted_seed_phrase", Text().optional, "Another name for `wallet`.")
+        package let otherName = Field("encrypted_seed_phrase", Text().optional, "An alias for `wallet`.")
         package let name = Field(
             "wallet_name", Text(1...Limits.walletNameBytes).optional, "The name of a wallet in the rules.")
         package let seedType = GenerateSeed.request.seedType
         package let seedData = GenerateSeed.request.seedData
         package let strength = Field(
-            "strength", Choice<SeedStrength>().optional, "Only with `seed_type`. If absent: 256.")
+            "strength", Choice<SeedStrength>().optional,
+            "Bits of entropy. Only allowed with `seed_type`. Defaults to 256.")
         package let phrase = Field(
-            "seed_phrase", Secret(0...Limits.walletPhraseBytes).optional, "A plain phrase. Only in development.")
+            "seed_phrase", Secret(0...Limits.walletPhraseBytes).optional,
+            "A plaintext phrase. Only allowed in development.")
         package let language = Field(
-            "language", Choice<SeedLanguage>().optional, "Only with `seed_phrase`. If absent: any.")
+            "language", Choice<SeedLanguage>().optional,
+            "The word list. Only allowed with `seed_phrase`. If omitted, any language is accepted.")
         package let passphrase = Field(
             "passphrase", Secret(0...Limits.passphraseBytes).optional,
-            "The BIP39 passphrase. Each one gives another wallet.")
+            "The BIP39 passphrase. Each passphrase produces a different wallet.")
         package let expected = Field(
-            "wallet_id", Bytes("a wallet's id", 32).optional,
-            "Refuses any other wallet, such as that of a wrong passphrase.")
+            "wallet_id", Bytes("a wallet ID", 32).optional,
+            "The expected wallet ID. The call is refused for any other wallet, such as one from a wrong passphrase.")
     }
 
     /// The other fields of the requests.
     package struct Request: Sendable {
         package let label = Field(
-            "label", Text(0...Limits.walletLabelBytes).optional, "A note, which is sealed with the wallet.")
+            "label", Text(0...Limits.walletLabelBytes).optional, "A note that is sealed with the wallet.")
         package let nonce = Field(
-            "nonce", Text(0...128).optional, "Any random text. With it, the proof shows that the answer is new.")
+            "nonce", Text(0...128).optional,
+            "Any random string. The proof covers it, which shows that the response is fresh.")
         package let rulesHash = Field(
-            "rules_hash", Bytes("a hash", 32).optional, "Refuses the call unless these rules are in force.")
+            "rules_hash", Bytes("a hash", 32).optional,
+            "The expected rules hash. The call is refused unless these rules are active.")
         package let sealedPhrase = Field(
             "sealed_phrase", Text().optional,
-            "Imports a phrase: an envelope to the enclave's live key in hexadecimal digits, with "
-                + "`{\"seed_phrase\":…}` inside."
+            #"A phrase to import: `{"seed_phrase":…}` in a hex envelope, encrypted to the enclave's live key."#
         )
         package let sealedKey = Field(
             "sealed_key", Text().optional,
-            "Imports a single key: such an envelope with `{\"private_key\":…,\"chain\":…}` inside.")
+            #"A single key to import: `{"private_key":…,"chain":…}` in the same kind of envelope as `sealed_phrase`."#)
         package let recipient = Field(
-            "recipient", Bytes("a public key", Limits.publicKeyBytes), "The phrase or key is encrypted to it.")
-        package let chain = Field("chain", NetworkName().optional, "If absent, the coin type of `path` decides.")
+            "recipient", Bytes("a public key", Limits.publicKeyBytes), "The public key to encrypt the phrase or key to."
+        )
+        package let chain = Field(
+            "chain", NetworkName().optional, "The chain. If omitted, it's determined by the coin type in `path`.")
         package let path = Field(
             "path", Text(Limits.pathBytes).optional,
-            "Up to 10 steps, hardened with `'` or `h`. If absent: the chain's first one.")
+            "The derivation path: up to 10 steps, hardened with `'` or `h`. Defaults to the chain's first path.")
         package let curve = Field(
             "curve", Word("secp256k1", "ed25519", "CURVE_SECP256K1", "CURVE_ED25519").optional,
-            "Must be the chain's curve.")
+            "Must match the chain's curve.")
         package let count = Field(
             "count", Whole(Limits.addresses).optional,
-            "Asks for several addresses. It raises the last step, on Ed25519 the third.")
+            "The number of addresses to return. Increments the last step of the path (the third step on Ed25519).")
         package let approvals = GenerateSeed.request.approvals
         package let validUntil = GenerateSeed.request.validUntil
         let transaction = Field(
             "transaction", Unread().optional,
-            "The unsigned transaction, in [the form of its chain](reference/chains.md#transactions).")
-        let message = Field("message", Unread().optional, "A text, or bytes as `{\"hex\":…}`.")
+            "The unsigned transaction, in [its chain's format](reference/chains.md#transactions).")
+        let message = Field("message", Unread().optional, #"The message to sign: a string, or bytes as `{"hex":…}`."#)
         let typedData = Field(
-            "typed_data", Unread().optional, "Ethereum: the object of EIP-712, or its JSON as a text.")
+            "typed_data", Unread().optional, "Ethereum: the EIP-712 object, or its JSON as a string.")
         let digest = Field(
-            "digest", Unread().optional, "32 bytes in hexadecimal digits, for what cannot be sent as a transaction.")
+            "digest", Unread().optional, "32 bytes in hex, for anything that cannot be sent as a transaction.")
         let authorization = Field(
             "authorization", Unread().optional,
             "Ethereum: `chainId`, `address` and `nonce` of an EIP-7702 authorization.")
         package let note = Field(
-            "note", Text(0...256).optional, "The caller's own text, for the members' screens and the audit log.")
+            "note", Text(0...256).optional, "A note from the caller, shown on members' screens and in the audit log.")
         package let paymentID = Field(
             "payment_id", Text(1...128).optional,
-            "The caller's name for the payment, for approvers and the audit log. It does not stop a second signature.")
+            """
+            The caller's ID for the payment, shown to approvers and in the audit log. It doesn't prevent a second \
+            signature.
+            """)
         package let toWallet = Field(
             "to_wallet", Object(ToWallet.keys).optional,
-            "The wallet of yours that the transaction pays, for [rules that name it](guides/deposits.md).")
+            "Which of your own wallets the transaction pays, for [rules that refer to it](guides/deposits.md).")
         package let flexible = Field(
             "flexible", Object(Flexible.keys).optional,
-            "Lets [approvals outlive the nonce](guides/flexible.md).")
+            "Keeps [approvals valid when the nonce changes](guides/flexible.md).")
         package let dryRun = Field(
-            "dry_run", Truth().optional, "If true, nothing is signed, and the answer tells the decision.")
+            "dry_run", Truth().optional, "If true, nothing is signed, and the response reports the decision.")
 
         /// The field that holds what is signed.
         package func content(_ kind: SigningKind) -> Field<Maybe<Unread>> {
@@ -104,7 +113,8 @@ package enum WalletCalls {
         package let name = Field(
             "wallet_name", Text(1...Limits.walletNameBytes).optional, "The name of a wallet in the rules.")
         package let seedType = Field(
-            "seed_type", Text(Limits.seedTypeBytes).optional, "Instead: the type of a derived wallet of 256 bits.")
+            "seed_type", Text(Limits.seedTypeBytes).optional,
+            "Instead of `wallet_name`: the seed type of a 256-bit derived wallet.")
         package let seedData = Field("seed_data", Text(Limits.seedDataBytes).optional, "Required with `seed_type`.")
     }
 
@@ -114,53 +124,61 @@ package enum WalletCalls {
         package static let keys = Flexible()
 
         package let identifier = Field(
-            "id", Text(1...128), "The caller's name for this payment, such as an invoice's number.")
+            "id", Text(1...128), "The caller's ID for this payment, such as an invoice number.")
         package let maxFee = Field(
-            "max_fee", Text(1...128), "The highest fee, such as `0.02 ETH`, or digits in the smallest unit.")
+            "max_fee", Text(1...128), "The maximum fee, such as `0.02 ETH`, or an integer in the smallest unit.")
     }
 
     /// The fields of the answers.
     package struct Answer: Sendable {
-        package let wallet = Field("wallet", Text(), "The sealed wallet. Keep it: the enclave does not.")
-        package let identifier = Field("wallet_id", Digits(32), "The name of the wallet with this passphrase.")
-        package let fingerprint = Field("fingerprint", Digits(4), "BIP32's short name of the wallet. It can be forged.")
+        package let wallet = Field(
+            "wallet", Text(), "The sealed wallet. Store it, because the enclave doesn't keep a copy.")
+        package let identifier = Field("wallet_id", Digits(32), "The ID of the wallet with this passphrase.")
+        package let fingerprint = Field("fingerprint", Digits(4), "The wallet's BIP32 fingerprint. It can be forged.")
         package let address = Field("address", Text(), "The address of the key.")
         package let addresses = Field("addresses", List(Text()).optional, "With `count`: all addresses, in order.")
         package let xpub = Field(
             "xpub", Text(), "The extended public key, with the version that wallet apps expect, such as `zpub`.")
-        package let descriptor = Field("descriptor", Text().optional, "Bitcoin: the receiving addresses (BIP380).")
-        package let changeDescriptor = Field("change_descriptor", Text().optional, "Bitcoin: the change addresses.")
+        package let descriptor = Field(
+            "descriptor", Text().optional, "Bitcoin: the descriptor for receiving addresses (BIP380).")
+        package let changeDescriptor = Field(
+            "change_descriptor", Text().optional, "Bitcoin: the descriptor for change addresses.")
         package let signature = Field(
             "signature", Text().optional,
-            "In hexadecimal digits; for a Bitcoin message and a Sui transaction in base64. Absent for a PSBT.")
+            "The signature in hex, or in base64 for Bitcoin messages and Sui transactions. Absent for a PSBT.")
         package let transaction = Field(
             "signed_transaction", Text().optional,
-            "For the network, in [the form of its chain](reference/chains.md#transactions). Absent on Sui, "
-                + "with a fee payer on Aptos, and while another wallet must sign an input.")
+            "The transaction to broadcast, in [its chain's format](reference/chains.md#transactions). Absent "
+                + "on Sui, on Aptos with a fee payer, and while another wallet still has to sign an input.")
         package let transactionID = Field(
-            "transaction_id", Text().optional, "The id on the network. On Solana, only if this key pays the fee.")
+            "transaction_id", Text().optional,
+            "The transaction ID on the network. On Solana, present only if this key pays the fee.")
         package let proof = Field(
-            "proof", Digits(64).optional, "The enclave's signature over request and answer; absent without a manifest.")
+            "proof", Digits(64).optional,
+            "The enclave's signature over the request and response. Absent without a manifest.")
         package let psbt = Field("psbt", Text().optional, "The PSBT with its signatures, in base64.")
         package let hint = Field("hint", Text().optional, "A warning if the enclave cannot sign for this path.")
         package let remark = Field(
-            "hint", Text().optional, "A warning if something was signed in another way than it may be meant.")
+            "hint", Text().optional, "A warning if something was signed differently than you may have intended.")
         package let intent = Field("intent", Sealed().optional, "Dry run: [what the signature would do](#the-intent).")
-        package let words = Field("words", List(Text()).optional, "Dry run: the same, as members would see it.")
-        package let decision = Field("decision", Text().optional, "Dry run: `sign`, or the reason of the refusal.")
-        package let rule = Field("rule", Text().optional, "Dry run: the rule that permits it, perhaps with approvals.")
-        package let explanation = Field("explanation", Text().optional, "Dry run: the sentence of the refusal.")
+        package let words = Field("words", List(Text()).optional, "Dry run: the intent as members would see it.")
+        package let decision = Field("decision", Text().optional, "Dry run: `sign`, or the reason for the refusal.")
+        package let rule = Field(
+            "rule", Text().optional, "Dry run: the rule that permits the request, possibly with approvals.")
+        package let explanation = Field("explanation", Text().optional, "Dry run: the refusal message.")
         package let inboxRequest = Field(
-            "request", Digits(16).optional, "Dry run: the entry in the inbox that still waits for its approvals.")
+            "request", Digits(16).optional, "Dry run: the inbox entry that is still waiting for approvals.")
         package let progress = Field(
-            "progress", Text().optional, "Dry run: how many approvals that entry has, as a sentence, once it has any.")
-        package let curve = Field("curve", Text(), "As in the request, or the chain's.")
+            "progress", Text().optional,
+            "Dry run: a sentence that reports how many approvals the inbox entry has, if it has any.")
+        package let curve = Field("curve", Text(), "The curve from the request, or the chain's curve.")
         package let chain = Field("chain", NetworkName(), "The chain of the address.")
         package let path = Field("path", Text(), "The path of the key.")
-        package let pathOfAddress = Field("path", Text().optional, "The path of the key. An imported key has none.")
-        package let chainOfKey = Field("chain", NetworkName().optional, "An imported key: the chain that it signs for.")
-        package let addressOfKey = Field("address", Text().optional, "An imported key: its address.")
-        package let publicKey = Field("public_key", Digits(32...33), "The public key; on secp256k1 compressed.")
+        package let pathOfAddress = Field("path", Text().optional, "The path of the key. Absent for an imported key.")
+        package let chainOfKey = Field(
+            "chain", NetworkName().optional, "For an imported key: the chain that it signs for.")
+        package let addressOfKey = Field("address", Text().optional, "For an imported key: its address.")
+        package let publicKey = Field("public_key", Digits(32...33), "The public key, compressed on secp256k1.")
     }
 
     /// The fields that name a wallet.
@@ -198,7 +216,7 @@ package enum WalletCalls {
 
     /// `POST /wallets/export`.
     package static let export = Call(
-        .post, "/wallets/export", "Encrypts the phrase or the key of a wallet to a recipient.",
+        .post, "/wallets/export", "Exports a wallet's phrase or key, encrypted to a recipient.",
         body: body([request.recipient, request.approvals, request.validUntil]),
         sample: #"'{"wallet":"rw1_…","recipient":"04…"}'"#, answer: .object(Fields(SealedSeed.answer)),
         reasons: sourceReasons + [.notSupported, .badPublicKey, .entropyFailed, .rejected] + .anyOperation,
@@ -206,7 +224,7 @@ package enum WalletCalls {
 
     /// `POST /derive-address`.
     package static let address = Call(
-        .post, "/derive-address", "Gives addresses of a wallet.",
+        .post, "/derive-address", "Returns a wallet's addresses.",
         body: body([request.chain, request.path, request.curve, request.count, request.nonce]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum"}'"#,
         answer: .object(
@@ -218,7 +236,8 @@ package enum WalletCalls {
 
     /// `POST /wallets/address`.
     package static let namedAddress = Call(
-        .post, "/wallets/address", "Gives the first address of a wallet that the rules name. It needs no caller.",
+        .post, "/wallets/address",
+        "Returns the first address of a wallet that is named in the rules. No caller is required.",
         body: .required(Fields([source.name.required(), request.chain, request.rulesHash, request.nonce])),
         sample: #"'{"wallet_name":"hot","chain":"ethereum"}'"#,
         answer: .object(
@@ -228,7 +247,7 @@ package enum WalletCalls {
 
     /// `POST /derive-account`.
     package static let account = Call(
-        .post, "/derive-account", "Gives the extended public key of an account, for a watch-only wallet.",
+        .post, "/derive-account", "Returns an account's extended public key, for a watch-only wallet.",
         body: body([request.chain, request.path, request.nonce]),
         sample: #"'{"wallet":"rw1_…","chain":"bitcoin"}'"#,
         answer: .object(
@@ -243,7 +262,7 @@ package enum WalletCalls {
     package static let sign = Call(
         .post, "/sign", "Signs a transaction, a message, typed data, a digest or an authorization.",
         body: body(
-            [Field("chain", NetworkName(), "Every EVM chain is `ethereum`."), request.path]
+            [Field("chain", NetworkName(), "The chain. Use `ethereum` for every EVM chain."), request.path]
                 + SigningKind.allCases.map(request.content) + [
                     request.note, request.paymentID, request.toWallet, request.flexible, request.dryRun,
                     request.approvals, request.validUntil,

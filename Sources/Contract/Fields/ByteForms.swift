@@ -68,8 +68,9 @@ package struct Bytes: Form {
             throw wrongNumber(
                 bytes.count, node.path,
                 hint: isDigits
-                    ? "this is hex encoded again as base64; send the hex digits themselves"
-                    : isSecretKey ? "a secret key has 32 bytes; send the public key, which is in NAME.pub" : nil)
+                    ? "the value is hex that was encoded again as base64; send the hex directly"
+                    : isSecretKey
+                        ? "32 bytes is the length of a secret key; send the public key from NAME.pub instead" : nil)
         }
         return bytes
     }
@@ -111,7 +112,7 @@ package struct Bytes: Form {
     private func wrongNumber(_ count: Int, _ path: String, hint: String?) -> RequestError {
         RequestError(
             .outOfRange, field: path,
-            message: "The field \"\(path)\" has the wrong length: \(thing) has \(number), this has \(count).",
+            message: "The field \"\(path)\" has the wrong length: \(thing) must be \(number), but got \(count).",
             hint: hint)
     }
 
@@ -182,7 +183,7 @@ package struct Digits: Form {
 
     package var rule: String {
         let (least, most) = (2 * range.lowerBound, 2 * range.upperBound)
-        return "\(least == most ? "" : "\(least) to ")\(most) lower-case hexadecimal digits"
+        return "\(least == most ? "" : "\(least) to ")\(most) lowercase hex digits"
     }
 
     package func schema(_ side: Side) -> JSONValue {

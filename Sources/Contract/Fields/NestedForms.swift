@@ -50,7 +50,7 @@ package struct Sealed: Form {
 
 /// A text or an object whose form depends on the chain, so that only the chain's reader checks it.
 package struct Unread: Form {
-    package var rule: String { "a text or an object" }
+    package var rule: String { "a string or an object" }
 
     package func schema(_ side: Side) -> JSONValue { ["type": ["string", "object"]] }
 

@@ -14,7 +14,8 @@ package struct NetworkName: Form {
 
     package func read(_ node: JSONNode) throws(RequestError) -> Network {
         guard let network = Network(named: try node.string()) else {
-            throw node.refusal(.unknownChain, "names no known chain", hint: "\(Self.hint); all EVM chains are ethereum")
+            throw node.refusal(
+                .unknownChain, "isn't a supported chain", hint: "\(Self.hint); use ethereum for all EVM chains")
         }
         return network
     }
@@ -27,5 +28,5 @@ package struct NetworkName: Form {
     package static var missing: RequestError { RequestError(.missingField, "chain", "is required", hint: hint) }
 
     private static var names: String { Network.all.map(\.name).joined(separator: ", ") }
-    private static var hint: String { "the chains are \(names)" }
+    private static var hint: String { "the supported chains are \(names)" }
 }

@@ -88,9 +88,9 @@ package struct Text: Form {
     }
 
     package var rule: String {
-        guard let range else { return "a text" }
+        guard let range else { return "a string" }
         return "\(range.lowerBound) to \(range.upperBound) bytes of UTF-8"
-            + (isVisible ? ", without control and format characters and line separators" : "")
+            + (isVisible ? ", with no control characters, format characters or line separators" : "")
     }
 
     package func schema(_ side: Side) -> JSONValue {
@@ -135,7 +135,7 @@ package struct Secret: Form {
     }
 
     package var rule: String {
-        guard range.upperBound < .max else { return "a text that is not empty" }
+        guard range.upperBound < .max else { return "a non-empty string" }
         return range.lowerBound == 0
             ? "at most \(range.upperBound) bytes of UTF-8" : "\(range.lowerBound) to \(range.upperBound) bytes of UTF-8"
     }

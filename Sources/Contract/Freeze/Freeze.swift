@@ -40,9 +40,10 @@ extension Freeze {
         package static let keys = Keys()
 
         package let identifier = Field("freeze", Digits(16), "The freeze's ID: random bytes.")
-        package let author = Field("by", Text(Limits.aliasBytes), "Who froze.")
+        package let author = Field("by", Text(Limits.aliasBytes), "Who froze signing.")
         package let time = Field(
-            "since_ms", Whole<Int64>(ApprovalText.times), "When, in milliseconds since 1970, by that person's clock.")
+            "since_ms", Whole<Int64>(ApprovalText.times),
+            "When signing was frozen, in milliseconds since 1970, by that person's clock.")
     }
 
     /// The form of a list of freezes.

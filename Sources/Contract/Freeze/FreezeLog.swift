@@ -147,7 +147,7 @@ extension FreezeLog {
         /// The fields.
         package static let keys = Keys()
 
-        let open = Field("open", Freeze.list, "The freezes that stop all signing.")
+        let open = Field("open", Freeze.list, "The freezes that are currently stopping all signing.")
         let ended = Field(
             "ended", List(Object(Fields(Fields(Freeze.Keys.keys).all + [FreezeLog.end]))),
             "The most recent freezes that members have ended.")
@@ -155,10 +155,10 @@ extension FreezeLog {
             "resumed_under", Object(RulesMark.Keys.keys).optional, "The newest rules under which a freeze has ended.")
         let voidedVersion = Field(
             "voided_version", Whole<Int64>(0...(1 << 53)).optional,
-            "The highest version that an order without an ID has voided.")
+            "The highest rules version voided by an order without an ID.")
     }
 
-    private static let end = Field("ended_ms", Whole<Int64>(0...(1 << 53)), "When it ended.")
+    private static let end = Field("ended_ms", Whole<Int64>(0...(1 << 53)), "When the freeze ended.")
 
     package init(_ body: JSONBody) throws(RequestError) {
         let keys = Keys.keys

@@ -7,7 +7,7 @@ package struct Resumption: Equatable, Sendable {
     private struct Keys: FieldSet {
         static let keys = Keys()
 
-        let freezes = Field("ends", Freeze.list, "The freezes.")
+        let freezes = Field("ends", Freeze.list, "The freezes to end.")
         let rules = Field("rules", Object(RulesMark.Keys.keys), "The rules to resume under.")
     }
 

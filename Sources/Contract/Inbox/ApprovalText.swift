@@ -77,26 +77,29 @@ extension ApprovalText {
         static let keys = Keys()
         static let fields = Fields(keys)
 
-        let quorumKey = Field("quorum_key", Digits(32), "Its fingerprint.")
-        let caller = Field("caller", Text(isVisible: true), "Who asks.")
-        let rule = Field("rule", Text(isVisible: true), "The rule that demands approvals.")
-        let needed = Field("approvals_needed", Whole<Int>(1...Limits.members), "How many.")
-        let mostPasskeys = Field("passkeys", Whole<Int>(0...Limits.members), "How many of them may be by passkeys.")
-        let isForMembers = Field("members_only", Truth(), "Whether only the keys of members count.")
-        let validUntil = Field("valid_until_ms", Whole<Int64>(ApprovalText.times), "The end of the approvals.")
-        let flexible = Field("flexible", Object(FlexibleKeys.keys).optional, "If order and fee are open.")
-        let hash = Field("hash", Digits(32), "Of the fixed bytes.")
+        let quorumKey = Field("quorum_key", Digits(32), "The quorum key's fingerprint.")
+        let caller = Field("caller", Text(isVisible: true), "The caller that made the request.")
+        let rule = Field("rule", Text(isVisible: true), "The rule that requires approvals.")
+        let needed = Field("approvals_needed", Whole<Int>(1...Limits.members), "The number of approvals required.")
+        let mostPasskeys = Field(
+            "passkeys", Whole<Int>(0...Limits.members), "How many of the approvals can come from passkeys.")
+        let isForMembers = Field("members_only", Truth(), "Whether only members' keys can approve.")
+        let validUntil = Field("valid_until_ms", Whole<Int64>(ApprovalText.times), "When the approvals expire.")
+        let flexible = Field(
+            "flexible", Object(FlexibleKeys.keys).optional,
+            "Present if the nonce or blockhash and the fee are left open.")
+        let hash = Field("hash", Digits(32), "The hash of the bytes that can't change.")
         let note = WalletCalls.request.note
         let paymentID = WalletCalls.request.paymentID
-        let details = Field("details", List(Object(LineKeys.keys)), "All else.")
-        let summary = Field("summary", List(Object(LineKeys.keys)), "What it does.")
+        let details = Field("details", List(Object(LineKeys.keys)), "Everything that isn't in the summary.")
+        let summary = Field("summary", List(Object(LineKeys.keys)), "What the operation does.")
     }
 
     private struct FlexibleKeys: FieldSet {
         static let keys = FlexibleKeys()
 
         let identifier = WalletCalls.Flexible.keys.identifier
-        let run = Field("run", Digits(16), "The only run that signs it.")
+        let run = Field("run", Digits(16), "The only run that can sign the request.")
     }
 
     /// The fields of a line.
@@ -104,8 +107,8 @@ extension ApprovalText {
         /// The fields.
         package static let keys = LineKeys()
 
-        let label = Field("label", Text(), "Empty if the line continues the one above.")
-        let text = Field("text", Text(), "The words.")
+        let label = Field("label", Text(), "The line's label. Empty if the line continues the previous one.")
+        let text = Field("text", Text(), "The line's text.")
     }
 
     /// Reads a text. It refuses one that an enclave would write in another way, so that nothing in it stays unseen.
@@ -129,7 +132,9 @@ extension ApprovalText {
         paymentID = try body[keys.paymentID]
         details = try body[keys.details].map(line)
         summary = try body[keys.summary].map(line)
-        guard self.bytes == bytes else { throw RequestError(.badEncoding, "text", "is not as an enclave writes it") }
+        guard self.bytes == bytes else {
+            throw RequestError(.badEncoding, "text", "isn't in the exact format that an enclave writes")
+        }
     }
 
     /// The exact bytes that are signed.

@@ -10,13 +10,18 @@ package enum ConsoleCalls {
         /// The fields.
         package static let keys = Instance()
 
-        package let peer = Field("peer", Text().optional, "Its address; absent for the instance that was asked.")
-        package let state = Field("state", Choice<Phase>().optional, "Absent if it does not answer.")
-        package let quorumKey = Field("quorum_key_fingerprint", Digits(32).optional, "Of the key in its manifest.")
-        package let rulesVersion = Field("rules_version", Whole<Int64>().optional, "Absent without rules.")
+        package let peer = Field(
+            "peer", Text().optional, "The peer's address. Absent for the instance that received the request.")
+        package let state = Field(
+            "state", Choice<Phase>().optional, "The instance's state. Absent if it doesn't respond.")
+        package let quorumKey = Field(
+            "quorum_key_fingerprint", Digits(32).optional,
+            "The fingerprint of the quorum key in the instance's manifest.")
+        package let rulesVersion = Field(
+            "rules_version", Whole<Int64>().optional, "The version of the instance's rules. Absent if it has none.")
         package let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
         package let freezes = FreezeCalls.open
-        package let holdsGrant = Field("holds_grant", Truth(), "Whether it counts the budgets.")
+        package let holdsGrant = Field("holds_grant", Truth(), "Whether the instance holds the budget grant.")
     }
 
     /// A member, or an approver in the rules.
@@ -24,10 +29,10 @@ package enum ConsoleCalls {
         /// The fields.
         package static let keys = Person()
 
-        package let name = Field("name", Text(), "As in the manifest or the rules.")
+        package let name = Field("name", Text(), "The person's name in the manifest or the rules.")
         package let member = Field("member", Digits(32).optional, "For a member: the fingerprint of their key.")
-        package let passkey = Field("passkey_id", Text().optional, "The id of their passkey, in base64url.")
-        package let origin = Field("origin", Text().optional, "The page on which that passkey works.")
+        package let passkey = Field("passkey_id", Text().optional, "The person's passkey ID, in base64url.")
+        package let origin = Field("origin", Text().optional, "The web origin where the passkey works.")
     }
 
     /// The enclave's part of the overview.
@@ -36,28 +41,33 @@ package enum ConsoleCalls {
         package static let keys = Description()
 
         package let words = Field(
-            "words", List(Object(ApprovalText.LineKeys.keys)), "The rules in words; empty without rules.")
-        package let people = Field("people", List(Object(Person.keys)), "All who can approve.")
+            "words", List(Object(ApprovalText.LineKeys.keys)),
+            "A readable description of the rules. Empty if there are no rules.")
+        package let people = Field("people", List(Object(Person.keys)), "Everyone who can approve.")
     }
 
     /// The instances.
     package static let instances = Field("instances", List(Object(Instance.keys)), "This instance, then its peers.")
     /// A ``Description``.
     package static let rules = Field(
-        "rules", Object(Description.keys).optional, "Absent while this enclave has no key.")
+        "rules", Object(Description.keys).optional,
+        "The rules and who can approve. Absent while this enclave has no key.")
     /// For the warning that the rules end.
     package static let rulesEnd = Field(
-        "rules_valid_until_ms", Whole<Int64>().optional, "When this enclave's rules end; absent without rules.")
+        "rules_valid_until_ms", Whole<Int64>().optional,
+        "When this enclave's rules expire. Absent if there are no rules.")
     /// For the warning that the key is of a trial.
     package static let root = Field(
         "attestation_root", Digits(32).optional, "The SHA-256 of the root certificate that attests this enclave.")
     /// For the same warning.
     package static let attestation = Field(
-        "attestation", Choice<EnclaveInfo.AttestationKind>().optional, "Who signs this enclave's documents.")
+        "attestation", Choice<EnclaveInfo.AttestationKind>().optional, "Who signs this enclave's attestation documents."
+    )
 
     /// `GET /overview`.
     package static let overview = Call(
-        .get, "/overview", "Tells the state of each instance, the rules in words, and who can approve.",
+        .get, "/overview",
+        "Returns the state of each instance, a readable description of the rules, and who can approve.",
         answer: .object(Fields([instances, rules, rulesEnd, root, attestation])), access: .gateway,
         roles: [.approver, .monitor, .member],
         needsEntry: false)
@@ -67,22 +77,24 @@ package enum ConsoleCalls {
         /// The fields.
         package static let keys = Activity()
 
-        package let gateway = Field("gateway_id", Text(), "Random at each start of the gateway.")
-        package let since = Field("since_ms", Whole<Int64>().optional, "If present, earlier entries were not read.")
-        package let days = Field("days", List(Object(Day.keys)), "The last 14 days with signatures, the oldest first.")
+        package let gateway = Field("gateway_id", Text(), "A random ID that changes each time the gateway starts.")
+        package let since = Field(
+            "since_ms", Whole<Int64>().optional, "If present, entries before this time weren't read.")
+        package let days = Field("days", List(Object(Day.keys)), "The last 14 days that had signatures, oldest first.")
         package let signatures = Field(
             "signatures", List(Sealed()),
-            "Their last 50 entries in the audit log, the newest first. One that continues other entries gains "
-                + "`earlier_actions`, the number of actions in those.")
+            "The last 50 signature entries in the audit log, newest first. An entry that continues earlier "
+                + "entries also has `earlier_actions`, the number of actions in those entries.")
         package let counted = Field(
             "counted", List(Object(Counted.fields)).optional,
-            "Only for peers: what each recent transaction adds to `days`, so that a fleet counts it once.")
+            "For peers only: what each recent transaction adds to `days`, so that a fleet counts it only once.")
     }
 
     /// One transaction's part of a ``Day``.
     package enum Counted {
         /// Names the transaction.
-        package static let identifier = Field("id", Text(), "A hash of its id, chain, wallet and amounts.")
+        package static let identifier = Field(
+            "id", Text(), "A hash of the transaction's ID, chain, wallet and amounts.")
         static let fields = Fields([identifier] + Fields(Day.keys).all)
     }
 
@@ -91,10 +103,11 @@ package enum ConsoleCalls {
         /// The fields.
         package static let keys = Day()
 
-        package let day = Field("day", Text(10...10), "In UTC, such as `2027-01-31`.")
-        package let count = Field("signatures", Whole<Int>(0...1 << 40), "How many. A repeat does not count.")
+        package let day = Field("day", Text(10...10), "The date in UTC, such as `2027-01-31`.")
+        package let count = Field("signatures", Whole<Int>(0...1 << 40), "The number of signatures, excluding repeats.")
         package let totals = Field(
-            "totals", List(Object(Total.keys)), "What they would pay, of the assets that have a symbol.")
+            "totals", List(Object(Total.keys)),
+            "The totals that the signed transactions would pay, for assets that have a symbol.")
     }
 
     /// What was signed of one asset.
@@ -102,13 +115,13 @@ package enum ConsoleCalls {
         /// The fields.
         package static let keys = Total()
 
-        package let symbol = Field("symbol", Text(), "Such as `ETH`.")
-        package let amount = Field("amount", Text(), "In whole units, rounded as a floating-point number.")
+        package let symbol = Field("symbol", Text(), "The asset's symbol, such as `ETH`.")
+        package let amount = Field("amount", Text(), "The amount in whole units, rounded to floating-point precision.")
     }
 
     /// `GET /activity`.
     package static let activity = Call(
         .get, "/activity",
-        "Gives recent signatures and their totals by day, from the audit logs here and at all peers.",
+        "Returns recent signatures and their daily totals, from the audit logs of this instance and all peers.",
         answer: .object(Fields(Activity.keys)), access: .gateway, roles: [.approver, .member, .peer], needsEntry: false)
 }

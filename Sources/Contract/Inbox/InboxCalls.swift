@@ -7,15 +7,17 @@ package import Protocol
 package enum InboxCalls {
     /// Names an entry.
     package static let request = Field(
-        "request", Digits(16), "The id in the inbox: the first 16 bytes of the SHA-256 of its `text`.")
+        "request", Digits(16), "The request's ID in the inbox: the first 16 bytes of the SHA-256 of its `text`.")
     /// An ``ApprovalText``.
     package static let text = Field(
         "text", Text(1...Limits.approvalTextBytes),
-        "[What approvers see and sign](security.md#approvals), as one string.")
+        "[What approvers see and sign](security.md#approvals), as a string.")
     /// Why a person rejects.
-    package static let reason = Field("reason", Text(1...256, isVisible: true), "Why, for the caller and the others.")
+    package static let reason = Field(
+        "reason", Text(1...256, isVisible: true),
+        "The reason for the rejection, shown to the caller and other approvers.")
     /// The run behind the gateway that answers.
-    package static let run = Field("run", Digits(16).optional, "The run of this instance, if it has rules.")
+    package static let run = Field("run", Digits(16).optional, "This instance's run, if it has rules.")
 
     /// One person's signature.
     package static let signature = Fields(ApproverSignature.Keys.keys).all
@@ -31,8 +33,9 @@ extension ApproverSignature {
         package static let keys = Keys()
 
         package let name = Field(
-            "name", Text(Limits.aliasBytes, isVisible: true), "A member, or an approver in the rules.")
-        let signature = Field("signature", Digits(8...72), "By the person's key, or in DER by their passkey.")
+            "name", Text(Limits.aliasBytes, isVisible: true), "The name of a member, or of an approver in the rules.")
+        let signature = Field(
+            "signature", Digits(8...72), "The signature by the person's key, or a DER signature by their passkey.")
         let authenticatorData = Field(
             "authenticator_data", Digits(1...512).optional, "For a passkey: the browser's `authenticatorData`.")
         let clientData = Field(

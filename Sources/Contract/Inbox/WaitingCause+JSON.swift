@@ -11,8 +11,8 @@ extension WaitingCause {
     /// `because`, wherever it appears.
     package static let field = Field(
         "because", Object(Keys.keys).optional,
-        "[Why it needs approvals](guides/approvals.md#why-a-request-waits), if an earlier rule could have "
-            + "permitted it.")
+        "[Why the request needs approvals](guides/approvals.md#why-a-request-waits), if an earlier rule could "
+            + "have permitted it.")
 
     private struct Keys: FieldSet {
         static let keys = Keys()
@@ -21,8 +21,8 @@ extension WaitingCause {
         let rule = Field("rule", Text(1...256), "The earlier rule.")
         let budget = Field("budget", Text(1...256).optional, "For `over_budget`: the budget's name.")
         let left = Field("left", Text(1...256).optional, "What that budget had left.")
-        let condition = Field("condition", Text(1...64).optional, "For `not_permitted`: the condition that fails.")
-        let text = Field("text", Text(1...1024), "The same for people.")
+        let condition = Field("condition", Text(1...64).optional, "For `not_permitted`: the condition that wasn't met.")
+        let text = Field("text", Text(1...1024), "A human-readable explanation.")
     }
 
     /// Whether a budget is short. That can be the sign of a stolen key.

@@ -76,7 +76,7 @@ extension JSONNode {
         do {
             return try JSONNode(parsing: inner, name: path)
         } catch {
-            throw refusal(.badEncoding, "is a text that is not valid JSON: \(error.words(in: inner.span))")
+            throw refusal(.badEncoding, "is a string that doesn't contain valid JSON: \(error.words(in: inner.span))")
         }
     }
 
@@ -106,7 +106,7 @@ extension JSONNode {
         guard let bytes = Hex.decode(digits.span) else {
             throw refusal(.badEncoding, "must be an even number of hexadecimal digits")
         }
-        if let count, bytes.count != count { throw refusal(.outOfRange, "must have \(count) bytes") }
+        if let count, bytes.count != count { throw refusal(.outOfRange, "must be \(count) bytes long") }
         return bytes
     }
 

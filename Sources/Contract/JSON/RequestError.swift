@@ -41,7 +41,7 @@ extension RequestError {
         switch fault.kind {
         case .duplicate(let name):
             let subject = name.map { "The field \"\($0)\"" } ?? "A field"
-            self.init(.duplicateKey, field: name, message: "\(subject) occurs more than once.")
+            self.init(.duplicateKey, field: name, message: "\(subject) appears more than once.")
         case .notAnObject:
             self.init(.wrongType, message: "The body must be a JSON object.")
         case .compressed:
@@ -51,7 +51,7 @@ extension RequestError {
         case .utf16:
             self.init(
                 .invalidJSON, message: "The body is in UTF-16, but JSON must be in UTF-8.",
-                hint: "send the text in UTF-8")
+                hint: "encode the body as UTF-8")
         default:
             self.init(.invalidJSON, message: "The body is not valid JSON: \(fault.words(in: body)).")
         }

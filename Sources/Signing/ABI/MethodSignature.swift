@@ -27,14 +27,14 @@ package struct MethodSignature: Equatable, Sendable {
     /// Reads a signature as Solidity's source or its ABI write it, with or without the names of arguments.
     package init(_ text: String) throws(Fault) {
         guard text.utf8.count <= Self.mostBytes, text.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
-            throw Fault(words: "must have at most \(Self.mostBytes) characters of ASCII")
+            throw Fault(words: "must be at most \(Self.mostBytes) ASCII characters")
         }
         var parser = Parser(rest: text[...])
         var name = parser.word()
         if name == "function", parser.next != "(" { name = parser.word() }
-        guard name.first?.isNumber == false else { throw Fault(words: "must begin with the method's name") }
+        guard name.first?.isNumber == false else { throw Fault(words: "must start with the method name") }
         parameters = try parser.parameters(depth: 0)
-        guard parser.next == nil else { throw Fault(words: "must end after its arguments") }
+        guard parser.next == nil else { throw Fault(words: "has unexpected text after its arguments") }
         guard parameters.allSatisfy({ $0.type.depth <= Self.deepest }) else { throw Parser.tooDeep }
         canonical = name + ABIType.tuple(parameters).canonical
         selector = Array(ChainHash.keccak256(Array(canonical.utf8)).prefix(4))
@@ -44,7 +44,9 @@ package struct MethodSignature: Equatable, Sendable {
 private struct Parser {
     typealias Fault = MethodSignature.Fault
 
-    static var tooDeep: Fault { Fault(words: "nests more than \(MethodSignature.deepest) arrays and tuples") }
+    static var tooDeep: Fault {
+        Fault(words: "has arrays or tuples nested more than \(MethodSignature.deepest) levels deep")
+    }
 
     var rest: Substring
 
@@ -76,11 +78,11 @@ private struct Parser {
             var name = word()
             while ["payable", "memory", "calldata"].contains(name) { name = word() }
             guard name.first?.isNumber != true, !all.contains(where: { $0.name == name }) else {
-                throw Fault(words: "has the name \"\(name)\" twice, or it begins with a digit")
+                throw Fault(words: "has an argument name, \"\(name)\", that is a duplicate or starts with a digit")
             }
             all.append(ABIParameter(name.isEmpty ? "\(all.count)" : name, type))
         } while take(",")
-        guard take(")") else { throw Fault(words: "lacks a comma or a closing parenthesis") }
+        guard take(")") else { throw Fault(words: "is missing a comma or a closing parenthesis") }
         return all
     }
 
@@ -90,7 +92,7 @@ private struct Parser {
         while take("[") {
             let digits = word()[...]
             guard take("]"), digits.isEmpty || digits.asSize != nil else {
-                throw Fault(words: "has an array whose length is not a number above 0")
+                throw Fault(words: "has an array length that isn't a positive number")
             }
             type = .array(type, count: digits.asSize)
             guard type.depth <= MethodSignature.deepest else { throw Self.tooDeep }

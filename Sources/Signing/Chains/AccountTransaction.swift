@@ -89,8 +89,8 @@ struct Effects: Sendable {
     ///   - what: in our own words, never the caller's.
     ///   - handsOver: whether something in it is known to change who can sign. No rule can name who that will be.
     mutating func unread(_ what: String, _ bytes: [UInt8], handsOver: Bool = false) {
-        if handsOver { handOver(to: nil, "can change who signs, in a part that is UNREAD") }
-        unread(Detail("Unknown data", data: bytes), why: "\(what) can do all that the key can")
+        if handsOver { handOver(to: nil, "can change who signs for the account, in a part that is UNREAD") }
+        unread(Detail("Unknown data", data: bytes), why: "\(what) can do anything this key can do")
     }
 
     /// - Parameter why: a sentence for members, without a full stop.
@@ -102,7 +102,7 @@ struct Effects: Sendable {
     mutating func unreadSettings(in place: String) {
         unread(
             Detail("Not read", "the other settings in \(place)"),
-            why: "\(place) also changes other settings of the account, some of which cannot be undone")
+            why: "\(place) also changes other account settings, and some of those changes can't be undone")
     }
 
     var handsOver: Bool { actions.contains { if case .delegate = $0 { true } else { false } } }
@@ -127,7 +127,8 @@ struct Effects: Sendable {
 extension RequestError {
     /// A transaction of another account than that of the key.
     package static func foreignOwner(_ owner: Address, own: Address) -> RequestError {
-        RequestError(.foreignKey, "transaction", "has the owner \(owner), but the address at this path is \(own)")
+        RequestError(
+            .foreignKey, "transaction", "belongs to the account \(owner), but the address at this path is \(own)")
     }
 }
 
@@ -179,7 +180,8 @@ private struct SignableAccountTransaction: Signable {
             throw transaction.isSigned(by: own) ? RequestError.alreadySigned() : .foreignOwner(owner, own: own)
         }
         if let named = transaction.publicKey, try named != key.publicKey() {
-            throw RequestError(.foreignKey, "transaction", "names another public key than the one at this path")
+            throw RequestError(
+                .foreignKey, "transaction", "contains a public key that doesn't match the key at this path")
         }
         return key
     }

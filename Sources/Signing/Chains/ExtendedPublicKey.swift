@@ -18,7 +18,7 @@ package struct ExtendedPublicKey {
     package init(of wallet: Wallet, at path: DerivationPath, on network: Network) throws {
         guard network.family.curve == .secp256k1 else {
             throw RequestError(
-                .notSupported, "chain", "names a chain on Ed25519, which has no extended public keys",
+                .notSupported, "chain", "specifies an Ed25519 chain, which doesn't have extended public keys",
                 hint: "get its addresses from POST /derive-address with \"count\"")
         }
         let own = try wallet.key(at: path, on: .secp256k1)

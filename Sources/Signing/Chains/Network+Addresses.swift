@@ -46,7 +46,7 @@ extension Network {
     private func signs(at path: DerivationPath) -> Bool { path.coinType == coinType }
 
     private func warning(for path: DerivationPath) -> String {
-        "the enclave cannot sign for the path \(path) on \(name): to spend its money, you must export the phrase"
+        "the enclave can't sign for the path \(path) on \(name); to spend funds sent there, you must export the phrase"
     }
 }
 

@@ -29,7 +29,7 @@ struct SignableMessage: Signable {
         payload = isText ? try node.utf8() : try node.object(["hex"]).required("hex").hex()
         hint =
             isText && Self.looksLikeBytes(payload)
-            ? "the message was signed as text; to sign the bytes that its digits stand for, send {\"hex\":…}" : nil
+            ? #"the message was signed as text; to sign it as hex-encoded bytes, send {"hex":…}"# : nil
         path = request.path
         guardian = check
         self.signer = signer
@@ -39,7 +39,7 @@ struct SignableMessage: Signable {
                 .unread(
                     Unread(
                         Detail("Message", text: payload), reach: .everything,
-                        why: "a message can authorize anything that it says"))
+                        why: "a signed message can authorize whatever it says"))
             ], features: [],
             order: [], details: [])
     }
@@ -79,7 +79,7 @@ struct SignableDigest: Signable {
                 .unread(
                     Unread(
                         Detail("Digest", "\(Hex.encode(payload))"), reach: .everything,
-                        why: "a digest can stand for any payment"))
+                        why: "a digest can be the hash of any payment"))
             ], features: [],
             order: [], details: [])
     }

@@ -42,7 +42,8 @@ package struct SigningRequest: Sendable {
         guard let network = try body[keys.chain] else { throw NetworkName.missing }
         let field = try body.one(of: SigningKind.allCases.map(keys.content))
         guard let field, let kind = SigningKind(rawValue: field.name), let content = body[field.name] else {
-            throw RequestError(.missingField, "transaction", "is required, or one of message, typed_data and digest")
+            throw RequestError(
+                .missingField, "transaction", "is required unless you send message, typed_data or digest")
         }
         self.init(kind, content, on: network, path: path)
     }

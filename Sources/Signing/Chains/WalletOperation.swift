@@ -62,21 +62,22 @@ package struct WalletOperation: Sendable {
             !intent.deploys, intent.delegations.isEmpty
         else {
             throw terms.node.refusal(
-                .notSupported, "is only for transactions with a nonce or an expiry, and not for deploy or delegate",
-                hint: "leave it out; approvals then cover the exact bytes")
+                .notSupported,
+                "is only allowed for transactions with a nonce or an expiry, and not for deploy or delegate",
+                hint: "omit the field; approvals then cover the exact transaction bytes")
         }
         let (keys, speller) = (WalletCalls.Flexible.keys, Speller(intent, names: names))
         let coin = speller.unit(of: .coin) ?? intent.network.coin
         guard let maxFee = Amount(try terms[keys.maxFee], of: coin) else {
             throw RequestError(
                 .outOfRange, terms.path(keys.maxFee),
-                "must be an amount such as \"0.5 \(coin.symbol)\", or digits in the smallest unit")
+                "must be an amount such as \"0.5 \(coin.symbol)\", or an integer in the smallest unit")
         }
         guard fee <= maxFee else {
             throw RequestError(
                 .outOfRange, terms.path(keys.maxFee),
-                "is below the fee, which can be \(speller.text(Money(fee, .coin)))",
-                hint: "lower the fee; a higher max_fee needs new approvals")
+                "is lower than the transaction's fee, which can be up to \(speller.text(Money(fee, .coin)))",
+                hint: "lower the fee, or raise max_fee and collect new approvals")
         }
         use.flexible = (try terms[keys.identifier], maxFee)
         fixedBytes = bytes
@@ -114,18 +115,19 @@ extension WalletOperation {
         }
         if origin == nil {
             _ = try object.required(
-                "wallet_id", hint: "name a sealed wallet by its id, or a derived one by seed_type and seed_data")
+                "wallet_id",
+                hint: "specify wallet_id for a sealed wallet, or seed_type and seed_data for a derived wallet")
         }
         let walletID = try object["wallet_id"]?.hex(count: SHA256.byteCount)
         let contents = SigningKind.allCases.map(\.rawValue) + ["recipient"]
         guard contents.count(where: { object[$0] != nil }) == 1 else {
             throw node.refusal(
                 .missingField,
-                "must have exactly one of transaction, message, typed_data, digest, authorization and recipient")
+                "must contain exactly one of transaction, message, typed_data, digest, authorization or recipient")
         }
         if let recipient = object["recipient"] {
             guard let key = try? QuorumPublicKey(recipient.hex(count: QuorumPublicKey.byteCount)) else {
-                throw recipient.refusal(.badEncoding, "is not a public key")
+                throw recipient.refusal(.badEncoding, "is not a valid public key")
             }
             self.init(exportTo: key, origin: origin, walletID: walletID)
         } else {

@@ -22,7 +22,7 @@ package enum ChainID: Hashable, Comparable, Sendable, CustomStringConvertible {
             return
         }
         guard let text = ChainID(text: try node.utf8()) else {
-            throw node.refusal(.badRules, "must have 1 to 50 letters, digits, points or hyphens")
+            throw node.refusal(.badRules, "must be 1 to 50 letters, digits, periods or hyphens")
         }
         self = text
     }

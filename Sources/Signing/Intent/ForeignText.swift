@@ -10,7 +10,7 @@ package enum ForeignText {
     /// A longer text is cut.
     static let mostLines = 8
     /// Ends the row above a text or data that is cut.
-    static let cutMark = "; CUT, only its start is shown:"
+    static let cutMark = "; CUT, only the start is shown:"
 
     /// The text in quotation marks, with an escape for all but printable ASCII, so that different texts look different.
     package static func quoted(_ text: String) -> String {

@@ -19,7 +19,7 @@ extension JSONNode {
         guard let amount = Amount(digits: digits[...]), amount.bitCount <= bits else {
             throw refusal(
                 .outOfRange, "must be a whole number from 0 to 2^\(bits) - 1",
-                hint: "write decimal digits without a point or exponent, or 0x and hexadecimal digits")
+                hint: "use decimal digits without a decimal point or exponent, or 0x followed by hex digits")
         }
         return amount
     }

@@ -19,11 +19,12 @@ package enum KnownHandOver: UInt32, Sendable {
     /// Completes "It calls …".
     package var words: String {
         switch self {
-        case .transferOwnership: "transferOwnership, which HANDS OVER the contract to another owner"
-        case .upgradeTo: "upgradeTo, which HANDS OVER the contract to other code"
-        case .upgradeToAndCall: "upgradeToAndCall, which HANDS OVER the contract to other code"
-        case .grantRole: "grantRole, which HANDS OVER a role in the contract"
-        case .setApprovalForAll: "setApprovalForAll, which can HAND OVER all tokens of a collection"
+        case .transferOwnership: "transferOwnership, which GIVES CONTROL of the contract to another owner"
+        case .upgradeTo: "upgradeTo, which GIVES CONTROL of the contract to new code"
+        case .upgradeToAndCall: "upgradeToAndCall, which GIVES CONTROL of the contract to new code"
+        case .grantRole: "grantRole, which GIVES CONTROL of a role in the contract to an account"
+        case .setApprovalForAll:
+            "setApprovalForAll, which can GIVE CONTROL of all tokens in a collection to another account"
         }
     }
 }

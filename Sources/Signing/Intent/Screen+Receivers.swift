@@ -22,9 +22,9 @@ extension Screen {
         let byEnding = Dictionary(grouping: known, by: \.address.ending)
         let lookAlikes = unnamed.lazy.compactMap { address -> Statement? in
             guard let entry = byEnding[address.ending]?.first(where: { $0.address != address }) else { return nil }
-            return ("LOOK-ALIKE", "\(address) ends like \"\(entry.name)\", but is ANOTHER address")
+            return ("LOOK-ALIKE", "\(address) has the same ending as \"\(entry.name)\", but is a DIFFERENT address")
         }
-        let who = unnamed.count == 1 ? "a receiver has" : "\(unnamed.count) receivers have"
+        let who = unnamed.count == 1 ? "a recipient has" : "\(unnamed.count) recipients have"
         return ownRows + [("Unnamed", "\(who) no name in the rules")] + lookAlikes.prefix(mostLookAlikes)
     }
 }

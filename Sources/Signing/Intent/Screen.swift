@@ -16,7 +16,7 @@ package struct Screen {
     package static let labelColumns = 14
 
     /// Marks a wallet that is a single key.
-    package static let importedKey: Statement = ("Imported", "old copies of this key obey no rule")
+    package static let importedKey: Statement = ("Imported", "anyone with the original key can bypass these limits")
 
     /// More movements than these are summed up by receiver, because they may not fit on a terminal.
     private static let fewMovements = 4
@@ -78,7 +78,7 @@ package struct Screen {
 
     private static func row(ofActIn use: WalletUse) -> Statement {
         if let intent = use.intent { return ("Operation", "Sign \(intent.kind.withArticle)") }
-        return ("Operation", "Give a wallet's \(use.isImported ? "private key" : "seed phrase") to the recipient")
+        return ("Operation", "Export a wallet's \(use.isImported ? "private key" : "seed phrase") to the recipient")
     }
 
     private static func rows(ofWalletIn use: WalletUse, names: Names) -> [Statement] {
@@ -92,7 +92,7 @@ package struct Screen {
         }
         if let identifier = use.walletID { wallet.append(("Wallet id", Hex.encode(identifier))) }
         if use.controlledAccount != nil, let key = use.keyAddress {
-            wallet.append(("Signed by", "\(key), for ANOTHER account"))
+            wallet.append(("Signed by", "\(key), on behalf of ANOTHER account"))
         }
         return wallet
     }
@@ -108,7 +108,7 @@ package struct Screen {
         let lines = rows.suffix(mostWordLines).map { $0.label.isEmpty ? $0.text : "\($0.label): \($0.text)" }
         let shown = lines.map { String($0.unicodeScalars.prefix(mostWordColumns)) }
         guard isCut(rows) || rows.count > mostWordLines || shown != lines else { return shown }
-        return ["CUT: this is not all that is signed. With --whole, renclave wallet sign and approve-operation show it"]
+        return ["CUT: some signed content isn't shown. Pass --whole to renclave wallet sign or approve-operation"]
             + shown.suffix(mostWordLines - 1)
     }
 
@@ -116,7 +116,7 @@ package struct Screen {
     package static func rows(ofNote note: String?, paymentID: String?) -> [Statement] {
         func unchecked(_ label: String, _ text: String?) -> [Statement] {
             guard let text else { return [] }
-            return [(label, "the caller's own words; no one has checked them")]
+            return [(label, "written by the caller and not verified")]
                 + ForeignText.rows("", text: Array(text.utf8), isWhole: true)
         }
         return unchecked("Payment id", paymentID) + unchecked("Note", note)
@@ -164,9 +164,11 @@ package struct Screen {
     /// An approval does not cover `from`, so a screen must not rely on an unproven one.
     private var cancellation: [Statement] {
         guard intent.isCancellation, case .transaction(_, _, .nonce(let nonce)) = intent.subject else { return [] }
-        let replaced = maxFee == nil ? "the one with the nonce \(nonce)" : "ANY one"
-        let words: Statement = ("Cancel", "a waiting transaction of the wallet: \(replaced)")
-        return isPayerProven ? [words] : [words, ("", "provided that the receiver is the wallet's own address")]
+        let replaced =
+            maxFee == nil
+            ? "the wallet's pending transaction with nonce \(nonce)" : "ANY one of the wallet's pending transactions"
+        let words: Statement = ("Cancel", replaced)
+        return isPayerProven ? [words] : [words, ("", "only if the recipient is the wallet's own address")]
     }
 
     private var warnings: [Statement] {
@@ -179,10 +181,10 @@ package struct Screen {
             if !reasons.contains(why) { reasons.append(why) }
         }
         if intent.features.contains(.trades) {
-            reasons.append("this trades on the ledger: others can keep nearly all that is paid")
+            reasons.append("this is a trade on the ledger: others could keep almost the entire amount paid")
         }
         if intent.features.contains(.largeAccessLists) {
-            reasons.append("a rollup adds a fee for the LARGE access list, which no limit counts")
+            reasons.append("rollups charge an extra fee for this LARGE access list, and no limit covers that fee")
         }
         return reasons.map { ("WARNING", $0) }
     }
@@ -280,11 +282,12 @@ extension Action {
         case .trust(_, let warning): warning
         case .allow(let transfer):
             transfer.money.isUnlimited
-                ? "UNLIMITED allowance: the spender can take ALL of this token, now and later" : nil
-        case .call(let call) where call.method == nil: "UNREAD: the call data cannot be read, and can move any token"
-        case .call(let call): call.isOfToken ? nil : "only the arguments are read, not what the contract does with them"
-        case .deploy: "UNREAD: the code of a new contract cannot be read"
-        case .delegate: "this hands over the account: ALL that it owns can be taken, past every rule"
+                ? "UNLIMITED allowance: the spender can take ALL of this token, now and in the future" : nil
+        case .call(let call) where call.method == nil: "UNREAD: the call data can't be decoded and could move any token"
+        case .call(let call):
+            call.isOfToken ? nil : "the enclave can read the arguments, but not what the contract does with them"
+        case .deploy: "UNREAD: the enclave can't tell what the new contract's code does"
+        case .delegate: "this gives away control of the account: EVERYTHING it owns can be taken, bypassing all rules"
         case .unread(let unread): "UNREAD: \(unread.why)"
         }
     }

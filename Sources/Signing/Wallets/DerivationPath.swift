@@ -20,7 +20,7 @@ package struct DerivationPath: Hashable, Sendable, CustomStringConvertible {
 
     package init(steps: [UInt32], field: String) throws(RequestError) {
         guard steps.count <= Self.deepest else {
-            throw RequestError(.pathTooDeep, field, "has more than \(Self.deepest) steps of derivation")
+            throw RequestError(.pathTooDeep, field, "has more than \(Self.deepest) derivation steps")
         }
         self.steps = steps
     }
@@ -31,8 +31,8 @@ package struct DerivationPath: Hashable, Sendable, CustomStringConvertible {
         let steps = parts.dropFirst().compactMap(Self.step)
         guard parts.first == [UInt8(ascii: "m")], steps.count == parts.count - 1 else {
             throw RequestError(
-                .badPath, "path", "is not a derivation path",
-                hint: "write it like m/44'/60'/0'/0/0, with numbers below 2147483648")
+                .badPath, "path", "is not a valid derivation path",
+                hint: "use the format m/44'/60'/0'/0/0, with numbers below 2147483648")
         }
         try self.init(steps: steps, field: "path")
     }
@@ -86,7 +86,8 @@ package struct DerivationPath: Hashable, Sendable, CustomStringConvertible {
         guard count > 1 else { return [self] }
         let place = curve == .ed25519 ? 2 : steps.count - 1
         guard steps.indices.contains(place), Int(steps[place] % Self.hardened) + count <= Self.hardened else {
-            throw RequestError(.outOfRange, "count", "is too high: the path has no step that can be raised so far")
+            throw RequestError(
+                .outOfRange, "count", "is too high: the path has no step that can be incremented that many times")
         }
         return (0..<count).map { offset in
             var path = self
@@ -109,7 +110,7 @@ extension Network {
     package func requireOwn(_ path: DerivationPath, field: String = "path") throws(RequestError) {
         guard path.coinType != coinType else { return }
         throw RequestError(
-            .wrongCoinType, field, "leads to a key of another chain",
-            hint: "the second step of a path for \(name) is \(coinType)', as in \(defaultPath)")
+            .wrongCoinType, field, "points to a key for a different chain",
+            hint: "the second step of a path for \(name) must be \(coinType)', as in \(defaultPath)")
     }
 }

@@ -52,7 +52,7 @@ package final class ExtendedKey: Sendable {
         guard isHardened || parent.curve == .secp256k1 else {
             throw RequestError(
                 .pathNotHardened, "path", "has a step that is not hardened, which Ed25519 does not allow",
-                hint: "put ' after each number")
+                hint: "add ' after each number")
         }
         let (point, number) = (isHardened ? [] : try parent.publicKey(), step.byteSwapped.littleEndianBytes)
         var message = try memory.take(37)

@@ -27,8 +27,9 @@ package final class ImportedKey: Sendable {
 
 /// The JSON in which a key travels to the enclave and back, inside an envelope. It stays in locked memory.
 package enum KeyText {
-    private static let key = Field("private_key", Secret(0...2 + 2 * ImportedKey.byteCount).optional, "In hexadecimal.")
-    private static let chain = Field("chain", NetworkName(), "The one that it signs for.")
+    private static let key = Field(
+        "private_key", Secret(0...2 + 2 * ImportedKey.byteCount).optional, "The private key, in hex.")
+    private static let chain = Field("chain", NetworkName(), "The chain that the key signs for.")
 
     /// Writes the text of a key of ``ImportedKey/byteCount`` bytes.
     package static func write(

@@ -38,7 +38,8 @@ package final class Wallet: Sendable {
     ///
     /// - Throws: ``RequestError`` if the bytes are not a key on the network's curve.
     package init(key: borrowing Span<UInt8>, on network: Network, memory: SecretSupply) throws {
-        let refusal = RequestError(.badPhrase, "sealed_key", "is not a private key on \(network.family.curve.rawValue)")
+        let refusal = RequestError(
+            .badPhrase, "sealed_key", "is not a valid \(network.family.curve.rawValue) private key")
         guard key.count == ImportedKey.byteCount else { throw refusal }
         let single = try ExtendedKey(
             material: key, at: network.defaultPath, on: network.family.curve, point: nil, memory: memory)
@@ -69,7 +70,8 @@ package final class Wallet: Sendable {
             return try key(at: path, below: curve == .ed25519 ? ed25519 : secp256k1)
         case .single(let key):
             guard key.path == path, key.curve == curve else {
-                throw RequestError(.notSupported, "wallet", "is an imported key, which has no other chain or path")
+                throw RequestError(
+                    .notSupported, "wallet", "is an imported key, so it can't be used with a different chain or path")
             }
             return key
         }

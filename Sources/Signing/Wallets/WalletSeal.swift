@@ -100,8 +100,8 @@ package struct WalletSeal: Sendable {
 
     static func refusal(_ field: String) -> RequestError {
         RequestError(
-            .badWallet, field, "was changed or cut, or belongs to another quorum key",
-            hint: "send the whole text from POST /wallets, which begins with \(mark)")
+            .badWallet, field, "has been modified or truncated, or belongs to a different quorum key",
+            hint: "send the complete string from POST /wallets, which starts with \(mark)")
     }
 
     func encrypt(_ plain: borrowing SecretBytes, as form: Form, salt: [UInt8], _ memory: SecretSupply) throws -> String

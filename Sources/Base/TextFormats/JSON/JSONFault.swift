@@ -54,22 +54,22 @@ package struct JSONFault: Error, Equatable, Sendable {
         switch kind {
         case .compressed: "it is compressed"
         case .utf16: SavedText.Fault.utf16.words
-        case .notUTF8: "bytes that are not UTF-8"
-        case .endsEarly: "it ends too early"
-        case .goesOn: "text after the end of the value"
+        case .notUTF8: "invalid UTF-8"
+        case .endsEarly: "unexpected end of input"
+        case .goesOn: "unexpected text after the end of the value"
         case .tooDeep: "it is nested more than \(JSONScanner.maximumDepth) levels deep"
-        case .commaBefore(let bracket): "a comma before \(bracket)"
-        case .noComma(let bracket): "neither a comma nor \(bracket) after a value"
-        case .noColon: "no colon after a field's name"
-        case .nameWithoutQuotes: "a field's name without quotation marks (\")"
-        case .duplicate(let name): name.map { "the field \"\($0)\" occurs twice" } ?? "a field occurs twice"
-        case .noValue: "an invalid value: text needs quotation marks (\"), and true, false and null are lower case"
-        case .number: "a number that JSON does not allow"
-        case .controlCharacter: "a line break or another control character inside a string"
-        case .escape: "a backslash before a character that cannot be escaped"
-        case .halfSurrogatePair: "half a surrogate pair"
-        case .notAnObject: "it is not an object { }"
-        case .noInteger: "a number that is not a 64-bit integer"
+        case .commaBefore(let bracket): "trailing comma before \(bracket)"
+        case .noComma(let bracket): "expected a comma or \(bracket) after a value"
+        case .noColon: "expected a colon after the field name"
+        case .nameWithoutQuotes: #"field names need quotation marks (")"#
+        case .duplicate(let name): name.map { "the field \"\($0)\" appears twice" } ?? "a field appears twice"
+        case .noValue: #"invalid value: strings need quotation marks ("), and true, false and null must be lowercase"#
+        case .number: "invalid number"
+        case .controlCharacter: "unescaped line break or other control character in a string"
+        case .escape: "invalid escape sequence after a backslash"
+        case .halfSurrogatePair: "unpaired Unicode surrogate"
+        case .notAnObject: "expected an object { }"
+        case .noInteger: "a number isn't a 64-bit integer"
         }
     }
 

@@ -81,7 +81,7 @@ struct AptosCall {
         let receivers = try values(arguments[arguments.count - 2]) { try $0.moveAddress() }
         let amounts = try values(arguments[arguments.count - 1]) { try $0.number(UInt64.self) }
         guard receivers.count == amounts.count else {
-            throw RequestError.malformed("must have one amount for each receiver")
+            throw RequestError.malformed("must have one amount for each recipient")
         }
         return zip(receivers, amounts)
     }

@@ -25,8 +25,8 @@ struct AptosFamily: ChainFamily {
             let token = Self.asset(path.joined(separator: "::")).contract
         else {
             throw node.refusal(
-                .badEncoding, "is not a token on aptos",
-                hint: "write the address of a fungible asset, or the type of a coin: 0x…::module::Name")
+                .badEncoding, "is not a valid Aptos token",
+                hint: "specify a fungible asset's address, or a coin type such as 0x…::module::Name")
         }
         return token
     }

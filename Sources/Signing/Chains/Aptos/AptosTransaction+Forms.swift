@@ -7,15 +7,15 @@ import Intent
 // The forms in which Aptos's libraries print a transaction.
 extension AptosTransaction {
     private static let hint =
-        "send transaction.bcsToHex() of aptos.transaction.build.simple in TypeScript, or in Python the serialized "
-        + "RawTransaction or FeePayerRawTransaction, without secondary signers"
+        "in TypeScript, send transaction.bcsToHex() from aptos.transaction.build.simple; in Python, send the "
+        + "serialized RawTransaction or FeePayerRawTransaction, without secondary signers"
 
     /// Bytes that fit both forms are a simple transaction. Its sender is then shifted by a byte, so no key signs it
     /// with the other meaning.
     static func read(_ node: JSONNode) throws -> AptosTransaction {
         let bytes = try node.moveTransaction(hint: hint) { try $0.hexTransaction() }
         guard !["RawTransaction", "RawTransactionWithData"].contains(where: { bytes.starts(with: prefix($0)) }) else {
-            throw RequestError.malformed("is the message that a key signs, not the transaction", hint: hint)
+            throw RequestError.malformed("contains the signing message instead of the transaction", hint: hint)
         }
         do {
             return try simple(bytes)
@@ -34,7 +34,7 @@ extension AptosTransaction {
         case (0, 1), (1, 33): transaction.feePayer = try reader.option { try $0.moveAddress() }
         // A key and a signature of Ed25519, with their lengths.
         case (0, 99) where reader.rest.starts(with: [0, 32]): throw RequestError.alreadySigned()
-        default: throw RequestError(.trailingBytes, "transaction", "has bytes after its end", hint: hint)
+        default: throw RequestError(.trailingBytes, "transaction", "has unexpected trailing bytes", hint: hint)
         }
         return transaction
     }
@@ -48,7 +48,8 @@ extension AptosTransaction {
         let hasFeePayer = kind == 1
         guard reader.rest.count == (hasFeePayer ? 32 : 0) else { return nil }
         guard hasFeePayer, secondarySigners.isEmpty else {
-            throw RequestError(.notSupported, "transaction", "is for several agents", hint: hint)
+            throw RequestError(
+                .notSupported, "transaction", "is a multi-agent transaction, which isn't supported", hint: hint)
         }
         transaction.feePayer = try reader.moveAddress()
         return transaction

@@ -47,7 +47,7 @@ struct AptosTransaction: AccountTransaction {
         (effects, content) = try reader.recording(Self.effects)
         let (gas, price) = (try reader.number(UInt64.self), try reader.number(UInt64.self))
         order = [
-            Detail("Sequence", "\(sequence)"), Detail("Expires", "\(try reader.number(UInt64.self)) s after 1970"),
+            Detail("Sequence", "\(sequence)"), Detail("Expires", "\(try reader.number(UInt64.self)) s since 1970"),
         ]
         let network = try reader.byte()
         chainID = .number(Amount(UInt64(network)))
@@ -63,7 +63,7 @@ struct AptosTransaction: AccountTransaction {
         // The money is another account's, and the call may be stored on the chain.
         var unread = Effects()
         unread.details = effects.details
-        unread.unread("a transaction of a multisig account", bytes, handsOver: effects.handsOver)
+        unread.unread("a multisig account transaction", bytes, handsOver: effects.handsOver)
         return unread
     }
 
@@ -77,8 +77,10 @@ struct AptosTransaction: AccountTransaction {
         case 4: return try versioned(&reader)
         // Members could not even see the bytes that they approve, and a hand-over would pass as something else.
         case 5:
-            throw RequestError(.notSupported, "transaction", "has an encrypted payload", hint: "send it unencrypted")
-        case let number: throw RequestError.unknown("kind of payload", number)
+            throw RequestError(
+                .notSupported, "transaction", "has an encrypted payload, which isn't supported",
+                hint: "send it unencrypted")
+        case let number: throw RequestError.unknown("payload type", number)
         }
     }
 
@@ -86,28 +88,28 @@ struct AptosTransaction: AccountTransaction {
         switch try reader.varint() {
         case 0: try AptosCall(&reader).effects()
         case 1: try script(&reader)
-        case let number: throw RequestError.unknown("kind of payload", number)
+        case let number: throw RequestError.unknown("payload type", number)
         }
     }
 
     /// The form that may have a nonce in place of the sequence.
     private static func versioned(_ reader: inout TransactionReader) throws -> (Effects, isOfMultisig: Bool) {
-        try reader.requireFirstCase(of: "version of the payload")
+        try reader.requireFirstCase(of: "payload version")
         var effects = Effects()
         switch try reader.varint() {
         case 0: effects = try script(&reader)
         case 1: effects = try AptosCall(&reader).effects()
         case 2: effects.unread("an empty payload", [])
-        case let number: throw RequestError.unknown("kind of executable", number)
+        case let number: throw RequestError.unknown("executable type", number)
         }
         let version = try reader.varint()
-        guard version <= 1 else { throw RequestError.unknown("version of the configuration", version) }
+        guard version <= 1 else { throw RequestError.unknown("configuration version", version) }
         let multisig = try reader.option { try $0.moveAddress() }
         if let nonce = try reader.option({ try $0.number(UInt64.self) }) {
             effects.details.append(Detail("Nonce", "\(nonce)"))
         }
         if version == 1, let request = try reader.option({ try $0.recording(skipHigherLimits).1 }) {
-            effects.unread("a request for higher limits of gas", request)
+            effects.unread("a request for higher gas limits", request)
         }
         return (effects, multisig != nil)
     }
@@ -115,9 +117,9 @@ struct AptosTransaction: AccountTransaction {
     /// The stake that backs the request, in the sender's own pool or in a named one, and two factors.
     private static func skipHigherLimits(_ reader: inout TransactionReader) throws {
         let backing = try reader.varint()
-        guard backing <= 2 else { throw RequestError.unknown("kind of request for higher limits", backing) }
+        guard backing <= 2 else { throw RequestError.unknown("type of request for higher limits", backing) }
         if backing != 0 { _ = try reader.moveAddress() }
-        try reader.requireFirstCase(of: "version of the limits")
+        try reader.requireFirstCase(of: "limits version")
         _ = try reader.take(16)
     }
 
@@ -133,9 +135,9 @@ struct AptosTransaction: AccountTransaction {
     private static func skipArgument(_ reader: inout TransactionReader) throws {
         switch try reader.varint() {
         case 4, 9: _ = try reader.counted()
-        case 5: if case let truth = try reader.byte(), truth > 1 { throw RequestError.unknown("truth value", truth) }
+        case 5: if case let truth = try reader.byte(), truth > 1 { throw RequestError.unknown("boolean value", truth) }
         case let kind:
-            guard let length = argumentLengths[kind] else { throw RequestError.unknown("kind of argument", kind) }
+            guard let length = argumentLengths[kind] else { throw RequestError.unknown("argument type", kind) }
             _ = try reader.take(length)
         }
     }

@@ -22,7 +22,7 @@ struct BitcoinFamily: ChainFamily {
 
     func address(in node: JSONNode) throws(RequestError) -> Address {
         guard let script = format.script(of: try node.string()) else {
-            throw node.refusal(.badEncoding, "is not an address on \(network)")
+            throw node.refusal(.badEncoding, "is not a valid \(network) address")
         }
         return format.neutral(script)
     }
@@ -41,7 +41,7 @@ struct BitcoinFamily: ChainFamily {
         let headers: [ScriptKind: UInt8] = [.p2pkh: 31, .nestedP2WPKH: 35, .p2wpkh: 39]
         guard let header = headers[ScriptKind(key.path)] else {
             throw RequestError(
-                .notSupported, "path", "leads to a Taproot address, which cannot sign messages (BIP137)",
+                .notSupported, "path", "points to a Taproot address, which cannot sign messages (BIP137)",
                 hint: "use a path that begins with m/84', m/49' or m/44'")
         }
         return header

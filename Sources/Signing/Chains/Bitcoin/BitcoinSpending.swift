@@ -45,8 +45,9 @@ struct BitcoinSpending: Sendable {
         let (singles, sharedCoins) = (coins.compactMap { $0 as? SpentCoin }, coins.compactMap { $0 as? SharedCoin })
         guard singles.isEmpty || sharedCoins.isEmpty else {
             throw RequestError(
-                .notSupported, "transaction", "spends from a multisig wallet and from single keys together",
-                hint: "spend them in two transactions")
+                .notSupported, "transaction",
+                "spends from both a multisig wallet and single keys, which isn't supported",
+                hint: "spend them in two separate transactions")
         }
         foreignCoins = try foreign.sorted().map { try ForeignCoin($0, of: psbt) }
         let spent = try Self.sum(coins.map(\.output) + foreignCoins.map(\.output), format)
@@ -58,7 +59,7 @@ struct BitcoinSpending: Sendable {
         if !signsAllAmounts, let field = unproven.first { throw SpentCoin.unproven(field) }
         outputs = try Self.outputs(of: psbt, spending: singles, format)
         shared = sharedCoins.isEmpty ? nil : try Self.spending(of: sharedCoins, in: psbt, format)
-        guard paid <= spent else { throw RequestError.malformed("pays more than its inputs hold") }
+        guard paid <= spent else { throw RequestError.malformed("pays out more than the total of its inputs") }
         fee = spent - paid
         self.psbt = psbt
         self.coins = coins
@@ -104,10 +105,13 @@ struct BitcoinSpending: Sendable {
         else {
             throw RequestError(
                 .outOfRange, "transaction",
-                "must have 1 to \(most.inputs) inputs and 1 to \(most.outputs) outputs in at most \(most.bytes) bytes")
+                """
+                must have 1 to \(most.inputs) inputs and 1 to \(most.outputs) outputs, and be at most \
+                \(most.bytes) bytes long
+                """)
         }
         guard Set(transaction.inputs.map(\.outpoint)).count == transaction.inputs.count else {
-            throw RequestError.malformed("spends a coin twice")
+            throw RequestError.malformed("spends the same coin twice")
         }
     }
 

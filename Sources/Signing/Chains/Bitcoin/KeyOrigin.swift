@@ -43,7 +43,7 @@ struct KeyOrigin: Sendable, CustomStringConvertible {
         guard !beginsAtAccount else { return }
         guard path.coinType != nil else {
             throw RequestError(
-                .wrongCoinType, field, "has a path that begins neither at the master key nor at an account's key",
+                .wrongCoinType, field, "has a derivation path that doesn't start at the master key or an account key",
                 hint: Self.descriptorHint)
         }
         try network.requireOwn(path, field: field)
@@ -78,7 +78,7 @@ struct KeyOrigin: Sendable, CustomStringConvertible {
     }
 
     static let descriptorHint =
-        "build the PSBT from the descriptors of POST /derive-account, for the same wallet and passphrase"
+        "build the PSBT from the descriptors that POST /derive-account returns for the same wallet and passphrase"
 }
 
 /// The keys that a wallet app shows as one balance.
@@ -122,7 +122,8 @@ struct KeyFinder {
 
     /// The wallet's key, if the claim is true.
     mutating func key(_ origin: KeyOrigin, holding kind: ScriptKind, field: String) throws -> ExtendedKey {
-        let foreign = RequestError(.foreignKey, field, "names a key of another wallet", hint: KeyOrigin.descriptorHint)
+        let foreign = RequestError(
+            .foreignKey, field, "refers to a key from a different wallet", hint: KeyOrigin.descriptorHint)
         var path = origin.path
         if origin.beginsAtAccount {
             path = try DerivationPath(steps: account(of: origin, kind, field).steps + path.steps, field: field)
@@ -148,8 +149,8 @@ struct KeyFinder {
         }
         throw RequestError(
             .foreignKey, field,
-            "has a path that begins at an account's key, and none of this wallet's first "
-                + "\(Self.standardAccounts.count) accounts has the key",
-            hint: "name the account in \"path\", such as \(standard[0]); or \(KeyOrigin.descriptorHint)")
+            "has a derivation path that starts at an account key, but the key isn't in any of this wallet's "
+                + "first \(Self.standardAccounts.count) accounts",
+            hint: "specify the account in \"path\", such as \(standard[0]); or \(KeyOrigin.descriptorHint)")
     }
 }

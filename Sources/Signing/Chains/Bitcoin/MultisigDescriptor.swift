@@ -32,21 +32,23 @@ struct MultisigDescriptor: Sendable {
         }
         guard written == text || written == Base32.descriptor(text) else {
             throw node.refusal(
-                .badRules, "has a wrong checksum", hint: "copy it again, or leave out # and what follows")
+                .badRules, "has an invalid checksum",
+                hint: "copy the descriptor again, or remove the # and everything after it")
         }
         let parts = text.dropFirst(form.count).dropLast(2).split(separator: ",", omittingEmptySubsequences: false)
         guard let threshold = parts.first.flatMap({ Int($0) }), 1 <= threshold, threshold < parts.count,
             parts.count - 1 <= MultisigScript.mostKeys
         else {
             throw node.refusal(
-                .badRules, "must have a threshold, and then at least as many keys, up to \(MultisigScript.mostKeys)")
+                .badRules, "must have a threshold followed by at least that many keys, up to \(MultisigScript.mostKeys)"
+            )
         }
         let keys = try Self.withoutEndings(Array(parts.dropFirst()), node)
         var signers: [PublicNode] = []
         for key in keys { signers.append(try Self.signer(key, node, format)) }
         branches = [0, 1].map { branch in signers.compactMap { $0.child(branch) } }
         guard branches.allSatisfy({ Set($0.map(\.key)).count == signers.count }) else {
-            throw node.refusal(.badRules, "has a key that is invalid, or a key twice")
+            throw node.refusal(.badRules, "contains an invalid or duplicate key")
         }
         let list = keys.map { "\($0)\(Self.bothBranches)" }.joined(separator: ",")
         self.text = "\(form)\(parts[0]),\(list)))"
@@ -59,8 +61,8 @@ struct MultisigDescriptor: Sendable {
         let keys = written.map { $0.dropLast(ending.count) }
         guard !keys.contains(where: { withoutOrigin($0).contains("/") }) else {
             throw node.refusal(
-                .badRules, "must end all keys alike: in \(endings.joined(separator: ", ")) or nothing",
-                hint: "use the descriptor of the receiving addresses; it stands for the change addresses too")
+                .badRules, "must use the same suffix for all keys: \(endings.joined(separator: ", ")) or none",
+                hint: "use the descriptor for receiving addresses; it also covers the change addresses")
         }
         return keys
     }
@@ -75,8 +77,8 @@ struct MultisigDescriptor: Sendable {
             bytes.starts(with: format.accountVersion.byteSwapped.littleEndianBytes)
         else {
             throw node.refusal(
-                .badRules, "has a key that is not an extended public key of this network",
-                hint: "write an xpub, or on a test network a tpub")
+                .badRules, "contains a key that isn't an extended public key for this network",
+                hint: "use an xpub, or a tpub on a test network")
         }
         return PublicNode(key: bytes.suffix(33), chainCode: Array(bytes[13..<45]))
     }

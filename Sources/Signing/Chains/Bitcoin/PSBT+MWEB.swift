@@ -32,8 +32,9 @@ extension PSBT {
         }
         if let index = inputs.firstIndex(where: { Self.hasMarkOfMWEB($0[.previousTransaction]) }) {
             throw RequestError(
-                .notSupported, "transaction.inputs[\(index)]", "has a previous transaction in the form of MWEB",
-                hint: "get it from a node with -rpcserialversion=1")
+                .notSupported, "transaction.inputs[\(index)]",
+                "has a previous transaction in MWEB format, which isn't supported",
+                hint: "fetch the previous transaction from a node that runs with -rpcserialversion=1")
         }
     }
 
@@ -44,7 +45,7 @@ extension PSBT {
 
     private static func mweb(_ field: String) -> RequestError {
         RequestError(
-            .notSupported, field, "uses MWEB, whose amounts and receivers cannot be read",
+            .notSupported, field, "uses MWEB, so the enclave can't read its amounts and recipients",
             hint: "use coins and addresses outside MWEB")
     }
 }

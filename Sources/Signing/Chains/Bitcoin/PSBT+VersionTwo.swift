@@ -23,14 +23,14 @@ extension PSBT {
 
         static func transaction(global: [Entry], inputs: [[Entry]], outputs: [[Entry]]) throws -> BitcoinTransaction {
             BitcoinTransaction(
-                version: try number(required(0x02, "the transaction's version", in: global)),
+                version: try number(required(0x02, "the transaction version", in: global)),
                 inputs: try inputs.map(input), outputs: try outputs.map(output),
                 lockTime: try lockTime(of: inputs, fallback: global.value(of: 0x03).map(number) ?? 0))
         }
 
         private static func input(_ map: [Entry]) throws -> BitcoinTransaction.Input {
             BitcoinTransaction.Input(
-                previous: try TransactionReader.whole(required(0x0E, "an input's transaction id", in: map)) {
+                previous: try TransactionReader.whole(required(0x0E, "an input's transaction ID", in: map)) {
                     try $0.take(32)
                 },
                 index: try number(required(0x0F, "an input's output index", in: map)), script: [],
@@ -57,12 +57,13 @@ extension PSBT {
             }
             if heights.count == locks.count { return heights.max() ?? fallback }
             if times.count == locks.count { return times.max() ?? fallback }
-            throw RequestError.malformed("has one input that needs a lock time in blocks, and one in seconds")
+            throw RequestError.malformed(
+                "has conflicting lock times: one input requires a block height, and another requires a timestamp")
         }
 
         private static func required(_ type: UInt8, _ name: String, in map: [Entry]) throws -> [UInt8] {
             guard let value = map.value(of: type) else {
-                throw RequestError.malformed("is a PSBT of version 2, and lacks \(name)")
+                throw RequestError.malformed("is a version 2 PSBT that is missing \(name)")
             }
             return value
         }

@@ -50,7 +50,7 @@ struct PSBT: Sendable {
             switch global.value(of: Self.versionKey) {
             case nil, [0, 0, 0, 0]: return try PSBT(versionZero: global, &reader)
             case [2, 0, 0, 0]: return try PSBT(versionTwo: global, &reader)
-            default: throw RequestError.malformed("is not a PSBT of version 0 or 2")
+            default: throw RequestError.malformed("must be a version 0 or version 2 PSBT")
             }
         }
         if refusingMWEB { try refuseMWEB() }
@@ -59,7 +59,7 @@ struct PSBT: Sendable {
     private init(versionZero global: [Entry], _ reader: inout TransactionReader) throws {
         guard let unsigned = global.value(of: Self.transactionKey),
             !global.contains(where: { VersionTwo.globalKeys.contains($0.type) })
-        else { throw RequestError.malformed("is not a PSBT of version 0 with an unsigned transaction") }
+        else { throw RequestError.malformed("is not a valid version 0 PSBT with an unsigned transaction") }
         self.global = global
         transaction = try BitcoinTransaction(unsigned)
         guard transaction.inputs.allSatisfy(\.script.isEmpty) else { throw RequestError.alreadySigned() }
@@ -76,7 +76,7 @@ struct PSBT: Sendable {
 
     private init(versionTwo global: [Entry], _ reader: inout TransactionReader) throws {
         guard global.value(of: Self.transactionKey) == nil else {
-            throw RequestError.malformed("is a PSBT of version 2 with the unsigned transaction of version 0")
+            throw RequestError.malformed("is a version 2 PSBT, but contains a version 0 unsigned transaction")
         }
         let counts = try VersionTwo.counts(in: global)
         self.global = global
@@ -108,7 +108,9 @@ struct PSBT: Sendable {
             var head = TransactionReader(key)
             _ = try head.size()
             let entry = Entry(type: type, key: Array(key.dropFirst()), value: try reader.sized())
-            guard keys.insert(key).inserted else { throw RequestError.malformed("has an entry of type \(type) twice") }
+            guard keys.insert(key).inserted else {
+                throw RequestError.malformed("has a duplicate entry of type \(type)")
+            }
             guard fits(entry) else { throw RequestError.malformed("has a malformed entry of type \(type)") }
             guard entries.count < 256 else { throw RequestError.malformed("has more than 256 entries in one map") }
             entries.append(entry)

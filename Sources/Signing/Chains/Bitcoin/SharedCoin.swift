@@ -59,7 +59,7 @@ struct SharedCoin: OwnCoin {
         }
         let field = "transaction.inputs[\(index)]"
         guard format.witnessPrefix != nil else {
-            throw RequestError(.notSupported, field, "is a SegWit input, which this network does not have")
+            throw RequestError(.notSupported, field, "is a SegWit input, which this network doesn't support")
         }
         guard map[.finalScript] == nil, map[.finalWitness] == nil else { throw RequestError.alreadySigned(field) }
         guard [nil, [1, 0, 0, 0]].contains(map[.sighash]) else { throw SpentCoin.badSighash(field) }
@@ -87,8 +87,8 @@ struct SharedCoin: OwnCoin {
         let own = origins.filter { $0.fingerprint == finder.fingerprint && !$0.beginsAtAccount }
         guard !own.isEmpty else {
             throw RequestError(
-                .foreignKey, field, "is of a multisig wallet, and has no derivation from this wallet's master key",
-                hint: "give each key in the descriptor its origin, such as [fingerprint/48h/0h/0h/2h]")
+                .foreignKey, field, "belongs to a multisig wallet, but has no derivation from this wallet's master key",
+                hint: "add the origin to each key in the descriptor, such as [fingerprint/48h/0h/0h/2h]")
         }
         guard let origin = own.first(where: { !signers.contains($0.key) }) else {
             throw RequestError.alreadySigned(field)

@@ -54,11 +54,11 @@ struct SpentCoin: OwnCoin {
         (origin, kind) = try Self.owner(of: output.script, map, field)
         try origin.require(on: network, field: field)
         guard format.scriptKinds.contains(kind) else {
-            throw RequestError(.notSupported, field, "is a SegWit input, which \(network.name) does not have")
+            throw RequestError(.notSupported, field, "is a SegWit input, which \(network.name) doesn't support")
         }
         let redeemScript = kind == .nestedP2WPKH ? ScriptKind.witnessProgram(for: origin.key) : nil
         guard map[.redeemScript] == nil || map[.redeemScript] == redeemScript, map[.witnessScript] == nil else {
-            throw RequestError(.wrongUTXO, field, "has a script that does not belong to the coin that it spends")
+            throw RequestError(.wrongUTXO, field, "has a script that doesn't match the coin it spends")
         }
         switch (map[.sighash], kind) {
         case (nil, .p2tr), ([0, 0, 0, 0], .p2tr): sighash = 0
@@ -79,7 +79,7 @@ struct SpentCoin: OwnCoin {
 
     static func unproven(_ field: String) -> RequestError {
         RequestError(
-            .missingUTXO, field, "lacks its previous transaction, so the fee cannot be computed",
+            .missingUTXO, field, "is missing its previous transaction, so the fee can't be calculated",
             hint: "add the whole previous transaction (non_witness_utxo) to every input")
     }
 
@@ -96,7 +96,7 @@ struct SpentCoin: OwnCoin {
         let previous = try BitcoinTransaction(bytes, mayHaveWitnesses: true)
         guard previous.hash == input.previous, let output = previous.outputs.dropFirst(Int(input.index)).first,
             claimed == nil || claimed == output
-        else { throw RequestError(.wrongUTXO, field, "describes another coin than the one that it spends") }
+        else { throw RequestError(.wrongUTXO, field, "has UTXO data that doesn't match the coin it spends") }
         return output
     }
 
@@ -111,7 +111,7 @@ struct SpentCoin: OwnCoin {
             if let kind { return (origin, kind) }
         }
         throw RequestError(
-            .foreignKey, field, "has no derivation of a key that can spend it alone",
+            .foreignKey, field, "has no derivation for a key that can spend it on its own",
             hint: "add the BIP32 derivation; only P2WPKH, P2SH-P2WPKH, P2PKH, Taproot's key path and P2WSH multisig "
                 + "can be signed. Another wallet's input needs a rule with \"also\": [\"foreign_inputs\"]")
     }

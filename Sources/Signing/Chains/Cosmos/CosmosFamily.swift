@@ -23,7 +23,7 @@ struct CosmosFamily: ChainFamily {
     func address(in node: JSONNode) throws(RequestError) -> Address {
         let text = try node.utf8()
         guard let address = Self.address(text, prefix: prefix) ?? Self.address(text, prefix: validatorPrefix) else {
-            throw node.refusal(.badEncoding, "is not an address that begins with \(prefix)")
+            throw node.refusal(.badEncoding, "must be an address that starts with \(prefix)")
         }
         return address
     }
@@ -36,7 +36,7 @@ struct CosmosFamily: ChainFamily {
 
     func token(in node: JSONNode) throws(RequestError) -> Address {
         guard let token = asset(try node.utf8())?.contract else {
-            throw node.refusal(.badEncoding, "is not the denom of a token, such as ibc/…")
+            throw node.refusal(.badEncoding, "must be a token denom, such as ibc/…")
         }
         return token
     }

@@ -52,7 +52,7 @@ struct CosmosMessages {
                 effects.details += transfer.claims
                 what += ", an IBC transfer whose memo can forward the money or call a contract,"
             } else if isIBC {
-                what += ", an IBC transfer with an unusual port, sender, receiver or field,"
+                what += ", an IBC transfer with an unusual port, sender, recipient or field,"
             }
             // Some messages carry others, such as MsgExec.
             effects.unread(what, value, handsOver: Kind.handingOver.contains { value.contains(text: $0.rawValue) })
@@ -109,7 +109,7 @@ struct CosmosMessages {
         if owner == nil { family = family.following(owner: text, on: chain) }
         let named = try Self.address(text, prefix: family.prefix, label)
         guard owner == nil || owner == named else {
-            throw RequestError(.foreignKey, "transaction", "has messages of several owners")
+            throw RequestError(.foreignKey, "transaction", "contains messages from more than one account")
         }
         owner = named
     }
@@ -136,7 +136,7 @@ struct CosmosMessages {
 
     private static func address(_ text: [UInt8], prefix: String, _ label: String) throws -> Address {
         guard let address = CosmosFamily.address(text, prefix: prefix) else {
-            throw RequestError.malformed("must have an address that begins with \(prefix)1 as its \(label)")
+            throw RequestError.malformed("must have an address that starts with \(prefix)1 in \(label)")
         }
         return address
     }
@@ -151,7 +151,8 @@ extension CosmosFamily {
         guard let asset = asset(name) else { throw RequestError.malformed("has an invalid denom") }
         guard let amount = Amount(digits: digits[...]), amount.bitCount <= 256, "\(amount)".utf8.elementsEqual(digits)
         else {
-            throw RequestError.malformed("has an amount that is not a decimal number below 2^256 in its shortest form")
+            throw RequestError.malformed(
+                "has an invalid amount: it must be a decimal integer below 2^256, without leading zeros")
         }
         return Money(amount, asset)
     }

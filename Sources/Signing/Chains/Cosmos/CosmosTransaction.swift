@@ -41,8 +41,8 @@ struct CosmosTransaction: AccountTransaction {
         guard document.chain.count != 64 else { throw RequestError.alreadySigned() }
         guard let chain = ChainID(text: document.chain) else {
             throw RequestError(
-                .badChainID, "transaction", "must have a chain_id of 1 to 50 letters, digits, points or hyphens",
-                hint: document.body.isEmpty ? nil : "send the SignDoc, which has the chain id, and not the Tx")
+                .badChainID, "transaction", "must have a chain_id of 1 to 50 letters, digits, periods or hyphens",
+                hint: document.body.isEmpty ? nil : "send the SignDoc, which contains the chain ID, instead of the Tx")
         }
         let body = try Body(document.body)
         let (signers, price) = try ProtobufMessage.whole(document.info, name: "AuthInfo") {
@@ -61,7 +61,7 @@ struct CosmosTransaction: AccountTransaction {
         owner = messages.owner
         publicKey = signer.key
         chainID = chain
-        order = [Detail("Sequence", "\(signer.sequence), of the account number \(document.account)")] + body.order
+        order = [Detail("Sequence", "\(signer.sequence), account number \(document.account)")] + body.order
         payload = bytes
         fixedBytes =
             body.messages.flatMap { $0.asField(1) } + body.memo.asField(2) + document.chain.asField(3)
@@ -87,15 +87,16 @@ struct CosmosTransaction: AccountTransaction {
                 let (seconds, nanoseconds) = try ProtobufMessage.whole(time, name: "timeout_timestamp") {
                     (try $0.number(1, "seconds"), try $0.number(2, "nanos"))
                 }
-                order.append(Detail("Expires", "\(Int64(bitPattern: seconds)) s and \(nanoseconds) ns after 1970"))
+                order.append(Detail("Expires", "\(Int64(bitPattern: seconds)) s and \(nanoseconds) ns since 1970"))
             }
-            guard !messages.isEmpty else { throw RequestError.malformed("has no message") }
+            guard !messages.isEmpty else { throw RequestError.malformed("must contain at least one message") }
         }
     }
 
     private static var tooManySigners: RequestError {
         RequestError(
-            .notSupported, "transaction", "must have exactly one signer, or a second one that only pays the fee")
+            .notSupported, "transaction",
+            "must have exactly one signer, plus an optional second signer that only pays the fee")
     }
 
     /// The chain wants the signers of the messages first, and then the fee's payer.
@@ -114,14 +115,14 @@ struct CosmosTransaction: AccountTransaction {
             (try $0.message(1, "public_key"), try $0.message(2, "mode_info"), try $0.number(3, "sequence"))
         }
         guard mode == directMode else {
-            throw RequestError(.notSupported, "transaction", "must have the mode SIGN_MODE_DIRECT")
+            throw RequestError(.notSupported, "transaction", "must use SIGN_MODE_DIRECT")
         }
         // The chain knows the key of an account that has signed before.
         guard let (type, value) = try key.map({ try ProtobufMessage.any($0, name: "public_key") }) else {
             return (nil, sequence)
         }
         guard type.elementsEqual("/cosmos.crypto.secp256k1.PubKey".utf8) else {
-            throw RequestError(.foreignKey, "transaction", "names a public key that is not a single one on secp256k1")
+            throw RequestError(.foreignKey, "transaction", "contains a public key that isn't a single secp256k1 key")
         }
         return (try ProtobufMessage.whole(value, name: "PubKey") { try $0.bytes(1, "key") }, sequence)
     }

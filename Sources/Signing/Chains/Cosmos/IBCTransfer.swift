@@ -55,15 +55,15 @@ struct IBCTransfer {
         }
         let time = try message.number(7, "timeout_timestamp")
         let byHeight: Wording =
-            revision == 0 && height == 0 ? "no last block" : "block \(height) of revision \(revision)"
-        guard time != 0 else { return "\(byHeight), no time" }
+            revision == 0 && height == 0 ? "no block limit" : "block \(height) of revision \(revision)"
+        guard time != 0 else { return "\(byHeight), no time limit" }
         let date = Moment(milliseconds: Int64(time / 1_000_000))
-        return "\(byHeight), \(date.text) (\(time) ns after 1970)"
+        return "\(byHeight), \(date.text) (\(time) ns since 1970)"
     }
 
     func add(to effects: inout Effects, place: String) {
         var transfer = Transfer(
-            money, to: Receiver(receiver), place: place, remark: ", on the chain behind \(channel)")
+            money, to: Receiver(receiver), place: place, remark: ", on the chain at the other end of \(channel)")
         transfer.channel = channel
         effects.actions.append(.pay(transfer))
         effects.details.append(Detail("IBC timeout", "\(timeout), in \(place)"))

@@ -7,7 +7,7 @@ import TextFormats
 
 extension JSONNode {
     private static let signDocHint =
-        "send MessageToDict(sign_doc) with cosmpy, or SignDoc.toJSON(signDoc) with CosmJS; Amino's JSON is not signed"
+        "send MessageToDict(sign_doc) with cosmpy, or SignDoc.toJSON(signDoc) with CosmJS; Amino JSON isn't supported"
 
     /// The one encoding of a `SignDoc` that is written in base64, or in the JSON of Protocol Buffers.
     func signDocBytes() throws -> [UInt8] {
@@ -42,7 +42,7 @@ extension JSONBody {
     /// The one of a field's two names that the object uses; the first if it has neither.
     fileprivate func spelling(_ usual: String, or other: String) throws(RequestError) -> String {
         guard let node = self[other] else { return usual }
-        guard self[usual] == nil else { throw node.refusal(.badTransaction, "must not stand beside \(usual)") }
+        guard self[usual] == nil else { throw node.refusal(.badTransaction, "cannot be combined with \(usual)") }
         return other
     }
 }

@@ -81,11 +81,12 @@ struct SignableAuthorization: Signable {
         guard (1...64).contains(authorization.chainID.bitCount) else {
             throw try object.required("chainId").refusal(
                 .badChainID, "must be from 1 to 2^64 - 1",
-                hint: "with 0, the account would be handed over on every chain")
+                hint: "chain ID 0 would give away control of the account on every chain")
         }
         let target = authorization.address.neutral
         let clears = target.bytes.allSatisfy { $0 == 0 }
-        let words: Wording = clears ? "ends the account's delegation" : "lets the code at \(target) act as this account"
+        let words: Wording =
+            clears ? "removes the account's delegation" : "lets the code at \(target) act as this account"
         path = request.path
         intent = Intent(
             network: request.network, chainID: .number(authorization.chainID), path: "\(path)", payer: nil,

@@ -15,8 +15,9 @@ struct EVMFamily: ChainFamily {
     func address(in node: JSONNode) throws(RequestError) -> Address {
         guard try node.utf8().isAlphanumeric() else {
             throw node.refusal(
-                .badEncoding, "is not an address: it has a space, a prefix such as eth:, or a dot as in an ENS name",
-                hint: "write only 0x and the 40 hexadecimal digits")
+                .badEncoding,
+                "is not a valid address: it contains a space, a prefix such as eth:, or a dot as in an ENS name",
+                hint: "use only 0x followed by 40 hex digits")
         }
         return try EthereumAddress(node).neutral
     }

@@ -33,7 +33,7 @@ struct SignableEthereumTransaction: Signable {
     func key(in keys: Keychain) throws -> ExtendedKey {
         let key = try keys.key(at: path)
         guard let sender = transaction.sender, try sender != EthereumAddress(of: key) else { return key }
-        throw RequestError(.foreignKey, "transaction.from", "is not the address of this wallet at this path")
+        throw RequestError(.foreignKey, "transaction.from", "doesn't match this wallet's address at this path")
     }
 
     func sign(with keys: Keychain, entropy: EntropySource) throws -> SignedTexts {
@@ -73,7 +73,8 @@ extension EthereumTransaction {
         let forGas = price.times(gas.low)
         guard case .blobs(let price, let hashes) = extra else { return Fee(forGas, isExact: false, remark: "") }
         return Fee(
-            forGas + price.times(Self.gasPerBlob * UInt64(hashes.count)), isExact: false, remark: ", with its blobs")
+            forGas + price.times(Self.gasPerBlob * UInt64(hashes.count)), isExact: false,
+            remark: ", including blob fees")
     }
 
     /// The authorizations in a transaction are signed already, so sending them hands over nothing more.
@@ -90,7 +91,7 @@ extension EthereumTransaction {
         let accesses = accessList.flatMap { access in
             [Detail("Accesses", "\(access.address)")] + access.keys.map { Detail("  key", data: $0) }
         }
-        let tip: Wording = type >= 2 ? ", of which \(priorityFee) are the tip" : ""
+        let tip: Wording = type >= 2 ? ", including a tip of \(priorityFee)" : ""
         return accesses + extra.details + [Detail(ofFee: "Gas", "\(gas) at \(price) wei\(tip); type \(type)")]
     }
 }
@@ -101,7 +102,7 @@ extension EthereumTransaction.Extra {
         case .none: []
         case .blobs(let price, let hashes):
             hashes.map { Detail("Blob", data: $0) } + [
-                Detail(ofFee: "Blobs", "\(hashes.count), at \(price) wei for each gas")
+                Detail(ofFee: "Blobs", "\(hashes.count), at \(price) wei per blob gas")
             ]
         case .authorizations(let list):
             list.flatMap { signed in

@@ -16,7 +16,7 @@ package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
     private var checked: String?
 
     package init(_ bytes: [UInt8]) throws(RequestError) {
-        guard bytes.count == 20 else { throw .malformed("has an address that does not have 20 bytes") }
+        guard bytes.count == 20 else { throw .malformed("contains an address that isn't 20 bytes long") }
         self.bytes = bytes
     }
 
@@ -42,7 +42,7 @@ package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
         guard isMixed else { return }
         let text = description
         guard written.elementsEqual(text.utf8.dropFirst(2)) else {
-            throw node.refusal(.badEncoding, "has a wrong checksum (EIP-55)", hint: "copy the address again")
+            throw node.refusal(.badEncoding, "has an invalid checksum (EIP-55)", hint: "copy the address again")
         }
         checked = text
     }

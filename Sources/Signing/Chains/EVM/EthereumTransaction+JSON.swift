@@ -103,11 +103,11 @@ extension EthereumTransaction {
     private static func requireNoFieldOfAnotherType(in object: JSONBody, type: UInt8) throws {
         if let blobs = object.firstWithContent(of: sidecar) {
             throw blobs.refusal(
-                .unknownField, "is not signed, and so not accepted",
+                .unknownField, "isn't covered by the signature, so it's not allowed",
                 hint: "send only blobVersionedHashes, and add the blobs to the signed transaction")
         }
         guard let foreign = object.firstWithContent(of: foreignFields[Int(type)]) else { return }
-        throw foreign.refusal(.unknownField, "does not belong to a transaction of type \(type)")
+        throw foreign.refusal(.unknownField, "is not allowed in a type \(type) transaction")
     }
 
     private static func requireNoSignature(in object: JSONBody) throws {
@@ -169,7 +169,7 @@ extension JSONBody {
         guard let node = self[other] else { return first }
         let second = try read(node)
         guard first == nil || first == second else {
-            throw node.refusal(.unknownField, "contradicts \"\(name)\"", hint: "send only one of them")
+            throw node.refusal(.unknownField, "conflicts with \"\(name)\"", hint: "send only one of them")
         }
         return second
     }

@@ -44,8 +44,8 @@ package struct EthereumTransaction: Equatable, Sendable {
     func check() throws {
         guard (1...64).contains(chainID.bitCount) else {
             throw RequestError(
-                .badChainID, "transaction.chainId", "must be present, and from 1 to 2^64 - 1",
-                hint: "without it, the transaction would be valid on every chain; Ethereum's main network has 1")
+                .badChainID, "transaction.chainId", "is required and must be from 1 to 2^64 - 1",
+                hint: "without a chain ID, the transaction would be valid on every chain; use 1 for Ethereum mainnet")
         }
         guard nonce < Amount(UInt64.max) else {
             throw RequestError(.outOfRange, "transaction.nonce", "must be below 2^64 - 1 (EIP-2681)")
@@ -53,7 +53,7 @@ package struct EthereumTransaction: Equatable, Sendable {
         // A forgotten recipient would burn the value in an empty contract.
         guard to != nil || !data.isEmpty else { throw RequestError(.missingField, "transaction.to", "is required") }
         guard priorityFee <= price else {
-            throw RequestError(.outOfRange, "transaction.maxPriorityFeePerGas", "must not be above maxFeePerGas")
+            throw RequestError(.outOfRange, "transaction.maxPriorityFeePerGas", "must not exceed maxFeePerGas")
         }
         guard to != nil || extra == .none else {
             throw RequestError(.missingField, "transaction.to", "is required: types 3 and 4 cannot create a contract")
@@ -63,7 +63,7 @@ package struct EthereumTransaction: Equatable, Sendable {
         {
             throw RequestError(
                 .outOfRange, "transaction.blobVersionedHashes",
-                "must have at least one hash, each of 32 bytes from 0x01")
+                "must contain at least one hash, and each hash must be 32 bytes long and start with 0x01")
         }
         guard extra != .authorizations([]) else {
             throw RequestError(.outOfRange, "transaction.authorizationList", "must not be empty")
@@ -186,7 +186,7 @@ extension EthereumTransaction {
             keys: try entry.rlpElements { keys in
                 let key = try keys.rlpBytes()
                 guard key.count == 32 else {
-                    throw RequestError.malformed("has a storage key that does not have 32 bytes")
+                    throw RequestError.malformed("contains a storage key that isn't 32 bytes long")
                 }
                 return key
             })

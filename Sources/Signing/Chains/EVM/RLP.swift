@@ -11,7 +11,7 @@ import Protocol
 extension TransactionReader {
     mutating func rlpBytes() throws -> [UInt8] {
         let first = try byte()
-        guard first < 0xC0 else { throw RequestError.malformed("has a list in place of a value") }
+        guard first < 0xC0 else { throw RequestError.malformed("has an RLP list where a value is expected") }
         guard first >= 0x80 else { return [first] }
         let bytes = try take(rlpLength(first - 0x80))
         guard bytes.count != 1 || bytes[0] >= 0x80 else { throw RequestError.notShortest }
@@ -22,7 +22,7 @@ extension TransactionReader {
         let bytes = try rlpBytes()
         guard bytes.first != 0 else { throw RequestError.notShortest }
         guard 8 * bytes.count <= bits else {
-            throw RequestError(.outOfRange, "transaction.\(name)", "has more than \(bits) bits")
+            throw RequestError(.outOfRange, "transaction.\(name)", "must fit in \(bits) bits")
         }
         return Amount(bytes: bytes)
     }
@@ -30,7 +30,7 @@ extension TransactionReader {
     /// Reads a list, all of which `read` must use.
     mutating func rlpList<Value>(_ read: (inout TransactionReader) throws -> Value) throws -> Value {
         let first = try byte()
-        guard first >= 0xC0 else { throw RequestError.malformed("has a value in place of a list") }
+        guard first >= 0xC0 else { throw RequestError.malformed("has an RLP value where a list is expected") }
         return try Self.whole(take(rlpLength(first - 0xC0)), read)
     }
 

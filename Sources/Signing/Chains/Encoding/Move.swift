@@ -16,7 +16,7 @@ extension TransactionReader {
     /// An element after a one, or a zero.
     mutating func option<Element>(_ read: (inout TransactionReader) throws -> Element) throws -> Element? {
         let mark = try byte()
-        guard mark <= 1 else { throw RequestError.unknown("mark of an optional value", mark) }
+        guard mark <= 1 else { throw RequestError.unknown("tag for an optional value", mark) }
         return mark == 1 ? try read(&self) : nil
     }
 
@@ -31,7 +31,9 @@ extension TransactionReader {
     /// The name of a module, a function or a type.
     fileprivate mutating func identifier() throws -> String {
         let bytes = try counted()
-        guard bytes.isMoveIdentifier else { throw RequestError.malformed("has a name that Move does not allow") }
+        guard bytes.isMoveIdentifier else {
+            throw RequestError.malformed("contains a name that isn't a valid Move identifier")
+        }
         return String(decoding: bytes, as: UTF8.self)
     }
 }
@@ -102,7 +104,7 @@ struct MoveName: Sendable {
 
     fileprivate static func require(depth: Int) throws {
         guard depth <= deepest else {
-            throw RequestError.malformed("has types within types, more than \(deepest) deep")
+            throw RequestError.malformed("has types nested more than \(deepest) levels deep")
         }
     }
 
@@ -136,7 +138,7 @@ indirect enum MoveType: Sendable {
         case let number:
             let signed = dialect == .aptos ? Self.signedNames[number] : nil
             guard let name = Self.plainNames[number] ?? signed else {
-                throw RequestError.unknown("kind of type", number)
+                throw RequestError.unknown("type tag", number)
             }
             self = .plain(name)
         }

@@ -29,7 +29,7 @@ struct ProtobufMessage {
         while !reader.rest.isEmpty {
             let (number, form) = try reader.varint().quotientAndRemainder(dividingBy: 8)
             guard number != 0 else {
-                throw RequestError(.trailingBytes, "transaction", "has bytes after the end of \(name)")
+                throw RequestError(.trailingBytes, "transaction", "has unexpected trailing bytes after \(name)")
             }
             guard form == 0 || form == 2 else { throw RequestError.unknown("field in \(name)", number) }
             let content = try Self.content(&reader, isNumber: form == 0)
@@ -41,7 +41,7 @@ struct ProtobufMessage {
     private static func content(_ reader: inout TransactionReader, isNumber: Bool) throws -> Content {
         let (number, isShortest) = try reader.anyVarint()
         let content: Content = isNumber ? .number(number) : .bytes(try reader.take(Int(clamping: number)))
-        return isShortest ? content : .flawed("in another than its shortest form")
+        return isShortest ? content : .flawed("in a non-canonical encoding")
     }
 
     /// Refuses a flaw in the fields that stay unread.
@@ -72,9 +72,9 @@ struct ProtobufMessage {
     mutating func number(_ field: UInt64, _ label: String) throws -> UInt64 {
         switch try single(field, label) {
         case nil: return 0
-        case .number(0): throw refusal(label, "with the value 0, which its shortest form leaves out")
+        case .number(0): throw refusal(label, "set to 0, which canonical encoding omits")
         case .number(let number): return number
-        case .bytes: throw refusal(label, "as bytes, not as a number")
+        case .bytes: throw refusal(label, "encoded as bytes instead of a number")
         case .flawed(let flaw): throw refusal(label, flaw)
         }
     }
@@ -82,21 +82,21 @@ struct ProtobufMessage {
     /// A number with a sign, which must not be negative.
     mutating func natural(_ field: UInt64, _ label: String) throws -> UInt64 {
         let number = try number(field, label)
-        guard number <= Int64.max else { throw refusal(label, "below zero") }
+        guard number <= Int64.max else { throw refusal(label, "set to a negative number") }
         return number
     }
 
     /// A truth value. A node takes any number but 0 as true.
     mutating func flag(_ field: UInt64, _ label: String) throws -> Bool {
         let number = try number(field, label)
-        guard number <= 1 else { throw refusal(label, "in another than its shortest form") }
+        guard number <= 1 else { throw refusal(label, "in a non-canonical encoding") }
         return number == 1
     }
 
     /// Bytes or a text; empty if it is absent.
     mutating func bytes(_ field: UInt64, _ label: String) throws -> [UInt8] {
         guard let bytes = try message(field, label) else { return [] }
-        guard !bytes.isEmpty else { throw refusal(label, "without content, which its shortest form leaves out") }
+        guard !bytes.isEmpty else { throw refusal(label, "set to an empty value, which canonical encoding omits") }
         return bytes
     }
 
@@ -126,7 +126,7 @@ struct ProtobufMessage {
     private func bytes(of content: Content, _ label: String) throws -> [UInt8] {
         switch content {
         case .bytes(let bytes): return bytes
-        case .number: throw refusal(label, "as a number, not as bytes")
+        case .number: throw refusal(label, "encoded as a number instead of bytes")
         case .flawed(let flaw): throw refusal(label, flaw)
         }
     }

@@ -23,17 +23,17 @@ struct TransactionReader {
     }
 
     func requireEnd() throws {
-        guard rest.isEmpty else { throw RequestError(.trailingBytes, "transaction", "has bytes after its end") }
+        guard rest.isEmpty else { throw RequestError(.trailingBytes, "transaction", "has unexpected trailing bytes") }
     }
 
     mutating func take(_ count: Int) throws -> [UInt8] {
-        guard count <= rest.count else { throw RequestError.malformed("ends too early") }
+        guard count <= rest.count else { throw RequestError.malformed("is truncated") }
         defer { rest = rest.dropFirst(count) }
         return Array(rest.prefix(count))
     }
 
     mutating func byte() throws -> UInt8 {
-        guard let byte = rest.popFirst() else { throw RequestError.malformed("ends too early") }
+        guard let byte = rest.popFirst() else { throw RequestError.malformed("is truncated") }
         return byte
     }
 
@@ -64,7 +64,7 @@ struct TransactionReader {
             number |= UInt64(byte & 0x7F) << shift
             if byte < 0x80 { return (number, byte != 0 || shift == 0) }
         }
-        throw RequestError.malformed("has a number of more than 64 bits")
+        throw RequestError.malformed("contains a number that doesn't fit in 64 bits")
     }
 
     /// Bytes after their length as a ``varint()``.
@@ -76,7 +76,8 @@ struct TransactionReader {
             return try read(&self)
         } catch let error as RequestError {
             throw RequestError(
-                error.reason, field: error.field, message: "\(error.message) This is in \(name).", hint: error.hint)
+                error.reason, field: error.field, message: "\(error.message) The error is in \(name).", hint: error.hint
+            )
         }
     }
 
@@ -111,15 +112,17 @@ extension RequestError {
         RequestError(.badTransaction, "transaction", flaw, hint: hint)
     }
 
-    static var notShortest: RequestError { malformed("has a number or a length that is not in its shortest form") }
+    static var notShortest: RequestError {
+        malformed("contains a number or length that isn't in its shortest encoding")
+    }
 
     /// A choice in the format that the reader does not know, and so cannot find the end of.
     static func unknown(_ what: String, _ number: some BinaryInteger) -> RequestError {
-        malformed("has an unknown \(what), number \(number)")
+        malformed("has an unknown \(what) (number \(number))")
     }
 
     static func alreadySigned(_ field: String = "transaction") -> RequestError {
-        RequestError(.alreadySigned, field, "has a signature", hint: "send the unsigned transaction")
+        RequestError(.alreadySigned, field, "is already signed", hint: "send the unsigned transaction")
     }
 }
 
@@ -130,7 +133,7 @@ extension JSONNode {
     /// The bytes of a transaction in hexadecimal digits.
     func hexTransaction() throws(RequestError) -> [UInt8] {
         let text = try characters()
-        guard let bytes = Hex.decode(text.span) else { throw refusal(.badEncoding, "must be hexadecimal digits") }
+        guard let bytes = Hex.decode(text.span) else { throw refusal(.badEncoding, "must be a hex string") }
         return bytes
     }
 

@@ -36,7 +36,7 @@ struct SolanaEffects {
             let place = Instruction(of: step.program.neutral, place: "instructions[\(index)]")
             read(step.meaning, at: index, place)
             if step.usesLookupTable, step.meaning != .unknown {
-                addUnread(index, place, why: "an account from a lookup table can be anyone's")
+                addUnread(index, place, why: "an account from a lookup table could belong to anyone")
             }
         }
     }
@@ -60,7 +60,7 @@ struct SolanaEffects {
         case .close(let account, let to, let owner):
             handleAccount("Close", "the token account \(account); its lamports go to \(to)")
             if to != owner {
-                addUnread(index, place, why: "all SOL in a closed account goes to another than its owner")
+                addUnread(index, place, why: "all SOL in the closed account goes to someone other than its owner")
             }
         case .handOver(let account):
             addDetails(of: steps[index])
@@ -76,7 +76,7 @@ struct SolanaEffects {
             if let account = instruction.accountHandedOver { handOver(account, place, isUnread: true) }
             if let account = instruction.accountCreated { created.append((account.neutral, place, isUnread: true)) }
             if let withdrawal = instruction.withdrawal { pay(withdrawal, place) }
-            addUnread(index, place, why: "an unknown instruction can move all that its signers own")
+            addUnread(index, place, why: "an unknown instruction can move everything its signers own")
         }
     }
 
@@ -85,7 +85,7 @@ struct SolanaEffects {
     }
 
     private static func handOver(of account: SolanaAccount, _ place: Instruction, isUnread: Bool) -> Action {
-        let words: Wording = "gives \(account) to another program or authority"
+        let words: Wording = "gives control of \(account) to another program or authority"
         return .delegate(Delegation(to: nil, instruction: place, words, isSideEffect: isUnread))
     }
 
@@ -132,7 +132,10 @@ struct SolanaEffects {
         details.append(
             Detail(
                 "Create",
-                "the account \(new.address) of \(owner) for the token \(new.mint.neutral); \(new.payer) pays its rent"))
+                """
+                the account \(new.address), owned by \(owner), for the token \(new.mint.neutral); \(new.payer) \
+                pays its rent
+                """))
         let isPaid = steps.contains { step in
             guard case .tokenTransfer(let transfer) = step.meaning else { return false }
             return transfer.destination == new.address
@@ -148,10 +151,11 @@ struct SolanaEffects {
     private mutating func create(_ new: SolanaInstruction.NewAccount, at index: Int, _ place: Instruction) {
         created.append((new.address.neutral, place, isUnread: false))
         if readsStaking, createStakeAccount(new, at: index, place) { return }
-        handleAccount("Create", "the account \(new.address) with \(new.bytes) bytes, of the program \(new.program)")
+        handleAccount(
+            "Create", "the account \(new.address) with \(new.bytes) bytes, owned by the program \(new.program)")
         guard let controller = controller(of: new, after: index) else {
             pay(new.lamports, to: Receiver(new.address.neutral), place, ", a new account")
-            return addUnread(index, place, why: "no one can tell who controls a new account")
+            return addUnread(index, place, why: "the enclave can't tell who controls the new account")
         }
         let isOwn = controller == new.payer
         let ownRent = isOwn ? min(new.lamports, Self.rent(forBytes: min(new.bytes, Self.mostAccountBytes))) : 0
@@ -204,7 +208,8 @@ struct SolanaEffects {
         case .split(let account, let target, let lamports):
             details.append(Detail("Split", "\(Money(coins: lamports)) of the stake account \(account) into \(target)"))
         case .deactivate(let account):
-            actions.append(.unstake(Unstaking(nil, from: account.neutral, "all in the stake account \(account)")))
+            actions.append(
+                .unstake(Unstaking(nil, from: account.neutral, "everything in the stake account \(account)")))
         case .withdraw(let withdrawal, let authority):
             guard withdrawal.receiver == authority else { return pay(withdrawal, place) }
             let money = Money(coins: withdrawal.lamports)
@@ -250,7 +255,7 @@ struct SolanaEffects {
 
     private mutating func addUnread(_ index: Int, _ place: Instruction, why: String) {
         addDetails(of: steps[index])
-        let detail = Detail("UNKNOWN", "\(place.place), a call of \(place.program)")
+        let detail = Detail("UNKNOWN", "\(place.place), a call to \(place.program)")
         actions.append(.unread(Unread(detail, reach: .instruction(place), why: why)))
     }
 

@@ -14,7 +14,7 @@ struct SolanaFamily: ChainFamily {
     func address(in node: JSONNode) throws(RequestError) -> Address {
         let text = try node.string()
         guard let bytes = Base58.usual.decode(text), bytes.count == 32 else {
-            throw node.refusal(.badEncoding, "is not an address on solana")
+            throw node.refusal(.badEncoding, "is not a valid Solana address")
         }
         return Address(bytes: bytes, text: text)
     }

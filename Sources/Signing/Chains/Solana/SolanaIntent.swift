@@ -50,7 +50,7 @@ struct SignableSolanaTransaction: Signable {
 
     private func place(of key: ExtendedKey) throws -> Int {
         guard let place = transaction.message.signers.firstIndex(of: .key(try key.publicKey())) else {
-            throw RequestError(.foreignKey, "transaction", "does not name the key at this path as a signer")
+            throw RequestError(.foreignKey, "transaction", "doesn't list the key at this path as a signer")
         }
         guard transaction.signatures[place] == SolanaTransaction.noSignature else { throw RequestError.alreadySigned() }
         return place
@@ -85,7 +85,8 @@ extension SolanaEffects {
         let ofWallet = created.filter { $0.account == wallet }.map { creation in
             Action.delegate(
                 Delegation(
-                    to: nil, instruction: creation.by, "makes the wallet's own address an account of a program",
+                    to: nil, instruction: creation.by,
+                    "turns the wallet's own address into an account owned by a program",
                     isSideEffect: creation.isUnread))
         }
         return ofWallet + stakeAuthorities.filter { $0.authority != wallet }.map(\.handOver)
@@ -108,7 +109,7 @@ extension SolanaMessage {
         let signatures = Amount(Self.lamportsPerSignature * UInt64(verified.reduce(signers.count, +)))
         return Fee(
             signatures + priceOfUnits + Amount(budget.priorityFee ?? 0) + rent, isExact: false,
-            remark: rent == .zero ? ", paid by \(signers[0])" : ", with rent; paid by \(signers[0])")
+            remark: rent == .zero ? ", paid by \(signers[0])" : ", including rent; paid by \(signers[0])")
     }
 
     /// Without a limit, each instruction may use 200,000 units; no transaction gets more than 1,400,000.

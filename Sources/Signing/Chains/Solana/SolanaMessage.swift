@@ -63,10 +63,10 @@ struct SolanaMessage: Sendable {
         let listed = parts.listed
         let accounts = listed + parts.lookedUp
         guard readOnlySigning < signing, signing + readOnly <= listed.count else {
-            throw RequestError.malformed("has no signer who pays the fee, or fewer accounts than its header says")
+            throw RequestError.malformed("has no fee payer, or has fewer accounts than its header specifies")
         }
         guard Set(accounts).count == accounts.count, accounts.count <= 256 else {
-            throw RequestError.malformed("has an account twice, or more than 256")
+            throw RequestError.malformed("has a duplicate account, or more than 256 accounts")
         }
         let bystanders = listed.count - readOnly..<listed.count
         instructions = try parts.calls.map { call in
@@ -92,7 +92,7 @@ struct SolanaMessage: Sendable {
         case 0x80: return .zero
         case 0x81: return .one
         default:
-            throw RequestError(.notSupported, "transaction", "must be a legacy message, or one of version 0 or 1")
+            throw RequestError(.notSupported, "transaction", "must be a legacy, version 0 or version 1 message")
         }
     }
 
@@ -148,7 +148,7 @@ struct SolanaMessage: Sendable {
     /// Each bit of the mask announces four bytes. The priority fee takes the first two.
     private static func budget(_ reader: inout TransactionReader, mask: UInt32) throws -> Budget {
         guard mask < 0b10_0000, mask & 0b11 == 0 || mask & 0b11 == 0b11 else {
-            throw RequestError(.notSupported, "transaction", "is of version 1, and has a setting that is unknown")
+            throw RequestError(.notSupported, "transaction", "is a version 1 transaction with an unknown setting")
         }
         return Budget(
             priorityFee: mask & 0b11 == 0 ? nil : try reader.number(UInt64.self),

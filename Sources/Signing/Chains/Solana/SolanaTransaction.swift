@@ -72,7 +72,7 @@ struct SolanaTransaction: Sendable {
         let signatures = try reader.list(Int(reader.byte())) { try $0.take(64) }
         let message = try SolanaMessage(&reader)
         guard message.version != .one, signatures.count == message.signers.count else {
-            throw RequestError.malformed("does not have one signature for each signer")
+            throw RequestError.malformed("must have exactly one signature slot for each signer")
         }
         return Self(message, signatures: signatures)
     }
@@ -81,11 +81,13 @@ struct SolanaTransaction: Sendable {
     private static func missingVersion(in bytes: [UInt8]) -> RequestError? {
         guard (try? TransactionReader.whole([0x80] + bytes, messageFirst)) != nil else { return nil }
         return RequestError(
-            .trailingBytes, "transaction", "has bytes after its end, or is of version 0 and lacks its first byte, 0x80",
+            .trailingBytes, "transaction",
+            "has unexpected trailing bytes, or is a version 0 message that is missing its first byte, 0x80",
             hint: "in solders, use to_bytes_versioned(message)")
     }
 
     private static func tooLong(_ version: SolanaMessage.Version) -> RequestError {
-        RequestError(.outOfRange, "transaction", "must have at most \(version.mostBytes) bytes with its signatures")
+        RequestError(
+            .outOfRange, "transaction", "must be at most \(version.mostBytes) bytes long, including signatures")
     }
 }

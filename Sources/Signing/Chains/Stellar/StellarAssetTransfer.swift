@@ -51,7 +51,7 @@ struct StellarAssetTransfer {
         try reader.expect(1) // A contract
         let contract = try reader.take(32)
         guard try reader.opaque(atMost: 32).elementsEqual("transfer".utf8) else {
-            throw RequestError.malformed("calls another function")
+            throw RequestError.malformed("calls a function other than transfer")
         }
         try reader.expect(3) // The number of arguments
         try reader.expect(18, 0) // An address, of an account

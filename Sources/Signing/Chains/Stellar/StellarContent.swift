@@ -87,7 +87,7 @@ struct StellarContent {
         guard type == StellarOperation.typeOfCall,
             let transfer = StellarAssetTransfer(operation, footprint: footprint, networkID: networkID),
             transfer.sender == payer
-        else { return effects.unread("an operation of a smart contract", operation + resources) }
+        else { return effects.unread("a smart contract operation", operation + resources) }
         try effects.pay(transfer.money, to: transfer.receiver, place: place, remark: ", a contract")
     }
 
@@ -98,7 +98,10 @@ struct StellarContent {
         guard !isNext else { return }
         effects.unread(
             Detail("minSeqNum", "\(lowest)"),
-            why: "with minSeqNum, the account's sequence jumps to \(sequence); a high one locks the account for good")
+            why: """
+                minSeqNum makes the account's sequence number jump to \(sequence); a very high number locks the \
+                account permanently
+                """)
     }
 
     /// The key may be a signer of the other account too. So only what moves nothing is read: sponsoring the owner, and
@@ -107,7 +110,7 @@ struct StellarContent {
         switch operation {
         case .beginSponsoring(owner):
             isSponsored = true
-            effects.details.append(Detail("Sponsor", "\(other) holds the reserves of what \(owner) adds"))
+            effects.details.append(Detail("Sponsor", "\(other) covers the reserves for the entries that \(owner) adds"))
         case .create(owner, let balance) where isSponsored && balance.amount == .zero:
             effects.details.append(Detail("New account", "\(other) creates \(owner), with no balance"))
         default: effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
@@ -138,9 +141,10 @@ struct StellarContent {
         func times(_ reader: inout TransactionReader) throws -> Detail {
             let (start, end) = (try reader.bigEndian(UInt64.self), try reader.bigEndian(UInt64.self))
             return Detail(
-                "Valid", end == 0 ? "from \(start) s after 1970, without end" : "from \(start) to \(end) s after 1970")
+                "Valid",
+                end == 0 ? "from \(start) s since 1970, with no expiry" : "from \(start) to \(end) s since 1970")
         }
-        let kind = try reader.choice("kind of preconditions", among: 0...2)
+        let kind = try reader.choice("precondition type", among: 0...2)
         guard kind == 2 else { return (kind == 0 ? [] : [try times(&reader)], nil) }
         let valid = try reader.optional(times)
         // Bounds of ledgers, the lowest sequence, its age in seconds and in ledgers, and further signers.
@@ -155,7 +159,7 @@ struct StellarContent {
 
     /// A hash stands in hexadecimal digits, which are more than a text can have.
     private static func memo(_ reader: inout TransactionReader) throws -> [Action] {
-        switch try reader.choice("kind of memo", among: 0...4) {
+        switch try reader.choice("memo type", among: 0...4) {
         case 0: []
         case 1: [try reader.opaque(atMost: 28)].filter { !$0.isEmpty }.map { .memo(Memo($0, in: .note)) }
         case 2: [.memo(Memo(Array("\(try reader.bigEndian(UInt64.self))".utf8), in: .tag))]

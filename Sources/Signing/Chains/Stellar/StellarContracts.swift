@@ -27,7 +27,7 @@ extension TransactionReader {
     mutating func contractFootprint() throws -> [[UInt8]] {
         guard try choice("extension", among: 0...1) == 1 else { return [] }
         // The places of archived entries.
-        if try choice("extension of the resources", among: 0...1) == 1 { try skipEach { try $0.take(4) } }
+        if try choice("resource extension", among: 0...1) == 1 { try skipEach { try $0.take(4) } }
         // The entries that it reads, and those that it writes.
         var keys: [[UInt8]] = []
         for _ in 0..<2 {
@@ -41,7 +41,7 @@ extension TransactionReader {
     // MARK: Calls
 
     private mutating func skipHostFunction() throws {
-        switch try choice("kind of host function", among: 0...3) {
+        switch try choice("host function type", among: 0...3) {
         case 0: try skipInvocation(depth: 1)
         case 1: try skipCreation()
         case 2: _ = try opaque(atMost: .max) // Code to upload
@@ -52,7 +52,7 @@ extension TransactionReader {
     /// The cases of a host function without the upload, and then the calls that this one may make.
     private mutating func skipAuthorizedCall(depth: Int) throws {
         try Self.require(depth: depth)
-        switch try choice("kind of authorized function", among: 0...2) {
+        switch try choice("authorized function type", among: 0...2) {
         case 0: try skipInvocation(depth: depth)
         case 1: try skipCreation()
         default: _ = try (skipCreation(), skipValues(depth: depth))
@@ -67,7 +67,7 @@ extension TransactionReader {
 
     /// An address and a salt, or else an asset; then the code.
     private mutating func skipCreation() throws {
-        if try choice("origin of a contract", among: 0...1) == 0 {
+        if try choice("contract origin", among: 0...1) == 0 {
             _ = try (skipContractAddress(), take(32))
         } else {
             _ = try stellarAsset()
@@ -76,7 +76,7 @@ extension TransactionReader {
     }
 
     private mutating func skipExecutable() throws {
-        switch try choice("kind of executable", among: 0...2) {
+        switch try choice("executable type", among: 0...2) {
         case 0: _ = try take(32) // The hash of its code
         case 1: break // The network's code for an asset
         default: _ = try (skipContractAddress(), opaque(atMost: .max)) // Another contract's code, by its tag
@@ -85,7 +85,7 @@ extension TransactionReader {
 
     /// Those of the operation's source are empty. The others have an address, a nonce, a last ledger and a signature.
     private mutating func skipCredentials() throws {
-        let kind = try choice("kind of credentials", among: 0...3)
+        let kind = try choice("credential type", among: 0...3)
         guard kind != 0 else { return }
         _ = try (skipContractAddress(), take(12), skipValue(depth: 1))
         if kind == 3 { try skipDelegates(depth: 1) }
@@ -100,8 +100,8 @@ extension TransactionReader {
     /// An `SCVal`.
     private mutating func skipValue(depth: Int) throws {
         try Self.require(depth: depth)
-        switch try choice("kind of value", among: 0...22) {
-        case 0: _ = try choice("truth value", among: 0...1)
+        switch try choice("value type", among: 0...22) {
+        case 0: _ = try choice("boolean value", among: 0...1)
         case 1, 20: break // Void, and the key of a contract's instance
         case 2: try skipError()
         case 3, 4: _ = try take(4)
@@ -125,13 +125,13 @@ extension TransactionReader {
 
     /// Only a contract chooses its own codes.
     private mutating func skipError() throws {
-        let isOfContract = try choice("kind of error", among: 0...9) == 0
-        _ = try choice("code of an error", among: 0...(isOfContract ? .max : 9))
+        let isOfContract = try choice("error type", among: 0...9) == 0
+        _ = try choice("error code", among: 0...(isOfContract ? .max : 9))
     }
 
     /// An `SCAddress`.
     private mutating func skipContractAddress() throws {
-        switch try choice("kind of address", among: 0...5) {
+        switch try choice("address type", among: 0...5) {
         case 0: _ = try stellarAccount()
         case 1, 4: _ = try take(32) // A contract, or a pool
         case 3: try skipBalanceID()
@@ -140,10 +140,10 @@ extension TransactionReader {
     }
 
     private mutating func skipFootprintKey() throws {
-        switch try choice("kind of ledger entry", among: 0...9) {
+        switch try choice("ledger entry type", among: 0...9) {
         case 6: _ = try (skipContractAddress(), skipValue(depth: 1), choice("durability", among: 0...1)) // Data
         case 7, 9: _ = try take(32) // Code, or the lifetime of an entry
-        case 8: _ = try choice("setting of the network", among: 0...20)
+        case 8: _ = try choice("network setting", among: 0...20)
         case let kind: try skipLedgerKey(kind: kind)
         }
     }
@@ -155,7 +155,7 @@ extension TransactionReader {
 
     private static func require(depth: Int) throws {
         guard depth <= deepestInContracts else {
-            throw RequestError.malformed("has values or calls more than \(deepestInContracts) deep")
+            throw RequestError.malformed("has values or calls nested more than \(deepestInContracts) levels deep")
         }
     }
 }

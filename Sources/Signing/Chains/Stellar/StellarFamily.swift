@@ -15,7 +15,8 @@ struct StellarFamily: ChainFamily {
 
     func address(in node: JSONNode) throws(RequestError) -> Address {
         guard let address = Address(stellar: try node.string()) else {
-            throw node.refusal(.badEncoding, "is not an address on stellar", hint: "it begins with G, M or C")
+            throw node.refusal(
+                .badEncoding, "is not a valid Stellar address", hint: "Stellar addresses start with G, M or C")
         }
         return address
     }
@@ -27,7 +28,8 @@ struct StellarFamily: ChainFamily {
             let token = Address(stellarCode: Array(parts[0].utf8), of: issuer)
         else {
             throw node.refusal(
-                .badEncoding, "is not a token on stellar", hint: "write its code and its issuer: USDC:G…")
+                .badEncoding, "is not a valid Stellar token", hint: "specify the asset code and issuer, such as USDC:G…"
+            )
         }
         return token
     }

@@ -44,13 +44,13 @@ enum StellarOperation {
                 return
             }
             _ = try (
-                reader.choice("kind of pool", among: 0...0), reader.stellarAsset(), reader.stellarAsset(),
+                reader.choice("pool type", among: 0...0), reader.stellarAsset(), reader.stellarAsset(),
                 reader.take(12)
             )
             self = .unread
         case 8: // AccountMerge
             let heir = try reader.muxedAccount()
-            self = .handOver(to: heir, "deletes the account, and gives its XLM to \(heir)", hasOtherSettings: false)
+            self = .handOver(to: heir, "deletes the account and sends its XLM to \(heir)", hasOtherSettings: false)
         case 16: self = .beginSponsoring(of: try reader.stellarAccount())
         case 17: self = .endSponsoring
         default:
@@ -72,7 +72,7 @@ enum StellarOperation {
         let hasOthers = inflationReceiver != nil || changesFlags || homeDomain != nil
         let signer = try reader.optional { (key: try $0.signerKey(), weight: try $0.bigEndian(UInt32.self)) }
         if !changesWeights, let signer, let key = signer.key {
-            let words: Wording = "makes \(key) a signer of the account, with the weight \(signer.weight)"
+            let words: Wording = "adds \(key) as a signer on the account, with weight \(signer.weight)"
             return .handOver(to: key, words, hasOtherSettings: hasOthers)
         }
         guard changesWeights || signer != nil else { return nil }
@@ -92,19 +92,19 @@ extension TransactionReader {
         case 4: _ = try (stellarAsset(), stellarAsset(), take(16)) // CreatePassiveSellOffer
         case 7: // AllowTrust
             _ = try stellarAccount()
-            _ = try take(choice("kind of asset", among: 1...2) == 1 ? 8 : 16)
+            _ = try take(choice("asset type", among: 1...2) == 1 ? 8 : 16)
         case 9: break // Inflation
         case 10: _ = try (opaque(atMost: 64), optional { try $0.opaque(atMost: 64) }) // ManageData
         case 11: _ = try take(8) // BumpSequence
         case 14: // CreateClaimableBalance
             _ = try money()
             _ = try array(atMost: 10) {
-                try ($0.choice("kind of claimant", among: 0...0), $0.stellarAccount(), $0.skipPredicate())
+                try ($0.choice("claimant type", among: 0...0), $0.stellarAccount(), $0.skipPredicate())
             }
         case 15, 20: try skipBalanceID() // ClaimClaimableBalance and ClawbackClaimableBalance
         case 18: // RevokeSponsorship
-            if try choice("kind of sponsorship", among: 0...1) == 0 {
-                try skipLedgerKey(kind: choice("kind of ledger entry", among: 0...5))
+            if try choice("sponsorship type", among: 0...1) == 0 {
+                try skipLedgerKey(kind: choice("ledger entry type", among: 0...5))
             } else {
                 _ = try (stellarAccount(), signerKey())
             }
@@ -113,17 +113,18 @@ extension TransactionReader {
         case 22: _ = try take(64) // LiquidityPoolDeposit
         case 23: _ = try take(56) // LiquidityPoolWithdraw
         case StellarOperation.typesOfContracts:
-            throw RequestError.malformed("has an operation of a smart contract beside other operations")
-        default: throw RequestError.unknown("type of operation", type)
+            throw RequestError.malformed(
+                "combines a smart contract operation with other operations, which isn't allowed")
+        default: throw RequestError.unknown("operation type", type)
         }
     }
 
-    mutating func skipBalanceID() throws { _ = try (choice("kind of balance", among: 0...0), take(32)) }
+    mutating func skipBalanceID() throws { _ = try (choice("balance type", among: 0...0), take(32)) }
 
     /// Always, and, or, not, and two kinds of time. The network permits four levels.
     private mutating func skipPredicate(depth: Int = 1) throws {
-        guard depth <= 8 else { throw RequestError.malformed("has predicates more than 8 deep") }
-        switch try choice("kind of predicate", among: 0...5) {
+        guard depth <= 8 else { throw RequestError.malformed("has predicates nested more than 8 levels deep") }
+        switch try choice("predicate type", among: 0...5) {
         case 0: break
         case 1, 2: _ = try array(atMost: 2) { try $0.skipPredicate(depth: depth + 1) }
         case 3: _ = try optional { try $0.skipPredicate(depth: depth + 1) }

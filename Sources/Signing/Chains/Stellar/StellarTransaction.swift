@@ -42,10 +42,10 @@ struct StellarTransaction: AccountTransaction {
         let type = try reader.bigEndian(UInt32.self)
         guard type != Self.versionZero else {
             throw RequestError.malformed(
-                "is an envelope of version 0",
-                hint: "put the bytes 00 00 00 02 before it: that is the same transaction in version 1")
+                "is a version 0 envelope, which isn't supported",
+                hint: "prepend the bytes 00 00 00 02 to get the same transaction in version 1")
         }
-        guard type == Self.plain || type == Self.feeBump else { throw RequestError.unknown("type of envelope", type) }
+        guard type == Self.plain || type == Self.feeBump else { throw RequestError.unknown("envelope type", type) }
         let (source, sender) = try reader.recording { try $0.sourceAccount() }
         let owner = signer ?? source
         self.source = source
@@ -71,7 +71,8 @@ struct StellarTransaction: AccountTransaction {
         signatures = try Self.signatures(&reader, atMost: Self.mostSignatures - 1)
         try reader.requireEnd()
         if owner != source {
-            effects.details.append(Detail("Channel", "\(source) gives the sequence and the fee, for \(owner)"))
+            effects.details.append(
+                Detail("Channel", "\(source) provides the sequence number and pays the fee for \(owner)"))
         }
     }
 
@@ -88,7 +89,7 @@ struct StellarTransaction: AccountTransaction {
     /// The signature of a fee bump only pays the fee: its hash is not that of the inner transaction, which needs
     /// signatures of its own. So it hands over nothing, even if the inner transaction is this account's and does.
     private static func skipInnerEnvelope(_ reader: inout TransactionReader, networkID: [UInt8]) throws {
-        _ = try reader.choice("type of envelope", among: plain...plain)
+        _ = try reader.choice("envelope type", among: plain...plain)
         let source = try reader.sourceAccount()
         _ = try (reader.take(4), StellarContent(&reader, source: source, owner: source, networkID: networkID))
         _ = try signatures(&reader, atMost: mostSignatures)

@@ -16,7 +16,7 @@ extension TransactionReader {
     }
 
     mutating func optional<Element>(_ read: (inout TransactionReader) throws -> Element) throws -> Element? {
-        try choice("mark of an optional value", among: 0...1) == 1 ? try read(&self) : nil
+        try choice("tag for an optional value", among: 0...1) == 1 ? try read(&self) : nil
     }
 
     mutating func array<Element>(
@@ -29,7 +29,7 @@ extension TransactionReader {
     mutating func opaque(atMost limit: Int) throws -> [UInt8] {
         let bytes = try take(count(atMost: limit))
         guard try take(-bytes.count & 3).allSatisfy({ $0 == 0 }) else {
-            throw RequestError.malformed("has padding that is not zero")
+            throw RequestError.malformed("has non-zero padding")
         }
         return bytes
     }
@@ -37,7 +37,7 @@ extension TransactionReader {
     private mutating func count(atMost limit: Int) throws -> Int {
         let count = Int(try bigEndian(UInt32.self))
         guard count <= limit else {
-            throw RequestError.malformed("has a list or a text that is longer than \(limit)")
+            throw RequestError.malformed("contains a list or string that exceeds the maximum length of \(limit)")
         }
         return count
     }
@@ -49,7 +49,7 @@ extension TransactionReader {
     }
 
     mutating func stellarAccount() throws -> Address {
-        _ = try choice("kind of account", among: 0...0)
+        _ = try choice("account type", among: 0...0)
         return .stellar(try take(32))
     }
 
@@ -64,13 +64,13 @@ extension TransactionReader {
     mutating func sourceAccount() throws -> Address { .stellar(Array(try muxedAccount().bytes.prefix(32))) }
 
     mutating func stellarAsset() throws -> Asset {
-        let kind = try choice("kind of asset", among: 0...2)
+        let kind = try choice("asset type", among: 0...2)
         guard kind != 0 else { return .coin }
         let padded = try take(kind == 1 ? 4 : 12)
         let code = Array(padded.prefix { $0 != 0 })
         guard padded.dropFirst(code.count).allSatisfy({ $0 == 0 }), (code.count <= 4) == (kind == 1),
             let token = Address(stellarCode: code, of: try stellarAccount())
-        else { throw RequestError.malformed("has an invalid code of an asset") }
+        else { throw RequestError.malformed("has an invalid asset code") }
         return .token(contract: token, decimals: Family.stellarDecimals)
     }
 
@@ -83,7 +83,7 @@ extension TransactionReader {
 
     /// nil unless the signer is a plain key.
     mutating func signerKey() throws -> Address? {
-        let (kind, bytes) = (try choice("kind of signer", among: 0...3), try take(32))
+        let (kind, bytes) = (try choice("signer type", among: 0...3), try take(32))
         if kind == 3 { _ = try opaque(atMost: 64) }
         return kind == 0 ? .stellar(bytes) : nil
     }

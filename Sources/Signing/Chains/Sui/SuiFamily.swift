@@ -25,7 +25,7 @@ struct SuiFamily: ChainFamily {
             let token = Self.asset(path.joined(separator: "::")).contract
         else {
             throw node.refusal(
-                .badEncoding, "is not a token on sui", hint: "write the type of a coin: 0x…::module::Name")
+                .badEncoding, "is not a valid Sui token", hint: "specify a coin type, such as 0x…::module::Name")
         }
         return token
     }

@@ -57,7 +57,7 @@ struct SuiPayments {
             try effects.pay(
                 Money(Amount(payment.amount), asset ?? .token(contract: nil, decimals: nil)), to: payment.receiver,
                 place: "commands[\(payment.command)]",
-                remark: asset == nil ? ", from a coin object of ANY type, which can be SUI" : "")
+                remark: asset == nil ? ", from a coin object of ANY type, including SUI" : "")
         }
         if payments.isEmpty { effects.details.append(Detail("Program", "only rearranges the wallet's own coins")) }
         return effects

@@ -53,7 +53,7 @@ struct SuiProgram {
             effects.handOver(to: nil, "changes the aliases that can sign for the address")
             return effects
         }
-        effects.unread("a program with more than plain payments", bytes, handsOver: callsOfAliases > 0)
+        effects.unread("a program that does more than make plain payments", bytes, handsOver: callsOfAliases > 0)
         return effects
     }
 
@@ -64,7 +64,7 @@ struct SuiProgram {
         case 0: .bytes(try reader.counted())
         case 1: try object(&reader)
         case 2: try withdrawal(&reader)
-        case let number: throw RequestError.unknown("kind of input", number)
+        case let number: throw RequestError.unknown("input type", number)
         }
     }
 
@@ -76,9 +76,9 @@ struct SuiProgram {
         case 1:
             // A shared object has an id, its first version, and one of three ways in which it may change.
             let (_, access) = try (reader.take(40), reader.varint())
-            guard access <= 2 else { throw RequestError.unknown("kind of access to an object", access) }
+            guard access <= 2 else { throw RequestError.unknown("object access mode", access) }
         case 2: _ = try reader.objectReference()
-        case let number: throw RequestError.unknown("kind of object", number)
+        case let number: throw RequestError.unknown("object type", number)
         }
         return .other
     }
@@ -90,7 +90,7 @@ struct SuiProgram {
             reader.varint(), reader.number(UInt64.self), reader.varint(), MoveType(&reader, of: .sui), reader.varint()
         )
         guard limit == 0, balance == 0, source <= 2 else {
-            throw RequestError.malformed("has an unknown kind of withdrawal")
+            throw RequestError.malformed("has an unknown withdrawal type")
         }
         if source == 2 { _ = try (reader.moveAddress(), reader.moveAddress()) }
         return source == 0 ? .withdrawal(amount, of: type) : .other
@@ -120,7 +120,7 @@ struct SuiProgram {
         case 1: return .input(try index())
         case 2: return .result(command: try index(), place: 0)
         case 3: return .result(command: try index(), place: try index())
-        case let number: throw RequestError.unknown("kind of argument", number)
+        case let number: throw RequestError.unknown("argument type", number)
         }
     }
 }

@@ -25,7 +25,7 @@ struct SuiTransaction: AccountTransaction {
     init(bytes: [UInt8]) throws {
         var reader = TransactionReader(bytes)
         try reader.requireFirstCase(of: "version")
-        try reader.requireFirstCase(of: "kind of transaction")
+        try reader.requireFirstCase(of: "transaction type")
         let (program, written) = try reader.recording(SuiProgram.init)
         let sender = try reader.moveAddress()
         let coins = try reader.vector { try $0.objectReference() }
@@ -53,7 +53,7 @@ struct SuiTransaction: AccountTransaction {
         case 3:
             let (_, bytes) = try reader.recording { try (skipBounds(&$0), $0.option(skipProposers)) }
             return [Detail("Valid during", data: bytes)]
-        case let number: throw RequestError.unknown("kind of expiration", number)
+        case let number: throw RequestError.unknown("expiration type", number)
         }
     }
 
@@ -66,7 +66,7 @@ struct SuiTransaction: AccountTransaction {
     private static func skipProposers(_ reader: inout TransactionReader) throws {
         let (_, places) = try (reader.take(8), reader.vector { try $0.number(UInt32.self) })
         guard !places.isEmpty, zip(places, places.dropFirst()).allSatisfy({ $0 < $1 }) else {
-            throw RequestError.malformed("must have one or more proposers, in rising order")
+            throw RequestError.malformed("must have one or more proposers, in ascending order")
         }
     }
 
@@ -91,7 +91,7 @@ extension TransactionReader {
 
     fileprivate mutating func digest() throws -> [UInt8] {
         let bytes = try counted()
-        guard bytes.count == 32 else { throw RequestError.malformed("has a digest that does not have 32 bytes") }
+        guard bytes.count == 32 else { throw RequestError.malformed("contains a digest that isn't 32 bytes long") }
         return bytes
     }
 }

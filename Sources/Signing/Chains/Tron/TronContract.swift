@@ -58,7 +58,7 @@ struct TronContract {
         let (url, value) = try ProtobufMessage.any(parameter ?? [], name: "parameter")
         let kind = Kind(rawValue: type)
         if let kind, !url.elementsEqual("type.googleapis.com/protocol.\(kind.name)Contract".utf8) {
-            throw RequestError.malformed("has a type_url that does not agree with its type, \(kind.name)Contract")
+            throw RequestError.malformed("has a type_url that doesn't match its type, \(kind.name)Contract")
         }
         var message = try ProtobufMessage(value, name: kind.map { "\($0.name)Contract" } ?? "its contract")
         owner = try message.address(Self.typesWithOwnerSecond.contains(type) ? 2 : 1, "owner_address")
@@ -84,7 +84,7 @@ struct TronContract {
             let single = try [message.message(2, "owner"), message.message(3, "witness")].compactMap(\.self)
             try (single + message.list(4, "actives")).forEach(Self.requirePermission)
             effects.details.append(Detail("Permissions", data: bytes))
-            effects.handOver(to: nil, "replaces the keys and permissions of the account")
+            effects.handOver(to: nil, "replaces the account's keys and permissions")
         case .freezeBalanceV2:
             let remark: Wording = ", for \(try message.resource(3))"
             effects.stake(
@@ -92,18 +92,19 @@ struct TronContract {
         case .delegateResource:
             let (isLocked, blocks) = (try message.flag(5, "lock"), try message.natural(6, "lock_period"))
             let lock: Wording = blocks == 0 ? ", locked for 3 days" : ", locked for \(blocks) blocks"
-            let remark: Wording = ", which only borrows their \(try message.resource(2))\(isLocked ? lock : "")"
+            let remark: Wording = ", which only borrows the resulting \(try message.resource(2))\(isLocked ? lock : "")"
             effects.stake(
                 try message.coins(3, "balance"), with: Receiver(try message.address(4, "receiver_address")), place: nil,
                 remark: remark)
         case .unfreezeBalanceV2:
             let money = try message.coins(2, "unfreeze_balance")
-            effects.unstake(money, from: nil, "\(money) that yield \(try message.resource(3))")
+            effects.unstake(money, from: nil, "\(money) staked for \(try message.resource(3))")
         case .unDelegateResource:
             let (money, borrower) = (try message.coins(3, "balance"), try message.address(4, "receiver_address"))
-            effects.unstake(money, from: borrower, "the \(try message.resource(2)) of \(money), from \(borrower)")
-        case .withdrawExpireUnfreeze: effects.unstake(nil, from: nil, "all coins whose waiting time is over")
-        case .withdrawBalance: effects.unstake(nil, from: nil, "the rewards for votes")
+            effects.unstake(
+                money, from: borrower, "the \(try message.resource(2)) from \(money), delegated to \(borrower)")
+        case .withdrawExpireUnfreeze: effects.unstake(nil, from: nil, "all coins whose waiting period has ended")
+        case .withdrawBalance: effects.unstake(nil, from: nil, "the voting rewards")
         }
     }
 
@@ -111,7 +112,7 @@ struct TronContract {
         try ProtobufMessage.whole(bytes, name: "Permission") { fields in
             // That of the owner, that of a witness, or an active one.
             let type = try fields.number(1, "type")
-            guard type <= 2 else { throw RequestError.unknown("type of permission", type) }
+            guard type <= 2 else { throw RequestError.unknown("permission type", type) }
             _ = try (fields.number(2, "id"), fields.bytes(3, "permission_name"), fields.number(4, "threshold"))
             _ = try (fields.number(5, "parent_id"), fields.bytes(6, "operations"))
             for key in try fields.list(7, "keys") {
@@ -127,7 +128,7 @@ struct TronContract {
             to: message.address(2, "contract_address"), value: Amount(message.natural(3, "call_value")),
             data: message.bytes(4, "data"), in: TronFamily())
         if try (message.number(5, "call_token_value"), message.number(6, "token_id")) != (0, 0) {
-            effects.unread("a call that carries a TRC-10 token", bytes)
+            effects.unread("a call that sends a TRC-10 token", bytes)
         }
     }
 }
@@ -135,7 +136,7 @@ struct TronContract {
 extension ProtobufMessage {
     fileprivate mutating func address(_ field: UInt64, _ label: String) throws -> Address {
         guard let address = Address(tron: try bytes(field, label)) else {
-            throw RequestError.malformed("must have 41 and 20 more bytes in \(label)")
+            throw RequestError.malformed("must have a valid address in \(label): 0x41 followed by 20 bytes")
         }
         return address
     }

@@ -15,7 +15,7 @@ struct TronFamily: ChainFamily {
 
     func address(in node: JSONNode) throws(RequestError) -> Address {
         guard let address = Base58.usual.decodeChecked(try node.string()).flatMap(Address.init(tron:)) else {
-            throw node.refusal(.badEncoding, "is not an address on tron", hint: "it begins with T")
+            throw node.refusal(.badEncoding, "is not a valid Tron address", hint: "Tron addresses start with T")
         }
         return address
     }

@@ -96,7 +96,7 @@ enum TronJSON {
 
     private static func only(_ contracts: JSONNode) throws -> JSONNode {
         guard let contract = try contracts.elements(atMost: 1).first else {
-            throw contracts.refusal(.badTransaction, "must have one contract")
+            throw contracts.refusal(.badTransaction, "must contain exactly one contract")
         }
         return contract
     }
@@ -110,7 +110,7 @@ enum TronJSON {
         let object = try node.object(["type", "parameter", "Permission_id"])
         guard let kind = try kind(of: object) else {
             throw try object.required("type").refusal(
-                .notSupported, "is a type that the enclave takes only with its bytes",
+                .notSupported, "is a type that the enclave accepts only in serialized form",
                 hint: "add raw_data_hex, as TronWeb's transactionBuilder does; with tronpy, send "
                     + #"client.get_sign_weight(txn)["transaction"]"#)
         }

@@ -51,7 +51,8 @@ struct TronTransaction: AccountTransaction {
         if let digits = object["raw_data_hex"] {
             try self.init(bytes: digits.hexTransaction())
         } else {
-            let raw = try object.required("raw_data", hint: "send tronpy's to_json(), or what TronWeb has built")
+            let raw = try object.required(
+                "raw_data", hint: "send the output of tronpy's to_json(), or the transaction that TronWeb built")
             try self.init(bytes: TronJSON.bytes(ofRawData: raw))
         }
         try requireAgreement(with: object)
@@ -61,13 +62,13 @@ struct TronTransaction: AccountTransaction {
     private func requireAgreement(with object: JSONBody) throws {
         if let raw = object["raw_data"], object["raw_data_hex"] != nil, try !isDescribed(by: raw) {
             throw raw.refusal(
-                .badTransaction, "does not agree with raw_data_hex",
-                hint: "after a change, call TronWeb's transactionBuilder.newTxID")
+                .badTransaction, "doesn't match raw_data_hex",
+                hint: "after changing a transaction, call TronWeb's transactionBuilder.newTxID")
         }
         if let stated = object["txID"], try stated.hex() != SHA256.digest(payload) {
             throw stated.refusal(
-                .badTransaction, "is not the hash of raw_data",
-                hint: "leave it out; tronpy's build(offline=True) makes it without a memo and a Permission_id")
+                .badTransaction, "doesn't match the hash of raw_data",
+                hint: "omit txID; tronpy's build(offline=True) calculates it without the memo and Permission_id")
         }
     }
 
@@ -98,7 +99,7 @@ struct TronTransaction: AccountTransaction {
         )
         try message.requireNoOther()
         guard raw.block.count == 2, raw.hash.count == 8, let written = raw.contract else {
-            throw RequestError.malformed("must have ref_block_bytes of 2 bytes, ref_block_hash of 8, and a contract")
+            throw RequestError.malformed("must have a 2-byte ref_block_bytes, an 8-byte ref_block_hash, and a contract")
         }
         let contract = try TronContract(written)
         var effects = contract.effects
@@ -115,11 +116,11 @@ struct TronTransaction: AccountTransaction {
         let unreadPrice = contract.hasKnownType ? 0 : contract.price
         fee = Fee(
             Amount(raw.feeLimit + burned), isExact: false,
-            remark: ", of which \(Money(coins: raw.feeLimit)) are the limit for energy",
+            remark: ", including an energy limit of \(Money(coins: raw.feeLimit))",
             withoutSideEffects: Amount(raw.feeLimit + burned - unreadPrice))
         order = [
             Detail("Block", data: raw.block + raw.hash),
-            Detail("Expires", "\(raw.expiration) ms after 1970; made at \(raw.timestamp)"),
+            Detail("Expires", "\(raw.expiration) ms since 1970; created at \(raw.timestamp)"),
         ]
         payload = bytes
         fixedBytes = raw.note.asField(10) + written.asField(11)

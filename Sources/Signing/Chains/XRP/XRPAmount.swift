@@ -46,7 +46,7 @@ struct XRPAmount {
         var digits = number & (1 << 54 - 1)
         let exponent = Int(number >> 54 & 0xFF) - 97
         guard (1_000_000_000_000_000..<10_000_000_000_000_000).contains(digits), (-96...80).contains(exponent) else {
-            throw RequestError.malformed("has a number in \(key) that is not in its normal form, or out of range")
+            throw RequestError.malformed("has a number in \(key) that isn't normalized or is out of range")
         }
         let shift = exponent + Family.xrpTokenDecimals
         for _ in stride(from: shift, to: 0, by: 1) { digits = (digits + 9) / 10 }

@@ -14,7 +14,8 @@ struct XRPFamily: ChainFamily {
     func address(in node: JSONNode) throws(RequestError) -> Address {
         guard let address = Self.address(try node.string()) else {
             throw node.refusal(
-                .badEncoding, "is not an address on xrp", hint: "write the classic address, and its tag as \"memo\"")
+                .badEncoding, "is not a valid XRP address", hint: #"use the classic address, and put its tag in "memo""#
+            )
         }
         return address
     }
@@ -26,8 +27,8 @@ struct XRPFamily: ChainFamily {
         let (hasTag, tag) = (bytes[22] == 1, Amount(bytes: bytes[23...].reversed()))
         guard bytes.starts(with: [0x05, 0x44]), bytes[22] <= 1, tag.bitCount <= (hasTag ? 32 : 0) else {
             throw node.refusal(
-                .badEncoding, "is not an X-address of the main network",
-                hint: "write the classic address, and its tag as \"memo\"")
+                .badEncoding, "is not a valid mainnet X-address",
+                hint: #"use the classic address, and put its tag in "memo""#)
         }
         return (.xrp(Array(bytes[2..<22])), hasTag ? Array(tag.description.utf8) : nil)
     }
@@ -38,7 +39,8 @@ struct XRPFamily: ChainFamily {
         if parts.count == 2, let currency = Self.currency(named: parts[0]), let issuer = Self.address(parts[1]) {
             return .xrpToken(currency, of: issuer)
         }
-        throw node.refusal(.badEncoding, "is not a token on xrp", hint: "write its currency and its issuer: USD.r…")
+        throw node.refusal(
+            .badEncoding, "is not a valid XRP Ledger token", hint: "specify the currency and issuer, such as USD.r…")
     }
 
     func read(_ request: SigningRequest) throws -> any Signable {

@@ -19,7 +19,7 @@ struct XRPField: Sendable {
         fileprivate init(_ reader: inout TransactionReader) throws {
             let first = try reader.byte()
             guard first != 0 || reader.rest.count >= 2 else {
-                throw RequestError(.trailingBytes, "transaction", "has bytes after its end")
+                throw RequestError(.trailingBytes, "transaction", "has unexpected trailing bytes")
             }
             type = try Self.part(first >> 4, &reader)
             number = try Self.part(first & 15, &reader)
@@ -95,13 +95,15 @@ struct XRPField: Sendable {
     }
 
     private static func fields(_ reader: inout TransactionReader, until end: Key?, depth: Int) throws -> [XRPField] {
-        guard depth <= deepest else { throw RequestError.malformed("has objects more than \(deepest) deep") }
+        guard depth <= deepest else {
+            throw RequestError.malformed("has objects nested more than \(deepest) levels deep")
+        }
         var fields: [XRPField] = []
         while end != nil || !reader.rest.isEmpty {
             let (key, head) = try reader.recording(Key.init)
             if key == end { break }
             if key == endOfObject || key == endOfArray || end == endOfArray && key.type != endOfObject.type {
-                throw RequestError.malformed("has \(key) where it cannot stand")
+                throw RequestError.malformed("has \(key) in an invalid position")
             }
             if end != endOfArray, let last = fields.last?.key, key <= last {
                 throw RequestError.malformed("has \(key) \(key == last ? "twice" : "out of order")")
@@ -125,7 +127,7 @@ struct XRPField: Sendable {
         case 18: return (try reader.recording { try $0.skipPaths() }.1, [])
         case 24: return (try reader.recording { try $0.skipIssue() }.1, [])
         case 25: return (try reader.recording { try $0.skipBridge() }.1, [])
-        default: throw RequestError.unknown("type of field", key.type)
+        default: throw RequestError.unknown("field type", key.type)
         }
     }
 }
@@ -144,7 +146,7 @@ extension TransactionReader {
     fileprivate mutating func skipPaths() throws {
         while case let flags = try byte(), flags != 0 {
             guard flags != 0xFF else { continue }
-            guard flags & ~0x31 == 0 else { throw RequestError.unknown("kind of step in a path", flags) }
+            guard flags & ~0x31 == 0 else { throw RequestError.unknown("path step type", flags) }
             _ = try take(20 * flags.nonzeroBitCount)
         }
     }

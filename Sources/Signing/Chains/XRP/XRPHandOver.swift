@@ -73,11 +73,11 @@ struct XRPHandOver {
             // SignerWeight, WalletLocator and Account.
             try object.take(15, 4)?.requireEach(is: Key(14, 11), with: [(1, 3), (5, 7), (8, 1)], in: "SignerEntries")
             target = nil
-            words = "replaces the list of the account's signers"
+            words = "replaces the account's signer list"
         case .accountDelete:
             let heir = try object.account(3, "Destination")
             target = heir
-            words = "deletes the account, and gives its XRP to \(heir)"
+            words = "deletes the account and sends its XRP to \(heir)"
         case .delegateSet:
             // PermissionValue.
             try object.take(15, 29)?.requireEach(is: Key(14, 15), with: [(2, 52)], in: "Permissions")
@@ -88,7 +88,7 @@ struct XRPHandOver {
             let settings = [object.number(33), object.number(34)].compactMap(\.self)
             guard !Self.settingsOfPower.isDisjoint(with: settings) else { return nil }
             target = nil
-            words = "changes whether the master key signs, or who may mint for the account"
+            words = "changes whether the master key can sign, or who can mint for the account"
             let otherFields = kind.format.fields.map { Key($0.0, $0.1) }.filter { $0 != Self.minter }
             let flags = (object.number(2) ?? 0) & ~XRPEffects.Harmless.always
             hasOtherSettings =

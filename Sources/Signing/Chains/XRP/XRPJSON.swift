@@ -16,7 +16,7 @@ enum XRPJSON {
         "Payment": 0, "AccountSet": 3, "SetRegularKey": 5, "OfferCreate": 7, "OfferCancel": 8, "TicketCreate": 10,
         "SignerListSet": 12, "TrustSet": 20, "AccountDelete": 21,
     ]
-    private static let otherWay = "send the hexadecimal digits of encode(), from xrpl.core.binarycodec or xrpl.js"
+    private static let otherWay = "send the hex output of encode() from xrpl.core.binarycodec or xrpl.js"
     private static let mostDrops: UInt64 = 100_000_000_000_000_000
 
     /// The bytes of a transaction.
@@ -55,13 +55,14 @@ enum XRPJSON {
         case 15: return try node.elements(atMost: 64).flatMap(fields(of:)) + XRPField.endOfArray.encoded
         case 18: return try paths(node)
         case 19: return try variable(node.elements(atMost: 64).flatMap { try $0.hex(count: 32) }, in: node)
-        default: throw RequestError.unknown("type of field", key.type)
+        default: throw RequestError.unknown("field type", key.type)
         }
     }
 
     private static func type(_ node: JSONNode) throws -> UInt16 {
         guard let type = types[try node.string()] else {
-            throw node.refusal(.notSupported, "is a type that the enclave takes only as bytes", hint: otherWay)
+            throw node.refusal(
+                .notSupported, "is a type that the enclave accepts only in serialized form", hint: otherWay)
         }
         return type
     }
@@ -70,14 +71,15 @@ enum XRPJSON {
 
     private static func number(_ node: JSONNode, count: Int) throws -> [UInt8] {
         guard node.kind != .object else {
-            throw node.refusal(.wrongType, "must be a number", hint: "autofill() turns named flags into one")
+            throw node.refusal(
+                .wrongType, "must be a number", hint: "call autofill() to convert named flags to a number")
         }
         return bigEndian(UInt64(try node.number(in: 0...(1 << (8 * count) - 1))), count: count)
     }
 
     /// Bytes after a length of one or two bytes.
     private static func variable(_ bytes: [UInt8], in node: JSONNode) throws -> [UInt8] {
-        guard bytes.count <= 12_480 else { throw node.refusal(.outOfRange, "must have at most 12480 bytes") }
+        guard bytes.count <= 12_480 else { throw node.refusal(.outOfRange, "must be at most 12480 bytes long") }
         guard bytes.count > 192 else { return [UInt8(bytes.count)] + bytes }
         let (high, low) = (bytes.count - 193).quotientAndRemainder(dividingBy: 256)
         return [UInt8(193 + high), UInt8(low)] + bytes
@@ -86,15 +88,15 @@ enum XRPJSON {
     private static func account(_ node: JSONNode) throws -> [UInt8] {
         guard let address = XRPFamily.address(try node.string()) else {
             throw node.refusal(
-                .badEncoding, "is not a classic address on xrp",
-                hint: "autofill() turns an X-address into one and a tag")
+                .badEncoding, "is not a valid classic XRP address",
+                hint: "call autofill() to convert an X-address to a classic address and a tag")
         }
         return address.bytes
     }
 
     private static func currency(_ node: JSONNode) throws -> [UInt8] {
         guard let currency = XRPFamily.currency(named: try node.string()) else {
-            throw node.refusal(.badEncoding, "is not the code of a token", hint: "write 3 characters or 40 digits")
+            throw node.refusal(.badEncoding, "is not a valid currency code", hint: "use 3 characters or 40 hex digits")
         }
         return currency
     }
@@ -121,14 +123,17 @@ enum XRPJSON {
     private static func floating(_ node: JSONNode) throws -> UInt64 {
         let parts = try node.string().lowercased().split(separator: "e", maxSplits: 1, omittingEmptySubsequences: false)
         guard let number = WholeUnits(String(parts[0])), let power = Int16(parts.count == 2 ? parts[1] : "0") else {
-            throw node.refusal(.badEncoding, "must be a decimal number without a sign")
+            throw node.refusal(.badEncoding, "must be an unsigned decimal number")
         }
         guard !number.isZero else { return 1 << 63 }
         let digits = number.smallestUnits.description
         let exponent = Int(power) - number.decimals + digits.count - 16
         guard digits.dropFirst(16).allSatisfy({ $0 == "0" }), (-96...80).contains(exponent),
             let mantissa = UInt64((digits + String(repeating: "0", count: 16)).prefix(16))
-        else { throw node.refusal(.outOfRange, "must have at most 16 significant digits, from 1e-81 to below 1e96") }
+        else {
+            throw node.refusal(
+                .outOfRange, "must have at most 16 significant digits, and be at least 1e-81 and less than 1e96")
+        }
         return 3 << 62 | UInt64(exponent + 97) << 54 | mantissa
     }
 
@@ -137,7 +142,9 @@ enum XRPJSON {
     /// 0xFF stands between two paths, and 0 after the last.
     private static func paths(_ node: JSONNode) throws -> [UInt8] {
         let paths = try node.elements(atMost: 64).map { try $0.elements(atMost: 64).flatMap(step) }
-        guard !paths.isEmpty, !paths.contains([]) else { throw node.refusal(.badTransaction, "has an empty list") }
+        guard !paths.isEmpty, !paths.contains([]) else {
+            throw node.refusal(.badTransaction, "must not be empty or contain an empty path")
+        }
         return Array(paths.joined(separator: [0xFF])) + [0]
     }
 
@@ -156,7 +163,7 @@ enum XRPJSON {
         }
         let stated = try [object["type"]?.amount(), object["type_hex"].map { Amount(bytes: try $0.hex()) }]
         guard flags != 0, stated.allSatisfy({ $0 == nil || $0 == Amount(UInt64(flags)) }) else {
-            throw node.refusal(.badTransaction, "must have an account, a currency or an issuer, as its type says")
+            throw node.refusal(.badTransaction, "must have an account, a currency or an issuer that matches its type")
         }
         return [flags] + parts
     }

@@ -33,7 +33,7 @@ struct XRPTransaction: AccountTransaction {
     init(bytes: [UInt8]) throws {
         guard !bytes.starts(with: "STX\0".utf8) else {
             throw RequestError.malformed(
-                "begins with the prefix for signing", hint: "use encode, not encode_for_signing")
+                "starts with the signing prefix", hint: "use encode, not encode_for_signing")
         }
         let all = try XRPField.all(in: bytes)
         guard !all.contains(where: { $0.key == Self.signatureKey || $0.key == Self.signersKey }) else {
@@ -99,7 +99,7 @@ struct XRPObject {
     }
 
     mutating func required(_ type: UInt8, _ number: UInt8, _ name: String) throws -> XRPField {
-        guard let field = take(type, number) else { throw RequestError.malformed("lacks the field \(name)") }
+        guard let field = take(type, number) else { throw RequestError.malformed("is missing the field \(name)") }
         return field
     }
 
@@ -108,7 +108,7 @@ struct XRPObject {
 
     mutating func account(_ number: UInt8, _ name: String) throws -> Address {
         let bytes = try required(8, number, name).value
-        guard bytes.count == 20 else { throw RequestError.malformed("must have 20 bytes in \(name)") }
+        guard bytes.count == 20 else { throw RequestError.malformed("must have a 20-byte value in \(name)") }
         return .xrp(bytes)
     }
 

@@ -18,15 +18,15 @@ package struct MultiSend: Sendable {
     enum Obstacle: Error {
         case unknownChain, unknownCode, notOnChain, notPlain, malformed, innerDelegateCall, tooManyCalls
 
-        /// Completes "It is no batch, because …".
+        /// Completes "not treated as a batch, because …".
         var words: String {
             switch self {
-            case .unknownChain: "the enclave knows no MultiSendCallOnly on this chain"
-            case .unknownCode: "that is not Safe's MultiSendCallOnly 1.3.0, 1.4.1 or 1.5.0"
-            case .notOnChain: "Safe lists no MultiSendCallOnly at that address on this chain"
-            case .notPlain: "a batch has the operation 1 and the value 0"
-            case .malformed: "its data is not exactly a list of calls"
-            case .innerDelegateCall: "one of its calls is no plain call"
+            case .unknownChain: "the enclave doesn't know of a MultiSendCallOnly contract on this chain"
+            case .unknownCode: "the target isn't Safe's MultiSendCallOnly 1.3.0, 1.4.1 or 1.5.0"
+            case .notOnChain: "Safe doesn't list a MultiSendCallOnly contract at that address on this chain"
+            case .notPlain: "a batch must have operation 1 and value 0"
+            case .malformed: "its data isn't a well-formed list of calls"
+            case .innerDelegateCall: "one of its calls isn't a plain call"
             case .tooManyCalls: "it has more than \(SafeBatch.mostCalls) calls"
             }
         }

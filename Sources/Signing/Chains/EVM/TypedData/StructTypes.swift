@@ -27,10 +27,11 @@ struct StructTypes {
             let list = try types.required(name)
             let own = try list.elements(atMost: 64).map { try Self.field($0, among: names) }
             guard name.isIdentifier, ABIType(simple: name[...]) == nil, Set(own.map(\.name)).count == own.count else {
-                throw list.refusal(.badTypedData, "must have a name of its own, and fields with different names")
+                throw list.refusal(
+                    .badTypedData, "must have a valid name that isn't a built-in type, and unique field names")
             }
             guard name != Self.domainName || own.allSatisfy({ field in Self.domain.contains { $0 == field } }) else {
-                throw list.refusal(.badTypedData, "has a field or a type that EIP-712 does not give a domain")
+                throw list.refusal(.badTypedData, "has a field or type that EIP-712 doesn't allow in a domain")
             }
             fields[name] = own
         }
@@ -42,7 +43,7 @@ struct StructTypes {
         var base = type.utf8.count <= 96 ? type[...] : ""
         while let list = base.asList { base = list.element }
         guard name.isIdentifier, base.isIdentifier, ABIType(simple: base) != nil || names.contains(String(base)) else {
-            throw node.refusal(.badTypedData, "must have an identifier as its name, and a known type")
+            throw node.refusal(.badTypedData, "must have a name that is a valid identifier, and a known type")
         }
         return (name, type)
     }
@@ -82,10 +83,10 @@ extension ABIType {
         case .signed(let bits):
             guard let number = Integer(digits: try (node.bigNumber ?? node).digits()), number.fits(signedBits: bits)
             else {
-                throw node.refusal(.outOfRange, "must be a whole number that fits into int\(bits)")
+                throw node.refusal(.outOfRange, "must be an integer that fits in int\(bits)")
             }
             return (number.word, .number(number))
-        case .array, .tuple: throw node.refusal(.badTypedData, "must have a type without parts")
+        case .array, .tuple: throw node.refusal(.badTypedData, "must have a simple type, not an array or a tuple")
         }
     }
 }

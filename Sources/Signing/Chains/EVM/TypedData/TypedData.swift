@@ -25,7 +25,7 @@ struct TypedData: Sendable {
         let types = try StructTypes(declared, domainFields: Self.implied(by: domain, beside: declared))
         let primaryType = try primary.string()
         guard types.fields[primaryType] != nil, primaryType.isIdentifier, primaryType != StructTypes.domainName else {
-            throw primary.refusal(.badTypedData, "must name the type of the message in \"types\"")
+            throw primary.refusal(.badTypedData, #"must be the name of the message's type in "types""#)
         }
         var encoder = TypedEncoder(types: types)
         let separator = try encoder.read(domain, asStruct: StructTypes.domainName)

@@ -32,7 +32,8 @@ struct SignableTypedData: Signable {
         payload = data.encoded
         hint =
             data.undeclared.isEmpty
-            ? nil : "not signed, because no type declares them: \(data.undeclared.joined(separator: ", "))"
+            ? nil
+            : "these fields weren't signed because no type declares them: \(data.undeclared.joined(separator: ", "))"
         path = request.path
     }
 

@@ -48,7 +48,7 @@ struct TypedMeaning {
         } else if let contract = data.message.contract, Self.isTransferWithWitness(data.typeText) {
             let witness = Unread(
                 Detail("Witness", "the fields after deadline"), reach: .terms,
-                why: "the witness says what the spender must do for the tokens")
+                why: "the witness specifies what the spender must do in return for the tokens")
             let transfers = try Self.permittedTransfers(contract, fields)
             self.init(actions: transfers.actions + [.unread(witness)], end: transfers.end)
         } else {
@@ -156,7 +156,8 @@ struct TypedMeaning {
         var refund: [Action] = []
         if try fields.amount("gasPrice") != .zero {
             refund = [
-                unread("the refund of gas", why: "with a gasPrice, the Safe pays a refund in any token, to anyone")
+                unread(
+                    "the gas refund", why: "because gasPrice is set, the Safe can pay a refund in any token to anyone")
             ]
         }
         guard operation != .zero else {
@@ -173,7 +174,7 @@ struct TypedMeaning {
             return batch(try code.calls(in: data, of: safe), of: safe, by: code, as: delegation, refund: refund)
         } catch {
             let explained: Wording =
-                MultiSend.isCalled(by: data) ? "\(words) (no batch, because \(error.words))" : words
+                MultiSend.isCalled(by: data) ? "\(words) (not treated as a batch, because \(error.words))" : words
             let delegation = Delegation(to: target, instruction: nil, explained)
             return TypedMeaning(payer: safe, actions: [.delegate(delegation)] + refund)
         }
@@ -186,7 +187,7 @@ struct TypedMeaning {
         let count = calls.count == 1 ? "1 call" : "\(calls.count) calls"
         var meaning = TypedMeaning(
             payer: safe, actions: calls.flatMap(\.self) + refund,
-            details: [Detail("Batch", "\(count), by Safe's MultiSendCallOnly \(code.version)")])
+            details: [Detail("Batch", "\(count), via Safe's MultiSendCallOnly \(code.version)")])
         meaning.batch = SafeBatch(calls: calls, besides: refund, by: delegation)
         return meaning
     }
@@ -208,7 +209,7 @@ struct TypedMeaning {
             actions: [
                 unread(
                     "what the account does with the call data",
-                    why: "a user operation can move all that its account owns")
+                    why: "a user operation can move everything the account owns")
             ],
             details: [
                 Detail("Sender", "\(sender)"), Detail("Call data", data: try fields.bytes("callData")),
@@ -229,7 +230,9 @@ private struct StructFields {
     }
 
     private func known<Kind>(_ value: Kind?) throws -> Kind {
-        guard let value else { throw RequestError(.badTypedData, "typed_data", "lacks a field of its type") }
+        guard let value else {
+            throw RequestError(.badTypedData, "typed_data", "is missing a field that its type requires")
+        }
         return value
     }
 
