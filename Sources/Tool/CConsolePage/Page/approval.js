@@ -62,7 +62,7 @@ function chainOf(summary) {
   const [network, id] = [textOf(summary, "Chain").split(";")[0], textOf(summary, "Chain id")];
   if (!id) return network === "ethereum" ? "any EVM chain" : chainTitle(network);
   const known = /^\d+ \((.+)\)$/.exec(id)?.[1] ?? chainEntry(network, id)[0];
-  return known ?? (network === "ethereum" ? chainTitle(network, id) : `${chainTitle(network)}, chain id ${id}`);
+  return known ?? (network === "ethereum" ? chainTitle(network, id) : `${chainTitle(network)}, chain ID ${id}`);
 }
 
 // A token account stands for its owner, if the enclave names one.
@@ -101,8 +101,8 @@ function deedOf(approval) {
   if (payment) return `${payment.amount} to ${receiver(payment)}`;
   const effects = effectsOf(summary);
   const has = (label) => effects.some((effect) => effect.label === label);
-  if (has("DELEGATE")) return "Hand over an account";
-  if (has("Cancel") && !hasAlarm(approval)) return "Cancel a waiting transaction";
+  if (has("DELEGATE")) return "Change control of an account";
+  if (has("Cancel") && !hasAlarm(approval)) return "Cancel a pending transaction";
   const totals = summary.filter(({ label }) => label === "Total").map(({ text }) => grouped(withoutRepeats(text)));
   if (effects.length > 0 && [1, 2].includes(totals.length) && effects.every(({ label }) => label === "Pay")) {
     return `${totals.join(" and ")} in ${counted(effects.length, "payment")}`;
@@ -110,13 +110,13 @@ function deedOf(approval) {
   if (effects.length > 1 && effects.every(({ label }) => label === "Pay")) return counted(effects.length, "payment");
   if (effects.length > 0 && effects.every(({ label }) => label === "Stake")) return "Stake coins";
   const allowance = effects.length === 1 && has("Allow") && readTransfer(effects[0].text);
-  if (allowance) return `Let ${receiver(allowance)} take ${allowance.amount}`;
+  if (allowance) return `Allow ${receiver(allowance)} to spend ${allowance.amount}`;
   const deeds = effects.filter(({ label }) => label !== "WARNING");
-  if (deeds.length === 1 && has("Allow")) return "Let another account take tokens";
+  if (deeds.length === 1 && has("Allow")) return "Allow another account to spend tokens";
   if (effects.length === 1 && has("Pay")) return "Make a payment";
   if (deeds.length === 1 && has("Deploy")) return "Deploy a contract";
   const call = deeds.length === 1 && has("Call") && CALL.exec(deeds[0].text)?.groups;
-  return call ? `Call ${call.method} of ${receiver(call)}` : textOf(summary, "Operation");
+  return call ? `Call ${call.method} on ${receiver(call)}` : textOf(summary, "Operation");
 }
 
 // Such as "125,000 USDC to Northwind, on Base".

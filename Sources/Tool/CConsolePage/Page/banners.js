@@ -13,11 +13,11 @@ const isAllFrozen = (instances) => instances.length > 0 && instances.every(({ fr
 // A server's stored state gives no budgets back once it is an hour old (docs/operating/server-state.md).
 function lockBanner(instances, isServer) {
   if (!LOCKED_PHASES.includes(instances[0]?.state)) return null;
-  const deadline = !isServer ? "" : " Do it within one hour of when the server stopped. After that, members may also "
+  const deadline = !isServer ? "" : " Do this within one hour of the server stopping. After that, members may also "
     + "have to approve the budgets again.";
   return instances.some(({ state }) => state === "ApplicationReady")
-    ? ["wait", `This instance is locked. If no peer gives it the key, members must run \`renclave unlock\`.${deadline}`]
-    : ["bad", `The enclave is locked, and signs nothing. Members must run \`renclave unlock\`.${deadline}`];
+    ? ["wait", `This instance is locked. If no peer sends it the key, members must run \`renclave unlock\`.${deadline}`]
+    : ["bad", `The enclave is locked and can’t sign anything. Members must run \`renclave unlock\`.${deadline}`];
 }
 
 // Each author's first freeze. A name must not open a span of code.
@@ -39,9 +39,11 @@ function freezeBanner(instances) {
 
 function rulesBanner(end) {
   if (end === null || end - Date.now() > RULES_WARNING_MS) return null;
-  const renew = "A member runs `renclave rules get --force`, `renclave rules renew` and `renclave rules propose`.";
-  return end > Date.now() ? ["wait", `The rules end on ${moment(end)}.`, `After that, nothing is signed. ${renew}`]
-    : ["bad", `The rules ended on ${moment(end)}, so nothing is signed.`, renew];
+  const renew = "To renew them, ask a member to run `renclave rules get --force`, `renclave rules renew` and "
+    + "`renclave rules propose`.";
+  return end > Date.now()
+    ? ["wait", `The rules expire on ${moment(end)}.`, `After that, nothing can be signed. ${renew}`]
+    : ["bad", `The rules expired on ${moment(end)}, so nothing can be signed.`, renew];
 }
 
 // Every root but a server's and AWS's is that of a trial, also a private one.

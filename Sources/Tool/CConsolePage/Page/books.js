@@ -19,8 +19,8 @@ function wholeUnitsOf({ amount, decimals }) {
 function moneyWords(movement) {
   if (movement.amount === null) return "";
   if (movement.symbol) return `${grouped(wholeUnitsOf(movement))} ${movement.symbol}`;
-  const asset = lookUp({ coin: "the coin", token: "a token" }, movement.asset) ?? `the token ${movement.asset}`;
-  return `${grouped(String(movement.amount))} smallest units of ${asset}`;
+  const asset = lookUp({ coin: "the native coin", token: "a token" }, movement.asset) ?? `the token ${movement.asset}`;
+  return `${grouped(String(movement.amount))} base units of ${asset}`;
 }
 
 // For each label, chain and asset, the most frequent first. The newest line that has a symbol names the asset.
@@ -47,7 +47,7 @@ const quotedCell = (cell) => (/[,;" ]/.test(cell) ? `"${cell.replaceAll('"', '""
 const CSV_FORMS = {
   plain: ["Plain CSV", "For scripts and accounting software"],
   spreadsheet: ["For a spreadsheet", "Keeps IDs as text, and times as dates"],
-  comma: ["With decimal commas", "For a spreadsheet that writes 1.234,50"],
+  comma: ["With decimal commas", "For spreadsheets that use 1.234,50"],
 };
 
 // A spreadsheet makes a number or a date of `0041` and `Jan-27`. A formula that is only a text stays as it is.

@@ -47,13 +47,13 @@ function budgetRow({ name, limit, left, window: period, share, returning, next, 
       el("span.meter", left ? meter : {}, bar)),
     opened: el("dl.facts", row("Name", foreign(name)), left && row("Left", amount(left)),
       row("Limit", amount(limit), " in any ", foreign(period)),
-      returning && next !== null && row("Returns", amount(returning), ` in ${duration(next)}`,
-        full > next && `, and everything in ${duration(full)}`)),
+      returning && next !== null && row("Refills", amount(returning), ` in ${duration(next)}`,
+        full > next && `, and fully in ${duration(full)}`)),
   });
 }
 
 function budgetsSection(answer, rules, assets) {
-  if (!answer) return el("p.notice.wait", "The gateway didn’t say what is left of the budgets.");
+  if (!answer) return el("p.notice.wait", "The gateway didn’t report how much is left in the budgets.");
   const budgets = asObjects(answer.budgets, 256).map((budget) => readBudget(budget, rules, assets));
   const isQuiet = ({ isForFees, left, share }) => isForFees && (!left || share > LOW);
   const fees = budgets.filter(isQuiet);
@@ -62,6 +62,6 @@ function budgetsSection(answer, rules, assets) {
     opened: el("ul.rows.inner", fees.map(budgetRow)),
   });
   return budgets.length > 0 && section("Budgets",
-    !answer.grant && el("p.notice.wait", prose("Budgets pay nothing until members run `renclave budget grant`.")),
+    !answer.grant && el("p.notice.wait", prose("Budgets are paused until members run `renclave budget grant`.")),
     list([budgets.filter((budget) => !isQuiet(budget)).map(budgetRow), feesRow]));
 }

@@ -11,7 +11,7 @@ const walletLabel = (payment) => payment.walletName || payment.walletID.slice(0,
 
 function typeOption(line) {
   if (!isPayment(line)) return ["other", "Other signatures"];
-  return line.isInternal ? ["internal", "Between own wallets"] : ["outgoing", "Outgoing payments"];
+  return line.isInternal ? ["internal", "Internal transfers"] : ["outgoing", "Outgoing payments"];
 }
 
 function recipientOption(line) {

@@ -3,7 +3,7 @@
 
 // Freezing with a passkey.
 
-const LIFTING = "Only members can lift it, with `renclave unfreeze`.";
+const LIFTING = "Only members can lift the freeze, by running `renclave unfreeze`.";
 
 // A gateway of an earlier release knows only a freeze that names the rules, so the passkey then signs again.
 async function sendFreeze({ hash, instances, people }) {
@@ -43,7 +43,7 @@ function freezeResults(instances, runs) {
   return [...results, ...silent.map(({ peer }) => ({ peer: asText(peer), isFrozen: false, hasAnswered: false }))];
 }
 
-const byMembers = () => [el("p.muted", "Any member can freeze, on their own machine:"),
+const byMembers = () => [el("p.muted", "Any member can freeze signing from their own machine:"),
   command("renclave freeze")];
 
 function showFrozen(results) {
@@ -51,7 +51,7 @@ function showFrozen(results) {
   const isWhole = frozen > 0 && frozen === results.length;
   const resultRow = ({ peer, isFrozen, hasAnswered }) => item({
     lead: avatar("server"), first: instanceName(peer),
-    second: !isFrozen && (hasAnswered ? "It can still sign." : "It is locked, or did not confirm."),
+    second: !isFrozen && (hasAnswered ? "It can still sign." : "It’s locked or didn’t confirm."),
     end: isFrozen ? badge("plain", "Frozen") : badge("bad", hasAnswered ? "Not frozen" : "Not confirmed"),
   });
   return [
@@ -59,18 +59,18 @@ function showFrozen(results) {
       el("h2.outcome", { tabindex: -1 },
         isWhole ? "Signing is frozen" : `Only ${frozen} of ${counted(results.length, "instance")} confirmed`),
       el("p", isWhole ? prose(`Tell the members now. ${LIFTING}`)
-        : "Tell the members now, and have the other machines stopped."), !isWhole && byMembers()),
+        : "Tell the members now, and get the other machines shut down."), !isWhole && byMembers()),
     list(results.map(resultRow)),
-    el("p.source", prose("Reported by the gateway. Members check it with `renclave status`, and stop the machines "
-      + "that they doubt.")),
+    el("p.source", prose("Reported by the gateway. Members should verify this with `renclave status`, and shut down "
+      + "any machine they’re unsure about.")),
   ];
 }
 
 // Why no passkey can freeze here.
 function freezeObstacle({ hash, names }) {
-  if (!hash) return "A passkey cannot freeze now: the enclave is locked, has no rules in force, or does not answer.";
-  if (!names.length) return prose("The rules let no approver freeze. That needs `may_freeze` in their entry.");
-  return ["The rules let ", listed(names), " freeze, but not with a passkey for this page."];
+  if (!hash) return "Can’t freeze with a passkey: the enclave is locked, has no active rules, or isn’t responding.";
+  if (!names.length) return prose("No approver is allowed to freeze. That requires `may_freeze` in their rules entry.");
+  return ["The rules allow ", listed(names), " to freeze signing, but not with a passkey for this page."];
 }
 
 function showFreeze(state) {
@@ -88,7 +88,7 @@ function showFreeze(state) {
       fill(page, showFrozen(freezeResults(instances, asObjects(runs, 256)))).querySelector("h2").focus();
       page.dispatchEvent(new Event("decided", { bubbles: true }));
     } catch (error) {
-      fill(problem, el("div.stack", el("p.notice.bad", el("strong", "No freeze is confirmed. "), sentence(error)),
+      fill(problem, el("div.stack", el("p.notice.bad", el("strong", "The freeze wasn’t confirmed. "), sentence(error)),
         byMembers()));
     } finally {
       Card.isBusy = false;
@@ -96,8 +96,9 @@ function showFreeze(state) {
     }
   };
   const page = el("div.stack", el("div.card.stack.freeze", avatar("freeze", "bad"), el("h2", "Stop all signing?"),
-    el("ul.points", el("li", "Nothing more is signed, for any wallet or caller. Approved requests stop too."),
-      el("li", "What is already signed can still be sent."), el("li", prose(`You cannot undo it. ${LIFTING}`))),
+    el("ul.points", el("li", "Signing stops for every wallet and caller, even for requests that are approved."),
+      el("li", "Transactions that are already signed can still be sent."),
+      el("li", prose(`You can’t undo this here. ${LIFTING}`))),
     people.length === 0 ? [el("p.notice.wait", freezeObstacle(state)), byMembers()] : [
       el("p.muted", "Who can freeze here: ", listed(people.map(({ name }) => name)), "."),
       el("div.buttons", el("a.button", { href: "#inbox" }, "Cancel"), button(".danger", "Freeze now", freeze))],

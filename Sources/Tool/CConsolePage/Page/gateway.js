@@ -11,7 +11,7 @@ const SIGN_IN = `renclave sign-in ${GATEWAY}`;
 const SIGN_IN_MS = 12 * 3_600_000;
 const PATIENCE_MS = 30_000;
 const MOST_ANSWER_BYTES = 64 << 20;
-const NO_CONSOLE = "renclave console does not answer. Start it again, and open the URL that it prints.";
+const NO_CONSOLE = "renclave console isn’t responding. Start it again, and open the URL that it prints.";
 
 // Its message is a sentence for the person.
 class Failure extends Error {
@@ -22,7 +22,7 @@ class Failure extends Error {
   }
 }
 
-const sentence = (error) => (error instanceof Failure ? error.message : "The console cannot read the answer.");
+const sentence = (error) => (error instanceof Failure ? error.message : "The console couldn’t read the response.");
 
 // A browser can forbid storage. Then values last as long as the page.
 const memory = new Map();
@@ -69,9 +69,9 @@ async function send(path, body) {
     if (!GATEWAY && error.name !== "TimeoutError") throw new Failure(NO_CONSOLE, 0, STOPPED);
     // A browser does not tell a gateway that is down from one that refuses this origin.
     throw new Failure(GATEWAY
-      ? `${GATEWAY} does not answer this page. It may be down. Or its rules have no passkey from ${location.origin}, `
-        + "and its CONSOLE_URL is not that address. "
-        + "After a restart, it may be locked: members must run “renclave unlock”, on a server within one hour."
+      ? `${GATEWAY} isn’t responding to this page. It may be down, or it may not allow ${location.origin} `
+        + "because its rules have no passkey from that address and its CONSOLE_URL is different. "
+        + "If it restarted, it may be locked: members must run “renclave unlock” (within one hour, on a server)."
       : NO_CONSOLE);
   }
 }
@@ -90,7 +90,7 @@ async function call(path, body) {
   if (response.status === 200 && answer === asObject(answer)) return answer;
   const [error, hint] = [asText(answer?.error).slice(0, 400), asText(answer?.hint).slice(0, 200)];
   const words = error ? `The gateway reports: “${error}${hint && ` Hint: ${hint}`}”` : "";
-  throw new Failure(words || `The console cannot read the answer (status ${response.status}).`, response.status,
+  throw new Failure(words || `The console couldn’t read the response (status ${response.status}).`, response.status,
     asText(answer?.reason));
 }
 
@@ -122,7 +122,7 @@ function signInButton(done) {
 }
 
 function tokenForm(done) {
-  const [input, token] = field("token", "Or a token", "Ask your operator for an approver’s or a member’s token.",
+  const [input, token] = field("token", "Or use a token", "Ask your operator for an approver’s or a member’s token.",
     { type: "password", required: "", pattern: "\\s*[!-~]+\\s*" });
   const lasting = el("input", { type: "checkbox" });
   const keep = () => {
@@ -132,6 +132,6 @@ function tokenForm(done) {
   };
   return el("div.card.narrow", el("h2", "Sign in"), signInButton(done),
     recall(TOKEN) && !recall(SIGN_IN)
-      && el("p.notice.bad", { role: "alert" }, "The gateway has refused this token. Enter another one."),
-    form(keep, token, el("label.check", lasting, "Keep it on this device"), el("button", "Continue")));
+      && el("p.notice.bad", { role: "alert" }, "The gateway rejected this token. Enter a different one."),
+    form(keep, token, el("label.check", lasting, "Remember on this device"), el("button", "Continue")));
 }

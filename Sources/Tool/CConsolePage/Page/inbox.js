@@ -36,7 +36,7 @@ const tally = ({ approvals, approval }) => `${approvals.length} of ${approval.ap
 
 async function loadRequests(comingOverview) {
   const [inbox, overview] = await Promise.all([call("/inbox"), comingOverview.catch(() => null)]);
-  if (!Array.isArray(inbox.requests)) throw new Failure("The console cannot read the gateway’s inbox.");
+  if (!Array.isArray(inbox.requests)) throw new Failure("The console couldn’t read the gateway’s inbox.");
   const [entries, all] = [new Map(), asObjects(inbox.requests)];
   for (const entry of all) {
     const approval = await readApproval(entry.text);
@@ -82,13 +82,13 @@ function showInbox(inbox) {
   const decided = inbox.entries.filter((entry) => entry.state !== "waiting").reverse();
   return [
     inbox.unread > 0 && el("p.notice.bad", `The gateway sent ${counted(inbox.unread, "request")} that this page `
-      + "cannot read, or with a false id. Look at them with ", el("code", "renclave inbox"), "."),
+      + "can’t read or whose ID doesn’t match. Review them with ", el("code", "renclave inbox"), "."),
     inbox.people?.length === 0 && el("p.notice", "The rules have no passkey for this page yet. ",
       el("a", { href: "#passkey" }, "Set one up"), " to approve here."),
     waiting.length + inbox.proposals.length === 0
-      && empty("Nothing waits for approval", "A request appears here when a rule requires approvals for it.", "check"),
+      && empty("Nothing to approve", "Requests appear here when a rule requires approval for them.", "check"),
     waiting.length > 0 && section("Waiting for approval", list(waiting.map(requestRow))),
     inbox.proposals.length > 0 && section("Proposed rules", list(inbox.proposals.map(proposalRow))),
-    decided.length > 0 && section("Decided", list(decided.map(requestRow))),
+    decided.length > 0 && section("Recent requests", list(decided.map(requestRow))),
   ];
 }

@@ -64,12 +64,12 @@ function failureOf(error) {
   if (hasStopped(error)) return stoppedScreen();
   if (needsToken(error)) return tokenForm(() => update("asked"));
   if (!GATEWAY && !recall(TOKEN)) {
-    return empty("Welcome", "To sign in, open the whole URL that `renclave console` printed.", "key");
+    return empty("Welcome", "To sign in, open the full URL that `renclave console` printed.", "key");
   }
   if (GATEWAY && error.status === 0 && !recall(HAS_CONNECTED)) {
-    return empty("Welcome", "Here you approve payments with a passkey. To begin, open the link that a member sent you.",
-      "key", el("a.button", { href: "#passkey" }, "I have no link"),
-      el("details.details", el("summary", "I am already set up"), el("p", sentence(error))));
+    return empty("Welcome", "Approve payments here with a passkey. To get started, open the link a member sent you.",
+      "key", el("a.button", { href: "#passkey" }, "I don’t have a link"),
+      el("details.details", el("summary", "I’m already set up"), el("p", sentence(error))));
   }
   return el("div.card.empty", { role: "alert" }, avatar("warning", "wait"), el("h2", "This view is not available"),
     el("p", sentence(error)));
@@ -121,7 +121,7 @@ async function update(cause) {
   } catch (error) {
     if (own !== turn) return;
     if (cause === "asked" || (hasStopped(error) && !area.querySelector(".stopped"))) presentFailure(error);
-    else if (shown !== null) offer("No answer", "danger");
+    else if (shown !== null) offer("No response", "danger");
   } finally {
     if (own === turn) finish();
   }
@@ -182,9 +182,9 @@ function start() {
 
 // A page around this one could cover what a person approves. A file cannot forbid frames by its policy.
 if (window.top !== window.self) {
-  fill(document.body, el("main", el("p.notice.bad", "The console does not work inside another page.")));
+  fill(document.body, el("main", el("p.notice.bad", "The console can’t be embedded in another page.")));
 } else if (!isSecureContext) {
-  fill(document.body, el("main", el("p.notice.bad", "The console needs https, or http://localhost.")));
+  fill(document.body, el("main", el("p.notice.bad", "Open the console over HTTPS or at http://localhost.")));
 } else {
   start();
 }

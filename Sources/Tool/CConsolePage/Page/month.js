@@ -95,8 +95,8 @@ function gapsOfLostLogs(logs, copies, month) {
   const hasNewLog = logs.some(({ begins_ms: time }) => time > month.since);
   return [
     ...ends.filter(([, end]) => (end >= month.since || hasNewLog) && end < month.until).map(([name, end]) =>
-      `A log of ${name} exists only as a copy, which ends at ${moment(end)}.`),
-    ...logs.filter(isLate).map((log) => `The log of ${nameOfLog(log)} begins only at ${moment(log.begins_ms)}.`),
+      `Only a copy remains of a log from ${name}, and it ends at ${moment(end)}.`),
+    ...logs.filter(isLate).map((log) => `The log from ${nameOfLog(log)} only goes back to ${moment(log.begins_ms)}.`),
   ];
 }
 
@@ -104,9 +104,9 @@ function gapsOfLostLogs(logs, copies, month) {
 function gapsOfLog(log, { hasFailed, hasGaps, reached }) {
   const name = nameOfLog(log);
   return [
-    hasFailed && `The log of ${name} could not be read.`,
-    hasGaps && `The log of ${name} has entries that could not be read.`,
-    reached !== null && `The log of ${name} is too long for this page, and was read back to ${moment(reached)}.`,
+    hasFailed && `The log from ${name} couldn’t be read.`,
+    hasGaps && `Some entries in the log from ${name} couldn’t be read.`,
+    reached !== null && `The log from ${name} is too long, so this page only read it back to ${moment(reached)}.`,
   ].filter(Boolean);
 }
 

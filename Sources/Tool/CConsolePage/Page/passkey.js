@@ -5,7 +5,8 @@
 
 const ES256 = -7;
 const RS256 = -257;
-const NOT_SIGNED = "Nothing was signed. The device needs a passkey that counts here, and must verify you.";
+const NOT_SIGNED = "Nothing was signed. Use a passkey that’s registered for this console, and complete your "
+  + "device’s identity check.";
 // Chromium refuses a longer list.
 const MOST_OFFERED_PASSKEYS = 64;
 // The ids of the passkeys that have signed in this browser. They only choose what the page offers.
@@ -22,8 +23,8 @@ const randomBytes = (count) => crypto.getRandomValues(new Uint8Array(count));
 function passkeyObstacle() {
   const isNamed = location.protocol === "https:" ? !/^[\d.]+$|:/.test(location.hostname)
     : location.protocol === "http:" && location.hostname === "localhost";
-  if (!isNamed) return "Passkeys need a page at https://NAME or http://localhost.";
-  return window.PublicKeyCredential ? null : "This browser has no passkeys.";
+  if (!isNamed) return "Passkeys only work on pages at https://NAME or http://localhost.";
+  return window.PublicKeyCredential ? null : "This browser doesn’t support passkeys.";
 }
 
 async function askAuthenticator(ask, failure) {
@@ -44,12 +45,12 @@ async function createPasskey(name) {
     pubKeyCredParams: [ES256, RS256].map((alg) => ({ type: "public-key", alg })),
     authenticatorSelection: { userVerification: "required", residentKey: "preferred" },
   };
-  const failure = "No passkey was created. The device must verify you, such as by a PIN or a fingerprint.";
+  const failure = "No passkey was created. Your device must verify your identity, such as with a PIN or fingerprint.";
   const { id, response } = await askAuthenticator(() => navigator.credentials.create({ publicKey }), failure);
   const { isVerified, algorithm, point } = readAttestation(response.attestationObject);
   if (algorithm !== ES256) {
-    throw new Failure(`This device made a passkey of ${algorithm === RS256 ? "the kind RS256" : "another kind"}, but `
-      + "only ES256 counts. You can delete it. Use a phone or a security key, or update the device’s system.");
+    throw new Failure(`This device created ${algorithm === RS256 ? "an RS256" : "an unsupported"} passkey, but only `
+      + "ES256 is accepted. You can delete it. Use a phone or a security key, or update the device’s software.");
   }
   if (!isVerified) throw new Failure(failure);
   // It throws unless the point is on the curve.
@@ -111,7 +112,7 @@ async function signWithPasskey(message, people) {
   } catch (error) {
     if (offers.length === 1) throw error;
     failedAttempts += 1;
-    throw new Failure(`${sentence(error)} Try again: the page will look for other passkeys.`);
+    throw new Failure(`${sentence(error)} Try again, and the page will look for other passkeys.`);
   }
 }
 

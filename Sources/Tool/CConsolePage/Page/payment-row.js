@@ -25,10 +25,10 @@ function paymentWords(line) {
   const { action, owner, to, method } = movement;
   const party = to && (recipientName(line) ? foreign(recipientName(line)) : el("code", briefAddress(owner || to)));
   if (action === "pay") return party || "A payment";
-  if (action === "call") return ["Call ", foreign(method.split("(")[0]), " of ", party];
+  if (action === "call") return ["Call ", foreign(method.split("(")[0]), " on ", party];
   if (action === "deploy") return "A new contract";
   if (action === "delegate" && to && to === payment.from) return ["Change the owners or settings of ", party];
-  if (action === "delegate") return ["Hand over the account", party && [" to ", party]];
+  if (action === "delegate") return ["Transfer control of the account", party && [" to ", party]];
   if (action === "unread") return ["Not decoded", party && [": ", party]];
   return [foreign(lookUp(PAYMENT_VERBS, action) ?? action), " ", party];
 }
@@ -56,7 +56,7 @@ function paymentFacts(line) {
     row("Signed", moment(payment.time)),
     fee && row("Fee", "at most ", foreign(fee), payment.movements.length > 1 && ", for the whole transaction"),
     transactions.length > 0 && row(transactions.length > 1 ? "Transactions" : "Transaction", transactions,
-      transactions.length > 1 && el("p.muted", "They have one nonce, so the chain executes at most one.")));
+      transactions.length > 1 && el("p.muted", "They share a nonce, so at most one can be executed.")));
 }
 
 // The whole units, the fraction with its point, and the asset.
@@ -79,7 +79,7 @@ function paymentRow(line) {
       el("span.asset", el("span.symbol", asset && [foreign(asset), " "]),
         payment.chain && el("span.chain", "on ", foreign(chainTitle(payment.chain, payment.chainID))))),
     el("div.opened", payment.warning && el("p.notice.wait", payment.warning), paymentFacts(line),
-      !isWhole && el("p.source", "The log keeps no texts or data; the caller’s request has them."))));
+      !isWhole && el("p.source", "The log doesn’t store text or data. See the caller’s request for those."))));
 }
 
 // All fractions get the width of the longest one, which aligns the decimal points.

@@ -57,17 +57,17 @@ function overallTotals(lines, internal) {
   const signed = lines.filter((line) => lookUp(TOTAL_LABELS, line.movement?.action ?? "") === "Signed");
   const sums = sumsInWords(signed.filter((line) => assets.has(assetOf(line))));
   return sums.length > 0 && el("p.muted.overall",
-    prose("With transfers between own wallets, as `renclave audit show --payments` counts: "), sums);
+    prose("Including internal transfers, as `renclave audit show --payments` reports: "), sums);
 }
 
 function paymentResults(lines, hasGaps) {
   const [internal, others] = [lines.filter((line) => line.isInternal), lines.filter((line) => !line.isInternal)];
-  const heading = `${hasGaps ? "Incomplete totals" : "Totals"} of ${isNarrowed() ? "the matches" : "the month"}`;
+  const heading = `${hasGaps ? "Incomplete totals" : "Totals"} for ${isNarrowed() ? "these results" : "the month"}`;
   return [
-    totalsCard(others, internal.length ? `${heading}, without transfers between own wallets` : heading),
+    totalsCard(others, internal.length ? `${heading}, excluding internal transfers` : heading),
     overallTotals(lines, internal),
     pagedTable(others),
-    internal.length > 0 && el("section.internal", el("h2", "Between own wallets"),
+    internal.length > 0 && el("section.internal", el("h2", "Internal transfers"),
       el("p.muted.lead", sumsInWords(internal)), pagedTable(internal)),
   ];
 }
@@ -75,8 +75,8 @@ function paymentResults(lines, hasGaps) {
 function monthSwitch(month) {
   const step = (name, symbol, label) => el("a.button.small", { href: `#payments=${name}`, "aria-label": label },
     icon(symbol));
-  return el("div.month", step(month.earlier, "back", "Earlier month"), el("h2", monthTitle(month)),
-    month.until <= Date.now() ? step(month.later, "next", "Later month") : el("span.button.small.off", icon("next")));
+  return el("div.month", step(month.earlier, "back", "Previous month"), el("h2", monthTitle(month)),
+    month.until <= Date.now() ? step(month.later, "next", "Next month") : el("span.button.small.off", icon("next")));
 }
 
 // `save` gets a key of `CSV_FORMS`.
@@ -117,8 +117,8 @@ function showPayments({ month, payments, gaps, begins, own }) {
     results.style.setProperty("--fraction", fractionWidth(found));
     fill(status, isNarrowed() && `${found.length} found`);
     fill(results, paymentResults(found, gaps.length > 0),
-      !found.length && (all.length ? empty("Nothing matches", "Try other words, or fewer filters.", "search")
-        : empty(`No payments in ${monthTitle(month)}`, "They appear here if the gateway has an `AUDIT_FILE`.",
+      !found.length && (all.length ? empty("Nothing matches", "Try a different search or fewer filters.", "search")
+        : empty(`No payments in ${monthTitle(month)}`, "Payments appear here if the gateway has `AUDIT_FILE` set.",
           "payments")));
   };
   const search = searchField("Search the month’s payments", paymentSearch, (text) => {
@@ -129,11 +129,11 @@ function showPayments({ month, payments, gaps, begins, own }) {
   return [
     el("div.tools", monthSwitch(month), menu), el("div.tools", search, filterBar(all, draw)),
     gaps.length > 0 && el("p.notice.wait.gaps", el("strong", "Payments may be missing. "), gaps.slice(0, 8).join(" "),
-      prose(" For all of them, run `renclave audit show --payments`.")),
+      prose(" For the full list, run `renclave audit show --payments`.")),
     own === null && el("p.notice.wait",
-      "The gateway didn’t give your wallets’ addresses, so transfers between them may count as payments."),
+      "The gateway didn’t return your wallets’ addresses, so internal transfers may be counted as payments."),
     results, status,
-    el("p.source", prose(`Signed is not paid: only the chain shows what was executed. Times are in UTC. ${
+    el("p.source", prose(`Signed doesn’t mean paid: only the chain shows what was executed. Times are in UTC. ${
       Number.isFinite(begins) && begins > month.since ? `The audit log begins on ${moment(begins)}. ` : ""
     }For verified figures, run \`renclave audit show --payments\`.`)),
   ];

@@ -36,7 +36,7 @@ function readRecipients(fields) {
 const recipientRow = ({ name, network, address, rules }) => item({
   first: [name ? foreign(name) : "No name", el("span.muted", " · ", foreign(chainTitle(network)))],
   second: el("code.recipient", address),
-  opened: el("dl.facts", row("Listed in", rules.length ? ruleBadges(rules) : "no rule’s allowlist")),
+  opened: el("dl.facts", row("Listed in", rules.length ? ruleBadges(rules) : "no allowlists")),
 });
 
 function showRecipients(answer) {
@@ -49,11 +49,11 @@ function showRecipients(answer) {
   };
   draw("");
   return [
-    open.length > 0 && el("p.notice.wait", "Some rules need no approvals and may reach beyond this list: ",
+    open.length > 0 && el("p.notice.wait", "These rules don’t require approval and may allow unlisted recipients: ",
       open.map(({ name }, place) => [place > 0 && ", ", "“", foreign(name), "”"]), "."),
-    all.length > MOST_UNSEARCHED_RECIPIENTS && searchField("Search the recipients", "", (text) => draw(text.trim())),
+    all.length > MOST_UNSEARCHED_RECIPIENTS && searchField("Search recipients", "", (text) => draw(text.trim())),
     all.length ? results : empty("No recipients yet",
-      "Members add them to the rules. `renclave rules add receiver --help` shows how.", "out"),
+      "Members add recipients to the rules. To learn how, run `renclave rules add receiver --help`.", "out"),
   ];
 }
 
@@ -64,12 +64,12 @@ function personRow(person, fields) {
     && (Array.isArray(rule.approvers) ? rule.approvers.includes(name) : isMember);
   const rules = asObjects(fields.rules).filter(counts).map((rule) => asText(rule.name));
   const means = [(isMember || !person.passkey_id) && "a key", person.passkey_id && "a passkey"].filter(Boolean);
-  const abilities = [rules.length ? `Approves with ${means.join(" or ")}` : "Approves no payments",
+  const abilities = [rules.length ? `Approves with ${means.join(" or ")}` : "Can’t approve payments",
     (isMember || entry?.may_freeze === true) && "can freeze"];
   return item({
     lead: avatar("person", isMember ? "accent" : "plain"), first: foreign(name),
     second: abilities.filter(Boolean).join(" · "),
-    opened: el("dl.facts", row("Approves for", rules.length ? ruleBadges(rules) : "no rule"),
+    opened: el("dl.facts", row("Approves for", rules.length ? ruleBadges(rules) : "no rules"),
       asText(person.origin) && row("Passkey for", foreign(asText(person.origin))),
       isMember && row("Key fingerprint", el("code", asText(person.member)))),
   });

@@ -47,7 +47,7 @@ function proposalBadges({ state, approvers, needed, changes, endsFreeze }) {
 }
 
 function countOfChanges(changes) {
-  if (changes.length === 0) return "Nothing changes";
+  if (changes.length === 0) return "No changes";
   const count = counted(changes.filter(({ isRest }) => !isRest).length, "change");
   return changes.some(({ isRest }) => isRest) ? `At least ${count}` : count;
 }
@@ -56,7 +56,7 @@ function proposalRow(proposal) {
   const { id, changes, proposer, note, state } = proposal;
   return item({
     href: `#proposal=${id}`, lead: avatar("rules", state === "waiting" ? "accent" : "plain"),
-    first: el("span.headline", `${countOfChanges(changes)} ${changes.length ? "to" : "in"} the rules`),
+    first: el("span.headline", `${countOfChanges(changes)} to the rules`),
     second: [el("span.line.proposer", foreign(proposer), note && [": “", foreign(note), "”"]),
       proposalBadges(proposal)],
   });
@@ -75,7 +75,7 @@ function changeRow({ text, permitsMore, lines }) {
 }
 
 function showProposal({ proposal }) {
-  if (!proposal) return empty("This proposal is not in the inbox", "It may have ended.", "rules");
+  if (!proposal) return empty("This proposal is not in the inbox", "It may have expired.", "rules");
   const { id, version, proposer, time, note, approvers, changes, state, drop } = proposal;
   return [
     el("div.card.stack.proposal", el("div", el("h2", "Proposed rules"), proposalBadges(proposal)),

@@ -57,7 +57,7 @@ async function askOverview() {
 }
 
 const whyNoAnswer = (error) => (needsToken(error)
-  ? "The gateway does not admit this device. Open your newest link, or ask for a new one." : sentence(error));
+  ? "This device doesn’t have access to the gateway. Open your latest link, or ask for a new one." : sentence(error));
 
 function ownEntry() {
   try {
@@ -112,8 +112,8 @@ function entryToCopy(entry, isOpen) {
   const block = el("pre.passkey-entry", { id: "entry" });
   // Its line breaks must stay, and the page has made it.
   block.textContent = text;
-  return folded("Send it by hand", isOpen, el("p.muted",
-    "This entry is public. A member saves it as passkey.json beside rules.json, and runs ",
+  return folded("Send it manually", isOpen, el("p.muted",
+    "This entry is public. Ask a member to save it as passkey.json next to rules.json, and run ",
     el("code", addingCommand(entry.name, "", "passkey.json")), "."),
   copyButton(text, "Copy entry"), block);
 }
@@ -121,17 +121,18 @@ function entryToCopy(entry, isOpen) {
 function inForceParts(entry, { rules, mayFreeze }) {
   const approving = rules.map((rule) => item({
     lead: icon("check"), first: ["Approve under “", foreign(rule.name), "”"],
-    second: rule.approvals > 1 ? `Yours is one of ${rule.approvals} approvals.` : "Your approval is enough.",
+    second: rule.approvals > 1 ? `Requires ${rule.approvals} approvals in total.` : "Your approval is enough.",
   }));
   const freezing = mayFreeze && item({
     lead: icon("freeze"), first: "Freeze all signing", second: "Only members can lift a freeze.",
   });
   return [
-    setupHead("check", "good", "Your passkey is in force", "The rules have it under the name ",
+    setupHead("check", "good", "Your passkey is active", "It’s listed in the rules under the name ",
       el("strong", foreign(entry.name)), "."),
     (rules.length > 0 || mayFreeze) && el("ul.rows.rights", approving, freezing),
-    rules.length === 0 && el("p.notice.wait", "No rule counts its approvals yet. Members can change that."),
-    el("a.button.primary", { href: "#inbox" }, "Open the inbox"), folded("Show its words", false, wordList(entry)),
+    rules.length === 0 && el("p.notice.wait", "No rule accepts its approvals yet. Members can change that."),
+    el("a.button.primary", { href: "#inbox" }, "Open the inbox"),
+    folded("Show the eight words", false, wordList(entry)),
   ];
 }
 
@@ -141,14 +142,15 @@ function waitingParts(entry, { state, problem, isKnown, hasOther }) {
   const adding = ["renclave rules get --force", addingCommand(entry.name, isKnown && "--new-passkey"),
     "renclave rules propose"];
   return [
-    setupHead(...head, "Members add it as ", el("strong", foreign(entry.name)),
+    setupHead(...head, "Members will add it as ", el("strong", foreign(entry.name)),
       ". Read these words to each of them, in person or by phone. They are not secret."),
     wordList(entry),
-    state === "waiting" && el("p.muted", "Keep this page open until your passkey counts."),
-    hasOther && el("p.notice.wait", "The rules have another passkey in your name. If it is not yours, tell members."),
-    state === "locked" && el("p.notice.wait", "While the enclave is locked, this page cannot tell whether it counts."),
-    problem && el("p.notice.bad", { role: "alert" }, `This page cannot tell whether members have it. ${problem}`),
-    el("div", isKnown !== undefined && folded("What a member runs", false, adding.map(command)),
+    state === "waiting" && el("p.muted", "Keep this page open until your passkey is active."),
+    hasOther && el("p.notice.wait",
+      "The rules already have a different passkey in your name. If it isn’t yours, tell the members."),
+    state === "locked" && el("p.notice.wait", "Can’t check your passkey’s status while the enclave is locked."),
+    problem && el("p.notice.bad", { role: "alert" }, `Can’t check whether the members have received it. ${problem}`),
+    el("div", isKnown !== undefined && folded("Commands for members", false, adding.map(command)),
       entryToCopy(entry, state === "silent")),
   ];
 }
@@ -157,12 +159,12 @@ function standingParts(entry, standing) {
   const name = el("strong", foreign(entry.name));
   if (standing.state === "inForce") return inForceParts(entry, standing);
   if (standing.state === "removed") {
-    return setupHead("cross", "bad", "Your passkey does not count", "Members have removed or replaced it. ",
-      "To approve as ", name, " again, create another one.");
+    return setupHead("cross", "bad", "Your passkey is no longer active", "Members have removed or replaced it. ",
+      "To approve as ", name, " again, create a new one.");
   }
   if (!wasInForce(entry)) return waitingParts(entry, standing);
   const cause = standing.state === "locked" ? "The enclave is locked, or has no rules." : standing.problem;
-  return [setupHead("key", "plain", "Your passkey", "It was in force for ", name, " at the last check."),
+  return [setupHead("key", "plain", "Your passkey", "It was active for ", name, " at the last check."),
     cause && el("p.notice.wait", { role: "alert" }, cause)];
 }
 
@@ -203,7 +205,7 @@ function passkeyCard(entry) {
 
 // `invited` is the name in a link; without one, the person types it.
 function creationCard(invited, created) {
-  const [input, nameField] = field("name", "Your name", "As the rules will call you.", { required: "" });
+  const [input, nameField] = field("name", "Your name", "This is how you’ll appear in the rules.", { required: "" });
   const [note, problem] = [el("div", { role: "status" }), el("div", { role: "alert" })];
   askOverview().then((overview) => {
     if (note.isConnected) showBanners(bannersOf(overview));
@@ -216,25 +218,25 @@ function creationCard(invited, created) {
     fill(problem);
     try {
       if (!isName(name)) {
-        throw new Failure(`Give a name of at most ${MOST_NAME_BYTES} bytes, without invisible characters.`);
+        throw new Failure(`Enter a name of up to ${MOST_NAME_BYTES} bytes, with no invisible characters.`);
       }
       const entry = { name, passkey: await createPasskey(name) };
       remember(LAST_ENTRY, JSON.stringify(entry), true);
       remember(INVITED, "");
       created(entry);
     } catch (error) {
-      const words = error instanceof Failure ? error.message : "The console cannot read this device’s passkey.";
+      const words = error instanceof Failure ? error.message : "The console couldn’t read this device’s passkey.";
       fill(problem, el("p.notice.bad", words));
     }
   };
   return el("div.card.setup",
     setupHead("key", "accent", invited ? ["Welcome, ", foreign(invited)] : "Set up a passkey",
-      "With a passkey, you approve payments by your fingerprint, face or PIN."),
+      "A passkey lets you approve payments with your fingerprint, face or PIN."),
     el("ol.setup-steps", el("li", "Create the passkey on this device."), el("li", "Read eight words to the members."),
       el("li", "They add it to the rules.")), note, problem,
     passkeyObstacle() ? el("p.notice.bad", passkeyObstacle())
       : form(create, !invited && nameField, el("button.primary", { id: "create" }, "Create passkey")),
-    el("p.muted", "It works only on ", el("strong", location.host), "."));
+    el("p.muted", "The passkey only works on ", el("strong", location.host), "."));
 }
 
 function showRegistration() {

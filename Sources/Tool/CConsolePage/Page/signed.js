@@ -48,13 +48,13 @@ function payerRow(approval) {
   return (name || address || isImported) && row("From", name && !isOther && el("p.wallet", foreign(name)),
     needsAddress && el("p", addresses(address)),
     name && isOther && el("p.muted", "The wallet ", foreign(name), " signs for this account"),
-    isImported && el("p.muted", "Imported key: its old copies obey no rule"));
+    isImported && el("p.muted", "Imported key: anyone with the original key can bypass the rules"));
 }
 
 function callersWords({ note, payment_id: paymentID, flexible }) {
   const ids = [...new Set([paymentID, flexible?.id].filter(Boolean))];
   return [note && row("Caller’s note", el("p.note", "“", foreign(note), "”")),
-    ids.map((id) => row("Caller’s id", el("p.id", foreign(id))))];
+    ids.map((id) => row("Caller’s ID", el("p.id", foreign(id))))];
 }
 
 function warningsOf(approval) {
@@ -88,7 +88,8 @@ function showSigned(approval) {
   const head = payment ? paymentHead(payment, chainOf(approval.summary)) : el("h2.deed", headlineOf(approval));
   return {
     context: long.length > 0 && el("div.card.context",
-      el("p.muted", "You sign this with the request below. The caller can choose its labels and texts."), long),
+      el("p.muted", "You’re signing this along with the request below. The caller can choose these labels and values."),
+      long),
     decision: el("div.summary", { id: "summary" }, head,
       el("div.terms", el("dl.facts", payerRow(approval), further.map(summaryRow)), extras.filter(isShort)),
       warningsOf(approval)),
@@ -97,14 +98,14 @@ function showSigned(approval) {
 }
 
 function detailsOf(approval, routine) {
-  const end = approval.valid_until_ms < Date.now() ? "Ended" : "Ends";
+  const end = approval.valid_until_ms < Date.now() ? "Expired" : "Expires";
   const summary = paragraphs(approval.summary).map(({ label, texts }) => ({ label, texts: texts.map(withoutRepeats) }));
   const identity = [["Request", approval.id], ["Quorum key", approval.quorum_key], ["Hash", approval.hash],
     ...(approval.flexible ? [["Run", approval.flexible.run]] : [])].map(([label, text]) => ({ label, texts: [text] }));
   return el("div.card.about",
-    el("dl.facts", row("Asked by", foreign(approval.caller)), row("Rule", foreign(approval.rule)),
+    el("dl.facts", row("Requested by", foreign(approval.caller)), row("Rule", foreign(approval.rule)),
       row(end, moment(approval.valid_until_ms)),
-      approval.flexible && row("Pays", "at most once. Only the nonce or blockhash, and the fee, stay open.")),
+      approval.flexible && row("Pays", "at most once. Only the fee and the nonce or blockhash can change.")),
     el("details.details", el("summary", "Details"), rawLines(summary), routine.length > 0 && rawLines(routine),
       rawLines(identity)));
 }

@@ -18,6 +18,6 @@ function stoppedScreen() {
       el("p.headline", headlineOf(decision.approval))],
     el(decision ? "p" : "h2", "The console has stopped", decision && ". You can close this tab."),
     el("p", prose(mayBeDemo
-      ? "If this was `renclave demo`, it has finished: see your terminal. Otherwise, run `renclave console` again."
+      ? "If this was `renclave demo`, the demo is over. Check your terminal. Otherwise, run `renclave console` again."
       : "To continue, run `renclave console` again, and open the new URL.")));
 }

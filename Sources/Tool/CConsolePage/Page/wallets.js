@@ -60,18 +60,20 @@ async function loadWallets() {
 async function ownAddresses() {
   const wallets = await loadWallets() ?? [];
   const accounts = wallets.flatMap((wallet) => wallet.accounts.map((account) => ({ ...account, name: wallet.name })));
-  if (accounts.length && !accounts.some(({ address }) => address)) throw new Failure("The gateway gave no address.");
+  if (accounts.length && !accounts.some(({ address }) => address)) {
+    throw new Failure("The gateway didn’t return any addresses.");
+  }
   return new Map(accounts.map(({ network, address, name }) => [addressKey(network, address), name]));
 }
 
 function walletAccount({ chains, address }) {
   return el("li", el("p.muted", listed(chains)),
-    address ? command(address) : el("p.notice.wait", "The gateway did not give this address."));
+    address ? command(address) : el("p.notice.wait", "The gateway didn’t return this address."));
 }
 
 function namedWalletCard({ name, id, isImported, type, data, accounts, rules }) {
-  const origin = id ? [isImported ? "Imported" : "Sealed", " wallet with the ID ", el("code", id)]
-    : ["Derived wallet of the type “", foreign(type), "”, with the data “", foreign(data), "”"];
+  const origin = id ? [isImported ? "Imported" : "Sealed", " wallet with ID ", el("code", id)]
+    : ["Derived wallet with type “", foreign(type), "” and data “", foreign(data), "”"];
   return el("li.card.named",
     el("div.head", avatar(isImported ? "key" : "wallet", isImported ? "wait" : "accent"),
       el("div", el("h2", foreign(name)))),
@@ -79,18 +81,18 @@ function namedWalletCard({ name, id, isImported, type, data, accounts, rules }) 
     accounts.length > 0 && el("ul.accounts", accounts.map(walletAccount)),
     el("p.muted.used", rules.length
       ? [rules.length === 1 ? "Rule" : "Rules", rules.map((rule) => [" ", badge("plain", foreign(rule))])]
-      : "No rule uses it."),
+      : "Not used by any rule."),
     el("details.details", el("summary", "Details"), el("p.muted", origin)));
 }
 
 function showWallets(wallets) {
-  if (!wallets) return empty("No rules are loaded", "Wallets have their names in the rules.", "wallet");
+  if (!wallets) return empty("No rules are loaded", "Wallets appear here once the rules name them.", "wallet");
   if (!wallets.length) {
-    return empty("No wallet has a name", "Members name one in the rules. `renclave rules add wallet --help` shows how.",
-      "wallet");
+    return empty("No named wallets",
+      "Members name wallets in the rules. To learn how, run `renclave rules add wallet --help`.", "wallet");
   }
   return [
-    el("p.notice.proof", prose("Addresses are reported by the gateway. Before you send money to one, prove it with "
+    el("p.notice.proof", prose("Addresses are reported by the gateway. Before you send money to one, verify it with "
       + "`renclave wallet list`.")),
     el("ul.stack", wallets.map(namedWalletCard)),
   ];

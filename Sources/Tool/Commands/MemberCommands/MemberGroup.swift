@@ -24,7 +24,7 @@ struct RulesCommand: ParsableCommand {
             "renclave rules get",
             "renclave rules add receiver Acme 0x52908400098527886E0F7030069857D2E4169EE7",
             "renclave rules budget 30000 USDC",
-            #"renclave rules propose --note "for the invoices of May""#,
+            #"renclave rules propose --note "for the May invoices""#,
         ],
         subcommands: [
             RulesNewCommand.self, RulesCheckCommand.self, RulesExposureCommand.self, RulesProposeCommand.self,
@@ -37,7 +37,7 @@ struct RulesCommand: ParsableCommand {
 /// `renclave budget …`
 struct BudgetCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "budget", abstract: "Show what the limits over time have left, and give an enclave their grant.",
+        commandName: "budget", abstract: "Show what's left in each budget, and approve the grant to spend them.",
         subcommands: [BudgetShowCommand.self, BudgetGrantCommand.self])
 }
 
@@ -47,8 +47,8 @@ struct CeremonyCommand: ParsableCommand {
         commandName: "ceremony",
         abstract: "Create a quorum key, and change its release, members or machines.",
         discussion: """
-            The quorum key protects all wallets, and each member holds a share of it. A new one takes five commands: \
-            join, ceremony start, approve, unlock, status.
+            The quorum key protects all wallets, and each member holds a share of it. Creating one takes five \
+            commands: join, ceremony start, approve, unlock, status.
             """,
         subcommands: [
             CeremonyStartCommand.self, CeremonyUpdateCommand.self, CeremonyMembersCommand.self,
@@ -61,7 +61,7 @@ struct CeremonyCommand: ParsableCommand {
 struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key",
-        abstract: "Create and show the keys of members.",
+        abstract: "Create and inspect members' keys.",
         subcommands: [KeyGenerateCommand.self, KeyShowCommand.self, KeyPassphraseCommand.self, KeyRetireCommand.self]
     )
 }

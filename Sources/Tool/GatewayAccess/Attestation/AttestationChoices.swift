@@ -64,7 +64,7 @@ package enum AttestationNonce {
         do {
             return try EntropySource().bytes(32)
         } catch {
-            throw .failed("The system provides no random numbers.")
+            throw .failed("Couldn't get random numbers from the operating system.")
         }
     }
 

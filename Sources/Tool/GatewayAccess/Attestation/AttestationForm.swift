@@ -34,7 +34,7 @@ package enum AttestationForm {
         let name = GenerateAttestation.answer.document.name
         let answer = GenerateAttestation.call.answer.result(in: json) ?? json
         guard let document = bytes.beginsAsObject ? answer.member(name) : json, document != .null else {
-            throw .failed("The JSON has no \(name).")
+            throw .failed("The JSON has no \(name) field.")
         }
         if case .string(let text) = document { return try self.document(inText: Array(text.utf8)) }
         guard let bytes = document.bytes() else {

@@ -53,12 +53,15 @@ package struct EnclaveVouching: Sendable {
             if error == .untrusted(.otherRoot), !machines.isEmpty { throw .unlistedMachine(beside: machines) }
             if case .otherMeasurements = error, !machines.isEmpty {
                 throw .failed(
-                    "The server runs another build than your tool expects: \(error.words).",
-                    hint: "Install the same release of renclave, or name its measurements with --policy.")
+                    "The server is running a different build than your tool expects: \(error.words).",
+                    hint:
+                        "Install the same release of renclave as the server, or specify its measurements with --policy."
+                )
             }
             throw .failed(
-                "The attestation document is not accepted: \(error.words).",
-                hint: error == .untrusted(.otherRoot) ? "Name the roots that you trust with --root or --policy." : nil)
+                "The attestation document was rejected: \(error.words).",
+                hint: error == .untrusted(.otherRoot)
+                    ? "Specify the roots that you trust with --root or --policy." : nil)
         }
     }
 
@@ -70,7 +73,9 @@ package struct EnclaveVouching: Sendable {
         }
         let document = try await verify(bytes, nonce: nonce).document
         let registers = (0...3).compactMap { document.registers[$0] }
-        guard registers.count == 4 else { throw CommandFailure.failed("The enclave does not say what it runs.") }
+        guard registers.count == 4 else {
+            throw CommandFailure.failed("The enclave didn't report which build it's running.")
+        }
         return registers
     }
 
@@ -136,7 +141,10 @@ package struct EnclaveVouching: Sendable {
         let registers = verified.document.registers
         guard !(0...2).contains(where: { registers[$0]?.isAllZero ?? true }) else {
             throw .failed(
-                "The attested enclave is in debug mode, where others can inspect it: PCR0, PCR1 or PCR2 is zero.")
+                """
+                The attested enclave is running in debug mode, which lets others inspect it (PCR0, PCR1 or PCR2 is \
+                zero). Restart it without debug mode.
+                """)
         }
         guard enclave.roots.contains(where: { RootFingerprint(ofCertificate: $0) == verified.root }) else {
             throw .failed(

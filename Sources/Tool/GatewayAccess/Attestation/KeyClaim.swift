@@ -26,7 +26,7 @@ package struct KeyClaim: Sendable {
     /// - Returns: the key that the document binds to the manifest.
     package func key(in document: AttestationDocument) throws(CommandFailure) -> QuorumPublicKey {
         guard nonce == nil || document.nonce == nonce else {
-            throw .failed("The attestation document does not contain the nonce, so it may be old.")
+            throw .failed("The attestation document doesn't contain the expected nonce, so it may be an old one.")
         }
         guard let userData = document.userData, let publicKey = document.publicKey else {
             throw noKey
@@ -34,7 +34,7 @@ package struct KeyClaim: Sendable {
         guard userData == manifest.hash else {
             throw .failed(
                 "The attested enclave has a different manifest: \(Self.hex(userData)).",
-                hint: "Yours is \(Self.hex(manifest.hash)).")
+                hint: "Your manifest's hash is \(Self.hex(manifest.hash)).")
         }
         try Self.checkMeasurements(of: document, manifest.manifest.enclave)
         let key: QuorumPublicKey
@@ -47,17 +47,18 @@ package struct KeyClaim: Sendable {
         guard document.registers[commitment.register] == committed else {
             throw .failed(
                 "PCR\(commitment.register) of the attested enclave does not bind this key to this manifest: "
-                    + "the enclave \(otherStanding), or runs a different program.")
+                    + "the enclave \(otherStanding), or is running a different program.")
         }
         return key
     }
 
     private var noKey: CommandFailure {
-        let sentence = "The attestation document binds no key to a manifest: the enclave"
+        let sentence = "The attestation document doesn't bind a key to a manifest: the enclave"
         return switch commitment {
         case .setup:
             .failed(
-                "\(sentence) is not waiting for a quorum key.", hint: "Boot it first, or give it the manifest.")
+                "\(sentence) is not waiting for a quorum key.", hint: "Boot the enclave first, or send it the manifest."
+            )
         case .live: .failed("\(sentence) \(otherStanding).")
         }
     }
@@ -78,7 +79,7 @@ package struct KeyClaim: Sendable {
         let expected = [enclave.pcr0, enclave.pcr1, enclave.pcr2, enclave.pcr3]
         for (index, value) in expected.enumerated() where document.registers[index] != value {
             throw .failed(
-                "PCR\(index) of the attested enclave differs from the manifest's: "
+                "PCR\(index) of the attested enclave doesn't match the manifest. The enclave reports: "
                     + "\(document.registers[index].map(hex) ?? "none").",
                 hint: "The manifest has \(hex(value)).")
         }

@@ -49,7 +49,7 @@ package enum KnownRoot: String, Sendable {
     package var meaning: String {
         switch self {
         case .nitro: "AWS Nitro Enclaves"
-        case .development: "renclave's development root: INSECURE, anyone can sign under it"
+        case .development: "renclave's development root: INSECURE, anyone can sign with it"
         }
     }
 }

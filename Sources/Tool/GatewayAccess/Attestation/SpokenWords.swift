@@ -40,7 +40,7 @@ package struct SpokenWords: Equatable, Sendable {
             try Argon2id.derive(
                 from: bytes.span, salt: Self.salt, operations: Self.passes, memoryKiB: Self.memoryKiB, into: &output)
         } catch {
-            throw .failed("There is not enough memory for the words. They need 256 MB.")
+            throw .failed("There isn't enough memory to calculate the verification words. This requires 256 MB.")
         }
         self.init(digest: digest)
     }

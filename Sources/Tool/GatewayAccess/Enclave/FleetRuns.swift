@@ -48,8 +48,8 @@ extension GatewayClient {
         let runs = all.compactMap { try? ProvenRun($0, by: quorumKey) }.filter { $0.status.nonce == nonce }
         guard !runs.isEmpty else {
             throw .failed(
-                "No enclave behind \(address.text) proves that it has your quorum key.",
-                hint: "Is --url the right gateway?")
+                "No enclave behind \(address.text) could prove that it has your quorum key.",
+                hint: "Check that --url points to the right gateway.")
         }
         return runs
     }

@@ -13,7 +13,7 @@ package enum KeyLevel: Equatable, Sendable {
     case nitro
 
     /// What the server level costs.
-    package static let price = "Root on any approved machine can take the key alone."
+    package static let price = "Anyone with root access to an approved machine can take the key on their own."
 
     package init(_ enclave: NitroConfig) {
         if let level = enclave.serverLevel {
@@ -60,7 +60,8 @@ package enum KeyLevel: Equatable, Sendable {
         switch self {
         case .trial, .nitro: []
         case .server(.membersUnlock): [Self.price]
-        case .server(.unlocksItself): [Self.price, "So can a thief of the machine or, without a TPM, of its disk."]
+        case .server(.unlocksItself):
+            [Self.price, "So can anyone who steals the machine or, if it has no TPM, just its disk."]
         }
     }
 }
@@ -96,9 +97,9 @@ package struct KeyPlace: Equatable, Sendable {
     package func requireMove(to next: KeyPlace) throws(CommandFailure) {
         guard mayMove(to: next) else {
             throw .failed(
-                "This manifest moves the key from \(words) to \(next.words). A key's level cannot change that way.",
-                hint: "Give it no approval and no share. For another level, create a new key with renclave ceremony "
-                    + "start, and move the money.")
+                "This manifest would move the key from \(words) to \(next.words). That change of level isn't allowed.",
+                hint: "Don't approve it, and don't send your share. To use a different level, create a new key with "
+                    + "renclave ceremony start, and move the funds to it.")
         }
     }
 }

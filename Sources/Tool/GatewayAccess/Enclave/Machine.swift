@@ -33,15 +33,21 @@ package struct Machine: Equatable, Sendable {
         // An identity ends with its certificate, so it would pass.
         guard !bytes.starts(with: "renclave-identity ".utf8) else {
             throw .failed(
-                "\(path.quoted) is the secret identity of a machine. Anyone who has it can get the key.",
+                """
+                \(path.quoted) is a machine's secret identity, not its certificate. Anyone who has this file can \
+                get the quorum key.
+                """,
                 hint:
-                    "Use NAME.machine. If the identity has left its machine, create another with renclave server init.")
+                    """
+                    Use NAME.machine instead. If the identity has been copied off its machine, create a new one \
+                    with renclave server init.
+                    """)
         }
         guard let certificate = try? RootCertificateFile.parse(bytes), let machine = Machine(certificate: certificate)
         else {
             throw .failed(
-                "\(path.quoted) is not the certificate of a machine.",
-                hint: "Use the file NAME.machine that renclave server init has written.")
+                "\(path.quoted) is not a machine certificate.",
+                hint: "Use the NAME.machine file created by renclave server init.")
         }
         return machine
     }

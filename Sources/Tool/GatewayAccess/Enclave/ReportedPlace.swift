@@ -32,25 +32,31 @@ package struct ReportedPlace: Sendable {
     /// Why the key of a manifest does not belong here; nil if it does, or if neither is a server.
     package func difference(from own: CheckedManifest, former: [Machine]) -> CommandFailure? {
         guard isServer || own.level.isServer else { return nil }
-        let otherLevel = "This enclave has another level (\(level.words)) than the key (\(own.level.words))."
+        let otherLevel = "This enclave's level (\(level.words)) doesn't match the key's level (\(own.level.words))."
         guard isServer, own.level.isServer else {
             return .failed(
                 otherLevel,
                 hint: level == .nitro
-                    ? "To move the key there: renclave ceremony update --to-nitro"
-                    : "Is --url the right gateway? Another level needs a new key: renclave ceremony start")
+                    ? "To move the key to this level, run: renclave ceremony update --to-nitro"
+                    : """
+                    Check that --url points to the right gateway. A different level requires a new key: renclave \
+                    ceremony start
+                    """)
         }
         if let removed = former.first(where: { $0.root == root }) {
             return .failed(
                 "The members have removed this machine, \(removed.name.quoted).",
-                hint: "Use the gateway of \(own.machines.names). On the removed one: sudo renclave server forget")
+                hint:
+                    "Use the gateway on \(own.machines.names). On the removed machine, run: sudo renclave server forget"
+            )
         }
         guard own.machines.contains(where: { $0.root == root }) else { return .unlistedMachine(beside: own.machines) }
         guard let machine, level != own.level else { return nil }
         return .failed(
             otherLevel,
-            hint: "Set AUTO_UNLOCK=\(!machine.autoUnlock) there, and restart the enclave. Or let the members approve: "
-                + "renclave ceremony update --\(machine.autoUnlock ? "" : "no-")auto-unlock")
+            hint: "Set AUTO_UNLOCK=\(!machine.autoUnlock) on that machine and restart the enclave. Or have the "
+                + "members approve the new level: renclave ceremony update "
+                + "--\(machine.autoUnlock ? "" : "no-")auto-unlock")
     }
 }
 
@@ -58,8 +64,8 @@ extension CommandFailure {
     /// An enclave on none of the machines of a quorum file.
     package static func unlistedMachine(beside listed: [Machine]) -> Self {
         .failed(
-            "This enclave runs on none of the machines that your quorum file lists: \(listed.names).",
-            hint: "If the members have added it, get their new file. To add it: renclave ceremony machines "
-                + "--add NAME.machine")
+            "This enclave isn't running on any of the machines listed in your quorum file: \(listed.names).",
+            hint: "If the members have already added it, get their updated quorum file. To add it, run: renclave "
+                + "ceremony machines --add NAME.machine")
     }
 }

@@ -24,7 +24,10 @@ package struct GatewayAddress: Sendable, Equatable {
 
     /// The rule for addresses, for error messages.
     package static let rule =
-        "must be http:// or https:// and a host, with an optional port and path, but no user name, query or fragment"
+        """
+        must be an http:// or https:// URL with a host, an optional port and path, and no user name, query or \
+        fragment
+        """
 
     /// - Returns: `nil` if the text breaks ``rule``.
     package init?(_ text: String) {

@@ -95,7 +95,11 @@ package struct GatewayClient: Sendable {
         } catch is TimeLimitExceeded {
             throw .silent(address, for: exchangeLimit ?? .zero)
         } catch HTTPClientError.tooLong {
-            throw .failed("\(address.text) sent more than \(Self.bodyLimit) bytes, which are not shown.")
+            throw .failed(
+                """
+                The response from \(address.text) is larger than the limit of \(Self.bodyLimit) bytes, so it isn't \
+                shown.
+                """)
         } catch {
             throw .unreachable(address, because: address.cause(of: error))
         }
@@ -104,6 +108,6 @@ package struct GatewayClient: Sendable {
 
 extension CommandFailure {
     fileprivate static func silent(_ address: GatewayAddress, for time: Duration) -> Self {
-        .unreachable(address, because: "no answer within \(time.components.seconds) s")
+        .unreachable(address, because: "no response within \(time.components.seconds) s")
     }
 }

@@ -27,7 +27,7 @@ package struct GatewayCredentials: Sendable {
         if let text = try file("RENCLAVE_TOKEN_FILE") ?? session.environment("RENCLAVE_TOKEN").map({ Array($0.utf8) }) {
             token = SavedText.word(in: text)
             guard token != nil else {
-                throw .misuse("RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN must hold one token, and nothing else.")
+                throw .misuse("RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN must contain exactly one token and nothing else.")
             }
         }
         // With compose, that file links into the gateway's volume, where the gateway could point it at any other.
@@ -41,8 +41,8 @@ package struct GatewayCredentials: Sendable {
         profiles = Profiles(in: session)
         guard authorities ?? chain ?? key != nil else { return }
         let misuse = CommandFailure.misuse(
-            "RENCLAVE_CA_FILE and RENCLAVE_CERT_FILE must hold certificates in PEM, and RENCLAVE_KEY_FILE the "
-                + "key of the latter."
+            "RENCLAVE_CA_FILE and RENCLAVE_CERT_FILE must contain PEM certificates, and RENCLAVE_KEY_FILE must "
+                + "contain the private key for RENCLAVE_CERT_FILE."
         )
         guard (chain == nil) == (key == nil), ![authorities, chain, key].contains([]) else { throw misuse }
         var tls = TLSConfiguration.makeClientConfiguration()

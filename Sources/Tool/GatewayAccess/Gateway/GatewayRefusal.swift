@@ -39,7 +39,7 @@ package struct GatewayRefusal: Equatable, Sendable {
             inboxRequest = try body[keys.inboxRequest].map { Hex.encode($0) }
             cause = try body[WaitingCause.field].map { cause throws(RequestError) in try WaitingCause(cause).text }
             let why = try body[keys.rejectionReason] ?? ""
-            rejection = try body[keys.rejectedBy].map { "\($0.quoted) has rejected this: \(why.quoted)." }
+            rejection = try body[keys.rejectedBy].map { "\($0.quoted) rejected this request: \(why.quoted)." }
             status = answer.status
         } catch {
             return nil
@@ -56,7 +56,7 @@ package struct GatewayRefusal: Equatable, Sendable {
     package var sentence: String {
         if let rejection { return rejection }
         guard lacksApprovals, let inboxRequest else { return error }
-        return "\(error) It waits in the inbox as \(inboxRequest)."
+        return "\(error) It's waiting in the inbox as \(inboxRequest)."
     }
 
     /// The same with the hint, if that names a command which people must run before any call can pass.
@@ -94,8 +94,8 @@ extension GatewayAnswer {
     package func refusal(from address: GatewayAddress) -> CommandFailure {
         if (300..<400).contains(status) {
             return .failed(
-                "\(address.text) answered with a redirect (HTTP \(status)), which is never followed.",
-                hint: "Give the final address with --url or \(GatewayAddress.variable)."
+                "\(address.text) responded with a redirect (HTTP \(status)). renclave never follows redirects.",
+                hint: "Specify the final address with --url or \(GatewayAddress.variable)."
             )
         }
         guard let refusal = GatewayRefusal(self) else { return notUnderstood(from: address) }
@@ -105,11 +105,12 @@ extension GatewayAnswer {
     /// The failure for an answer that does not follow the API. No part of the answer is shown.
     package func notUnderstood(from address: GatewayAddress) -> CommandFailure {
         var details: [CommandFailure.Detail] = [
-            .init(label: "hint", text: "Is this the address of a renclave gateway, including any path prefix?")
+            .init(
+                label: "hint", text: "Check that this is the address of a renclave gateway, including any path prefix.")
         ]
         if let requestIdentifier { details.append(.init(label: "request id", text: requestIdentifier)) }
         return .refused(
-            "\(address.text) sent an unexpected answer (HTTP \(status)), which is not shown.",
+            "\(address.text) sent an unexpected response (HTTP \(status)), which is not shown.",
             details: details
         )
     }

@@ -12,7 +12,7 @@ extension JSONBody {
         } catch let error as RequestError {
             throw error
         } catch {
-            throw RequestError(.badPublicKey, field: field.name, message: "\(field.name) is not a public key.")
+            throw RequestError(.badPublicKey, field: field.name, message: "\(field.name) is not a valid public key.")
         }
     }
 }

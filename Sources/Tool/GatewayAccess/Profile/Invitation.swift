@@ -30,17 +30,18 @@ package struct Invitation: Equatable, Sendable {
             throw .failed("The name and the role must have \(String.plainNameRule).")
         }
         guard address.isEncrypted || address.isLoopback else {
-            throw .failed("The address must begin with https://, or others on the network could read the token.")
+            throw .failed(
+                "The address must begin with https://. Otherwise, others on the network could read the token.")
         }
         guard let token = SavedText.word(in: Array(token.utf8)) else {
-            throw .failed("The token must be one word of printable ASCII.")
+            throw .failed("The token must contain only printable ASCII characters, with no spaces.")
         }
         self.name = name
         self.role = role
         self.address = address
         self.certificate = certificate
         self.token = token
-        if let authorities, authorities.isEmpty { throw .failed("The certificate is damaged, or not in PEM.") }
+        if let authorities, authorities.isEmpty { throw .failed("The certificate is damaged or isn't in PEM format.") }
     }
 
     var authorities: [NIOSSLCertificate]? {
@@ -62,7 +63,7 @@ extension Invitation {
         } catch {
             throw .failed(
                 "The invitation cannot be used. \(error.sentence)",
-                hint: "Use the whole file NAME.invitation from the gateway's administrator.")
+                hint: "Use the complete NAME.invitation file from the gateway's administrator.")
         }
     }
 

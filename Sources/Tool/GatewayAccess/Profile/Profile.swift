@@ -40,7 +40,7 @@ package struct Profile: Equatable, Sendable {
     package mutating func link(_ path: String, of key: QuorumPublicKey) throws(CommandFailure) {
         let whole = path.hasPrefix("/") ? path : Directory.path(of: path, in: FileManager.default.currentDirectoryPath)
         guard !MemberFiles.isStandardInput(path), MemberFiles.isRegular(whole) else {
-            throw .misuse("A profile remembers where the quorum file is, so it must be a regular file.")
+            throw .misuse("The quorum file must be a regular file, because the profile stores its path.")
         }
         quorum = QuorumLink(path: whole, key: key.fingerprint)
     }
@@ -57,10 +57,10 @@ extension Profile {
             throw .failed("It has no list of gateways.")
         }
         for entry in list { add(try Invitation(json: entry)) }
-        guard gateways.count == list.count else { throw .failed("It names a gateway twice.") }
+        guard gateways.count == list.count else { throw .failed("It lists the same gateway twice.") }
         guard let path = try json.optionalText("quorum_file") else { return }
         guard path.hasPrefix("/"), let key = Hex.decode(try json.requiredText("quorum_key")), key.count == 32 else {
-            throw .failed("Its quorum file needs an absolute path, and the fingerprint of its key.")
+            throw .failed("Its quorum_file must be an absolute path, and its quorum_key must be a key fingerprint.")
         }
         quorum = QuorumLink(path: path, key: key)
     }

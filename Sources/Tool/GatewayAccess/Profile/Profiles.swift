@@ -26,8 +26,10 @@ package struct Profiles: Sendable {
 
     /// Where a profile is, or would be.
     package func path(of name: String) throws(CommandFailure) -> String {
-        guard KeyName(name) != nil else { throw .misuse("The name of a profile \(KeyName.rule).") }
-        guard let data else { throw .misuse("There is no home directory for profiles.", hint: "Set HOME.") }
+        guard KeyName(name) != nil else { throw .misuse("A profile name \(KeyName.rule).") }
+        guard let data else {
+            throw .misuse("Can't find a home directory for your profiles.", hint: "Set the HOME environment variable.")
+        }
         return Directory.path(of: "profile.json", in: data.folder(of: name))
     }
 
@@ -51,7 +53,9 @@ package struct Profiles: Sendable {
     private func existingPath(of name: String) throws(CommandFailure) -> String {
         let path = try path(of: name)
         guard MemberFiles.exists(path) else {
-            throw .misuse("You have no profile \(name.quoted).", hint: "To see yours, run: renclave profile list")
+            throw .misuse(
+                "You don't have a profile named \(name.quoted).",
+                hint: "To list your profiles, run: renclave profile list")
         }
         return path
     }
@@ -112,7 +116,7 @@ extension Profiles {
     private func only(of profiles: [Profile]) throws(CommandFailure) -> Profile? {
         guard profiles.count <= 1 else {
             throw .misuse(
-                "Several of your profiles fit: \(profiles.map(\.name.quoted).joined(separator: ", ")).",
+                "More than one of your profiles matches: \(profiles.map(\.name.quoted).joined(separator: ", ")).",
                 hint: "Choose one: \(Self.variable)=NAME renclave …")
         }
         return profiles.first
@@ -177,15 +181,17 @@ extension Profiles {
                 ?? (known.name == manifest.manifest.namespace.name)
             guard fits else {
                 return session.reporter.remark(
-                    "Note: Your profile \(known.name.quoted) is for another quorum. To let it use this file, run: "
-                        + "renclave profile add \(known.name.shellWord) --quorum \(path.shellWord)")
+                    "Note: Your profile \(known.name.quoted) is for a different quorum. To switch it to this "
+                        + "file, run: renclave profile add \(known.name.shellWord) --quorum \(path.shellWord)")
             }
             let profile = try change(known.name) { profile throws(CommandFailure) in
                 try profile.link(path, of: manifest.quorumKey)
             }
-            if profile != known { session.reporter.remark("Your profile remembers where \(path) is. Keep it there.") }
+            if profile != known {
+                session.reporter.remark("Saved the location of \(path) in your profile. Don't move the file.")
+            }
         } catch {
-            session.reporter.remark("Warning: Your profile cannot remember this file. \(error.sentence)")
+            session.reporter.remark("Warning: Couldn't save this file's location in your profile. \(error.sentence)")
         }
     }
 }

@@ -31,13 +31,18 @@ package struct ApprovalWait: Sendable {
     package mutating func note(_ refusal: GatewayRefusal) throws(Obstacle) {
         guard let named = refusal.inboxRequest else {
             throw Obstacle(
-                sentence: "\(refusal.error) It cannot wait in the inbox, which is full or does not take it.",
-                hint: "Try again later, or collect approvals as files, with --approvals FOLDER of renclave wallet.")
+                sentence:
+                    "\(refusal.error) It couldn't be added to the inbox, which is full or doesn't accept this request.",
+                hint: """
+                    Try again later, or collect the approvals as files by passing --approvals FOLDER to renclave \
+                    wallet.
+                    """)
         }
         if let request, request != named {
             throw Obstacle(
-                sentence: "The entry \(request) is closed, and the request has begun again. \(refusal.sentence)",
-                hint: "Find out whether it was signed before you ask again: renclave inbox --all")
+                sentence:
+                    "The inbox entry \(request) was closed, and the request has started over. \(refusal.sentence)",
+                hint: "Before you retry, check whether it was already signed: renclave inbox --all")
         }
         request = named
     }

@@ -34,8 +34,8 @@ package final class CallerKey: Sendable {
     /// Reads `NAME.pem`.
     package init(file: String, in session: any ToolSession) throws {
         let refusal = CommandFailure.failed(
-            "The caller's key must be a file NAME.pem with a private key on P-256.",
-            hint: "renclave caller create NAME makes one.")
+            "The caller's key must be a NAME.pem file that contains a P-256 private key.",
+            hint: "To create one, run: renclave caller create NAME")
         let text = try MemberFiles.readSecret(file, "caller's key", in: session)
         var digits = try SecretBytes(lockedFor: text.count)
         digits.truncate(

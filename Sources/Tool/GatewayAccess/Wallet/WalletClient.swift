@@ -50,8 +50,8 @@ package struct WalletClient: Sendable {
             return
         }
         throw .failed(
-            "The rules demand the signature of a caller.",
-            hint: "Run this where a caller's key is, and add --caller NAME.pem.")
+            "The rules require this request to be signed with a caller's key.",
+            hint: "Run this command on a machine that has a caller's key, and add --caller NAME.pem.")
     }
 
     /// Makes a call for a wallet. `fields` writes the rest of its body.
@@ -124,8 +124,8 @@ package struct WalletClient: Sendable {
     ) async throws -> ExtendedPublicKey {
         guard !source.isImportedKey else {
             throw CommandFailure.failed(
-                "An imported key has no account and no extended public key, only one address.",
-                hint: "renclave wallet address shows it.")
+                "An imported key has only a single address, with no account or extended public key.",
+                hint: "To see the address, use renclave wallet address.")
         }
         let exchange = try await ask(.account, source) {
             $0.write(WalletCalls.request.chain, chain)
@@ -173,19 +173,22 @@ extension WalletClient.Exchange {
 extension CommandFailure {
     fileprivate static func otherWallet(_ source: WalletSource) -> Self {
         guard !source.isImportedKey, source.name == nil else {
-            return .failed("This is another wallet than its wallet_id says.")
+            return .failed("This wallet doesn't match its wallet_id.")
         }
         return .failed(
-            "\(source.passphrase == nil ? "Without a passphrase" : "With this passphrase"), this is another wallet "
-                + "than its wallet_id says.",
-            hint: "Give the right passphrase with --passphrase-prompt. To use another one on purpose, add "
+            "\(source.passphrase == nil ? "Without a passphrase" : "With this passphrase"), this wallet "
+                + "doesn't match its wallet_id.",
+            hint: "Enter the correct passphrase with --passphrase-prompt. To use a different one on purpose, add "
                 + "--wallet-id any.")
     }
 
     /// An answer without a valid proof.
     package static var forged: Self {
         .failed(
-            "The answer is not proven to be the enclave's, so it is not shown. The gateway may have changed it.",
+            """
+            Can't verify that the response came from the enclave, so it isn't shown. The gateway may have modified \
+            it.
+            """,
             hint: "If the enclave has just restarted, try again. Otherwise do not trust this gateway.")
     }
 }

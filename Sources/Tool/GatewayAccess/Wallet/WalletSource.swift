@@ -55,10 +55,13 @@ package struct WalletSource: Sendable {
     /// Adds a BIP39 passphrase, unless the wallet cannot have one.
     package mutating func add(passphrase: RedactedText?) throws(CommandFailure) {
         guard let passphrase else { return }
-        guard !isImportedKey else { throw .misuse("An imported key has no passphrase.", hint: "Leave it out.") }
+        guard !isImportedKey else {
+            throw .misuse("An imported key can't have a passphrase.", hint: "Omit the passphrase.")
+        }
         guard name == nil else {
             throw .misuse(
-                "A wallet with a name has no passphrase.", hint: "Leave it out, or give the wallet's file instead.")
+                "A named wallet can't have a passphrase.",
+                hint: "Omit the passphrase, or specify the wallet's file instead of its name.")
         }
         self.passphrase = passphrase
     }

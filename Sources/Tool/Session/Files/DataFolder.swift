@@ -13,7 +13,7 @@ package struct DataFolder: Sendable {
         } else if let home = session.environment("HOME"), home.hasPrefix("/") {
             directory = Directory.path(of: ".local/share/renclave", in: home)
         } else {
-            throw .misuse("There is no home directory for your key.", hint: "Name the key with --key.")
+            throw .misuse("Can't find a home directory for your key.", hint: "Specify the key file with --key.")
         }
     }
 

@@ -38,7 +38,7 @@ package enum MemberFiles {
             name.flatMap { isStandardInput($0) ? nil : FileIdentity(of: $0) }.map(targets.contains) ?? false
         }
         guard !isOverwritten else {
-            throw .misuse("This command would overwrite a file that it reads. Write to another file.")
+            throw .misuse("This command would overwrite one of its input files. Choose a different output file.")
         }
     }
 

@@ -25,7 +25,8 @@ package struct RecordFolder: Sendable {
     package func names() throws(CommandFailure) -> [String] {
         guard try isPresent(path) else { return [] }
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else {
-            throw .failed("The \(noun) \(path.quoted) can't be listed.", hint: "Check that it is a folder of yours.")
+            throw .failed(
+                "The \(noun) \(path.quoted) can't be listed.", hint: "Check that it's a directory and that you own it.")
         }
         return names.filter { !$0.hasPrefix(".") }
     }
@@ -50,7 +51,9 @@ package struct RecordFolder: Sendable {
 
     /// The error for a file that is not what it should be.
     package func damage(in name: String) -> CommandFailure {
-        .failed("The \(noun) \(path(of: name).quoted) is damaged, or from a later version of renclave.", hint: remedy)
+        .failed(
+            "The \(noun) \(path(of: name).quoted) is damaged, or was written by a newer version of renclave.",
+            hint: remedy)
     }
 
     /// Creates or replaces a file in one step. Only its owner can read it.

@@ -42,7 +42,7 @@ package final class StagedFile {
     /// Sets its owner, and its permissions whatever the umask is. The group stays.
     package func give(to owner: UInt32, mode: UInt32) throws(CommandFailure) {
         guard fchmod(number, mode) == 0, fchown(number, owner, gid_t.max) == 0 else {
-            throw .system("\(path) cannot be given to its user", errno)
+            throw .system("Couldn't set the owner and permissions of \(path)", errno)
         }
     }
 

@@ -22,20 +22,21 @@ package struct VersionedFormat {
         do {
             return try JSONValue(parsing: bytes)
         } catch {
-            throw .failed("It is cut, changed or not JSON (\(SavedText.place(of: error.offset, in: bytes.span))).")
+            throw .failed(
+                "It's truncated, modified or not valid JSON (\(SavedText.place(of: error.offset, in: bytes.span))).")
         }
     }
 
     /// Refuses other files, later versions and unknown fields: a misspelled `certificate` would widen the trust.
     package func check(_ json: JSONValue) throws(CommandFailure) {
         guard case .object(let members) = json, let written = json.member(mark), case .integer = written else {
-            throw .failed("It is another kind of file: it has no number in \"\(mark)\".")
+            throw .failed("It's the wrong kind of file: it has no version number in \"\(mark)\".")
         }
         guard written == .number(version) else {
-            throw .failed("It was written by a later version of renclave; install that version.")
+            throw .failed("It was written by a newer version of renclave. Install that version.")
         }
         guard members.allSatisfy({ $0.name == mark || fields.contains($0.name) }) else {
-            throw .failed("It has other fields than \(fields.joined(separator: ", ")).")
+            throw .failed("It contains an unknown field. The allowed fields are: \(fields.joined(separator: ", ")).")
         }
     }
 }
@@ -44,7 +45,7 @@ extension JSONValue {
     /// The text in a field; nil if it is missing or `null`.
     package func optionalText(_ name: String) throws(CommandFailure) -> String? {
         guard let value = member(name), value != .null else { return nil }
-        guard case .string(let text) = value else { throw .failed("The field \"\(name)\" must be a text.") }
+        guard case .string(let text) = value else { throw .failed("The field \"\(name)\" must be a string.") }
         return text
     }
 

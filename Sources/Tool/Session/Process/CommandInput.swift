@@ -76,7 +76,10 @@ extension SecretInputError {
         case .secondLine:
             .failed(
                 "\(subject) has more than one line.",
-                hint: "Save it as one line in a new file. If you created a wallet with the old file, keep that too."
+                hint: """
+                    Save it as a single line in a new file. If you created a wallet with the old file, keep that file \
+                    too.
+                    """
             )
         }
     }

@@ -18,19 +18,19 @@ package final class TokenPIN: Sendable {
         let file = session.environment(Self.variable)
         guard file != nil || session.input.isTerminal else {
             throw .failed(
-                "The token \(token) needs its PIN, but there is no terminal to type it.",
-                hint: "Put the PIN in a file, and name that file in \(Self.variable).")
+                "The token \(token) requires a PIN, but there is no terminal to enter it in.",
+                hint: "Save the PIN in a file, and set \(Self.variable) to that file's path.")
         }
         if let file { MemberFiles.warnIfOpenToOthers(file, "PIN", in: session) }
         guard file == nil || !isFinalTry else {
             throw .failed(
-                "One more wrong PIN locks the token \(token), so the PIN from a file was not tried.",
-                hint: "Unset \(Self.variable), and type the PIN at a terminal.")
+                "One more wrong PIN will lock the token \(token), so the PIN in the file wasn't tried.",
+                hint: "Unset \(Self.variable), and enter the PIN in a terminal.")
         }
-        if isFinalTry { session.reporter.remark("Warning: One more wrong PIN locks the token \(token).") }
+        if isFinalTry { session.reporter.remark("Warning: One more wrong PIN will lock the token \(token).") }
         do throws(SecretInputError) {
             let origin = file.map { SecretOrigin($0) } ?? .terminal
-            let given = try origin.read(prompt: "PIN of the token \(token) (not shown): ", in: session)
+            let given = try origin.read(prompt: "PIN for the token \(token) (not shown): ", in: session)
             text = try given.withBytes { (given) throws(SecretInputError) in
                 try SecretBytes(locking: given.extracting(PassphraseText.range(in: given)))
             }

@@ -8,7 +8,10 @@ package struct KeyName: Sendable {
 
     /// The rule for names, for error messages.
     package static let rule =
-        "must have 1 to \(limit) bytes, no control characters, slashes or dots, and no hyphen or space at either end"
+        """
+        must be 1 to \(limit) bytes long, with no control characters, slashes or dots, and can't start or end with \
+        a hyphen or space
+        """
 
     package let text: String
 

@@ -61,15 +61,15 @@ extension PassphraseText {
         }
         var remarks: [String] = []
         if isSpace(first) || isSpace(last) {
-            remarks.append("The passphrase begins or ends with a space. The space is part of it.")
+            remarks.append("The passphrase begins or ends with a space. The space counts as part of the passphrase.")
         }
         if hasInvisible {
             remarks.append(
-                "The passphrase contains an invisible character, such as a zero-width or no-break space. "
-                    + "The character is part of it.")
+                "The passphrase contains an invisible character, such as a zero-width or no-break space. The "
+                    + "character counts as part of the passphrase.")
         }
         if count > 1, quotationMarks.contains(where: { $0.contains(first) && $0.contains(last) }) {
-            remarks.append("The passphrase is in quotation marks. They are part of it.")
+            remarks.append("The passphrase is enclosed in quotation marks. They count as part of the passphrase.")
         }
         return remarks
     }

@@ -18,10 +18,10 @@ extension QuorumError {
         case .publicKeyTooShort: "a public key is shorter than 130 bytes"
         case .badPublicKey: "a public key is not two points on P-256"
         case .malformedSignature: "a signature is not 64 bytes long, or a number in it is out of range"
-        case .wrongSignature: "a signature was made with another key or for other data"
-        case .malformedEnvelope: "it is not an envelope"
+        case .wrongSignature: "a signature was made with a different key or for different data"
+        case .malformedEnvelope: "it is not a valid encrypted envelope"
         case .badEnvelopePoint: "the sender's point is not on the curve"
-        case .cannotDecrypt: "it is encrypted for another key, or was changed"
+        case .cannotDecrypt: "it was encrypted for a different key, or has been modified"
         case .tooManyShares: "there are more than 255 shares"
         case .emptySecret: "the secret is empty"
         case .thresholdAboveCount: "the threshold is higher than the number of shares"
@@ -34,10 +34,10 @@ extension QuorumError {
         case .badApproval: "the signature of an approval is invalid"
         case .notAMember: "an approval comes from someone who is not in the set"
         case .duplicateApproval: "a member approved twice"
-        case .notEnoughApprovals: "the approvals do not reach the threshold"
+        case .notEnoughApprovals: "there aren't enough approvals to meet the threshold"
         case .badCommitments: "the share commitments are invalid"
         case .memory: "there is not enough locked memory"
-        case .primitive: "the system's cryptography or randomness failed"
+        case .primitive: "the system's cryptography library or random number generator failed"
         }
     }
 }

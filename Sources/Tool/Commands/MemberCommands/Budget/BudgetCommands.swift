@@ -14,9 +14,9 @@ import TextFormats
 /// `renclave budget show`
 struct BudgetShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show what each budget has left, when it returns, and who holds the grant.",
-        discussion: "The gateway asks its peers too. With your quorum file, each run's signature is verified. "
-            + "The exit status is 1 if more than one run holds a grant.",
+        commandName: "show", abstract: "Show each budget's balance, when it refills, and who holds the grant.",
+        discussion: "The gateway also queries its peers. If you provide your quorum file, each run's signature is "
+            + "verified. The exit status is 1 if more than one run holds a grant.",
         examples: ["renclave budget show"])
 
     @OptionGroup var own: QuorumOptions
@@ -36,7 +36,7 @@ struct BudgetShowCommand: ToolCommand {
         if let key {
             try FreezeMemory(quorumKey: key.fingerprint, in: session).learn(from: runs)
         } else {
-            session.output.remark("Not verified: the enclaves' signatures. Use --quorum.")
+            session.output.remark("The enclaves' signatures weren't verified. To verify them, pass --quorum.")
         }
         if json {
             var object = JSONObject()
@@ -44,7 +44,7 @@ struct BudgetShowCommand: ToolCommand {
             try session.output.json(JSONValue.oneLine(object.finished()))
         } else {
             let rows = runs.budgetRows(keeper: keeper)
-            try session.output.lines(rows.isEmpty ? ["The rules in force have no budgets."] : LabelledLines(rows).lines)
+            try session.output.lines(rows.isEmpty ? ["The active rules have no budgets."] : LabelledLines(rows).lines)
         }
         try runs.requireOneGrant()
         return .done
@@ -54,30 +54,33 @@ struct BudgetShowCommand: ToolCommand {
 /// `renclave budget grant`
 struct BudgetGrantCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "grant", abstract: "Give an enclave the grant for the budgets, as a member.",
+        commandName: "grant", abstract: "Approve the grant that lets an enclave spend the budgets.",
         discussion: """
-            One run of one enclave counts all budgets. It needs a grant by the threshold, and by more than half of the \
-            members. renclave rules approve gives and renews it, so run this only if renclave budget show finds none.
-            While approvals are missing, the command prints a line. A member who does not reach the gateway runs it \
-            with that line in --add, and sends their own line back.
+            A single run of a single enclave tracks all budgets. To do so, it needs a grant approved by at least the \
+            threshold number of members, and by more than half of all members. renclave rules approve creates and \
+            renews the grant, so run this command only if renclave budget show doesn't find one.
+
+            While more approvals are needed, the command prints a line of text. A member who can't reach the gateway \
+            runs the command with that line in --add, and sends back the line that it prints for them.
             """)
 
     @OptionGroup var member: OwnKeyOptions
     @OptionGroup var own: QuorumOptions
     @OptionGroup var lost: LostGrantOptions
 
-    @Flag(help: "After a change of members: confirm that the earlier members never gave a grant.")
+    @Flag(help: "Confirm, after a change of members, that the previous members never approved a grant.")
     var firstGrant = false
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("Add the lines that other members sent, or files with one.", valueName: "line-or-file"))
+        help: ArgumentHelp(
+            "Add the lines that other members sent you, or files that each contain one.", valueName: "line-or-file"))
     var add: [String] = []
 
     @OptionGroup var accepted: AttestationOptions
     @OptionGroup var gateway: GatewayOptions
 
-    @Flag(help: "Approve without asking. A lost grant also needs --machines-gone.")
+    @Flag(help: "Approve without asking. Replacing a lost grant also requires --machines-gone.")
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -90,14 +93,14 @@ struct BudgetGrantCommand: ToolCommand {
         let situation = await exchange.situation(with: offers)
         if let keeper = situation.keeper {
             throw CommandFailure.failed(
-                "You approve no grant: \(keeper.words).",
-                hint: "If that machine is removed or cannot be unlocked, root runs renclave server forget there.")
+                "The grant wasn't approved: \(keeper.words).",
+                hint: "If that machine was removed or can't be unlocked, run this on it: sudo renclave server forget")
         }
         guard
             let run = situation.runs.holder
                 ?? situation.runs.max(by: { $0.status.rulesVersion < $1.status.rulesVersion })
         else {
-            throw situation.failure ?? .failed("No enclave with the key was reached.")
+            throw situation.failure ?? .failed("Couldn't reach any enclave that has the quorum key.")
         }
         let end = try end(of: run.status, manifest, in: session)
         for line in LabelledLines(situation.runs.budgetRows(keeper: nil)).lines { session.output.remark(line) }
@@ -112,15 +115,19 @@ struct BudgetGrantCommand: ToolCommand {
         let outcome = try await dialogue.approve(as: key, rulesVersion: UInt64(run.status.rulesVersion), until: end)
         if case .declined(let cause) = outcome {
             let deed = manifest.machines.isEmpty ? "stop every enclave" : "run renclave server forget on every machine"
-            let hint = "Run it at a terminal. Or \(deed) that gives no status, and add --machines-gone."
+            let hint = """
+                Run this command in a terminal. Or \(deed) that doesn't report its status, and then add \
+                --machines-gone.
+                """
             throw CommandFailure.failed(
-                "You approve no grant: \(cause).", hint: lost.machinesGone || session.input.isTerminal ? nil : hint)
+                "The grant wasn't approved: \(cause).", hint: lost.machinesGone || session.input.isTerminal ? nil : hint
+            )
         }
         if run.status.custody == .held { lost.logs.remarkIfUnused(to: session.output) }
         let approval = outcome.remarked(on: session.output)
         let line = MemberMessage.grant(GrantOffer(approval, run: situation.run(for: outcome)?.signed)).line
         guard situation.failure == nil else {
-            session.output.remark("The gateway cannot be reached. Send this line to the member who sent you theirs:")
+            session.output.remark("Can't reach the gateway. Send this line to the member who sent you theirs:")
             try session.output.lines([line])
             return .done
         }
@@ -130,7 +137,7 @@ struct BudgetGrantCommand: ToolCommand {
             return .done
         }
         session.output.remark(exchange.words(delivery))
-        session.output.remark("A member who does not reach the gateway needs this line for --add:")
+        session.output.remark("If a member can't reach the gateway, send them this line to pass to --add:")
         try session.output.lines([line])
         return .done
     }
@@ -141,14 +148,17 @@ struct BudgetGrantCommand: ToolCommand {
             !status.budgets.isEmpty
         else {
             throw CommandFailure.failed(
-                "No rules with budgets are in force.",
+                "There are no active rules with budgets, so there is nothing to grant.",
                 hint: "Run renclave rules approve FILE and renclave rules load FILE.")
         }
         let highest = try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest
         guard status.rulesVersion >= highest else {
             throw CommandFailure.failed(
-                "The enclave has version \(status.rulesVersion) of the rules, but you have seen version \(highest).",
-                hint: "Run renclave rules load FILE first.")
+                """
+                The enclave has version \(status.rulesVersion) of the rules, but you've already seen version \
+                \(highest).
+                """,
+                hint: "Load the newer rules first: renclave rules load FILE")
         }
         return end
     }
@@ -158,7 +168,7 @@ struct BudgetGrantCommand: ToolCommand {
             MemberMessage.isOne(text)
             ? text : String(decoding: try MemberFiles.read(text, "file", in: session), as: UTF8.self)
         guard case .grant(let offer) = try MemberMessage(line: line) else {
-            throw CommandFailure.failed("A line in --add is not from renclave budget grant.")
+            throw CommandFailure.failed("One of the lines passed to --add didn't come from renclave budget grant.")
         }
         return offer
     }

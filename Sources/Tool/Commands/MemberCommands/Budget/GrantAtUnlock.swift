@@ -28,8 +28,9 @@ struct GrantAtUnlock {
         guard let rules = await rulesWithBudgets() else {
             if lost.logs.areGiven {
                 session.output.remark(
-                    "Note: Your figures are not used, because no rules with budgets are valid. "
-                        + "Name them again for renclave rules approve, or renclave budget grant.")
+                    "Note: The spending figures you provided weren't used, because there are no valid rules "
+                        + "with budgets. Pass them again when you run renclave rules approve or renclave budget "
+                        + "grant.")
             }
             return nil
         }
@@ -46,7 +47,10 @@ struct GrantAtUnlock {
         }
         guard lost.machinesGone || session.input.isTerminal else {
             session.output.remark(
-                "Note: This gives no grant for the budgets. Add --machines-gone, or run: renclave budget grant")
+                """
+                Note: This unlock doesn't approve a grant for the budgets. Add --machines-gone, or run: renclave \
+                budget grant
+                """)
             return nil
         }
         do {
@@ -92,6 +96,6 @@ struct GrantAtUnlock {
 
     private func warn(of error: any Error) {
         session.output.remark("Warning: The budgets have no grant. \((error as? CommandFailure)?.sentence ?? "")")
-        session.output.remark("Members run: renclave budget grant")
+        session.output.remark("To approve one, ask the members to run: renclave budget grant")
     }
 }

@@ -15,8 +15,9 @@ import TextFormats
 struct LostGrantOptions: ParsableArguments {
     @Flag(
         help: ArgumentHelp(
-            "Confirm that every enclave with this key is stopped now, except the runs that the command lists; and that "
-                + "every server without a proof is forgotten, or has been off or locked for more than an hour."))
+            "Confirm that every enclave with this key is stopped now, except for the runs that the command "
+                + "lists, and that every server that sent no proof has been wiped with renclave server forget, or "
+                + "has been off or locked for more than an hour."))
     var machinesGone = false
 
     @OptionGroup var logs: SpentOptions
@@ -46,7 +47,7 @@ struct GrantDialogue: GrantQuestions {
         let output = session.output
         output.remark("The budgets need a new grant, but \(doubt.words).")
         for run in proof.runs {
-            let finding = run.status.grant == nil ? "Proven to hold no grant" : "Its ended grant is replaced"
+            let finding = run.status.grant == nil ? "Proven to hold no grant" : "Expired grant will be replaced"
             output.remark("\(finding): \(run.words).")
         }
         let hasServers = !(proof.machines + proof.unprovenMachines).isEmpty
@@ -54,16 +55,20 @@ struct GrantDialogue: GrantQuestions {
         // A key that has moved from servers to Nitro needs both.
         if exchange.manifest.machines.isEmpty {
             output.remark(
-                "Every other enclave with this key must be stopped NOW, also one whose gateway is down. So must any "
-                    + "other that you began to unlock, even if it still seems locked. An earlier restart proves "
-                    + "nothing, because grants move. Check it with your cloud's own console.")
+                "Every other enclave with this key must be stopped NOW, even if its gateway is down. So must "
+                    + "any other enclave that you started to unlock, even if it still appears to be locked. An "
+                    + "earlier restart proves nothing, because a grant can move between enclaves. Check this in your "
+                    + "cloud provider's console.")
         }
         if case .otherMembers = doubt {
-            output.remark("If the earlier members began to approve a grant in the last seven days, stop its run too.")
+            output.remark(
+                "If the previous members started to approve a grant in the last seven days, stop that grant's run too.")
         }
-        output.remark("A hidden run costs one more budget in every window, until its grant ends.")
+        output.remark("Any run that you miss can spend one extra budget in every window, until its grant expires.")
         let question =
-            hasServers ? "Are they all forgotten, or off or locked for more than an hour?" : "Are they all stopped now?"
+            hasServers
+            ? "Have they all been wiped with renclave server forget, or been off or locked for more than an hour?"
+            : "Are they all stopped now?"
         return (try? Confirmation.ask(question, isGiven: lost.machinesGone, in: session)) != nil
     }
 
@@ -72,10 +77,11 @@ struct GrantDialogue: GrantQuestions {
         if !proof.machines.isEmpty { output.remark("Proven to store no other grant: \(proof.machines.names).") }
         if !proof.unprovenMachines.isEmpty { output.remark("NO PROOF from: \(proof.unprovenMachines.names).") }
         output.remark(
-            "A server keeps its grant when it stops or restarts. Every other machine that has had this key, also a "
-                + "removed one or a copy, must be forgotten (renclave server forget), or have been off or locked for "
-                + "MORE THAN AN HOUR. Check it at the machine, not through the gateway.")
-        output.remark("If you began to unlock another enclave that is still locked, restart it first.")
+            "A server keeps its grant when it stops or restarts. Every other machine that has ever had this "
+                + "key, including removed machines and copies, must have been wiped (renclave server forget), or "
+                + "have been off or locked for MORE THAN AN HOUR. Check this on the machine itself, not through the "
+                + "gateway.")
+        output.remark("If you started to unlock another enclave and it's still locked, restart it first.")
     }
 
     func loss(assuming assumed: GrantTerms.Loss, after last: LastGrant) async throws -> GrantTerms.Loss? {
@@ -92,16 +98,20 @@ extension GrantApprover.Outcome {
         switch self {
         case .notNeeded: return nil
         case .declined(let cause):
-            output.remark("Note: You approve no grant for the budgets: \(cause).")
-            output.remark("Without one, rules with budgets sign nothing. See: renclave budget grant --help")
+            output.remark("Note: You haven't approved a grant for the budgets: \(cause).")
+            output.remark(
+                """
+                Without a grant, nothing can be signed under rules that have budgets. See: renclave budget grant \
+                --help
+                """)
             return nil
         case .approved(let approval, let terms):
             let end = Moment(milliseconds: terms.validUntil).text
             guard case .new(let loss, _, _) = terms.kind else {
-                output.remark("You renew the grant for the budgets until \(end).")
+                output.remark("You're renewing the grant for the budgets until \(end).")
                 return approval
             }
-            output.remark("You approve a grant for the budgets until \(end). Counted as spent: \(loss.words).")
+            output.remark("You're approving a grant for the budgets until \(end). Counted as spent: \(loss.words).")
             return approval
         }
     }
@@ -111,9 +121,9 @@ extension GrantApprover.Outcome {
         guard case .approved(let approval, let terms) = self else { return remarked(on: output) }
         let end = Moment(milliseconds: terms.validUntil).text
         if case .new(let loss, _, _) = terms.kind {
-            output.remark("You approve the limits until \(end). Counted as spent: \(loss.words).")
+            output.remark("You're approving the limits until \(end). Counted as spent: \(loss.words).")
         } else {
-            output.remark("You renew the limits until \(end).")
+            output.remark("You're renewing the limits until \(end).")
         }
         return approval
     }

@@ -13,18 +13,21 @@ import TextFormats
 struct SpentOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Take what the budgets have spent from an audit log. Repeat it for each file. "
-                + "(default: ask; without a terminal, all is spent)",
+            "Read past spending against the budgets from an audit log. Repeat the option for each file. "
+                + "(default: ask; without a terminal, count the budgets as fully spent)",
             valueName: "file"),
         completion: .file())
     var spent: [String] = []
 
-    @Flag(help: "Take what the budgets have spent from the audit logs of the gateway and its peers.")
+    @Flag(help: "Read past spending against the budgets from the audit logs of the gateway and its peers.")
     var spentFromGateway = false
 
     @Flag(
         help: ArgumentHelp(
-            "Like --spent-from-gateway, but accept a peer's copy of a lost log. That can cost one more budget."))
+            """
+            Do the same as --spent-from-gateway, but accept a peer's copy of a lost log. This can allow one extra \
+            budget to be spent.
+            """))
     var spentFromCopies = false
 
     var usesGateway: Bool { spentFromGateway || spentFromCopies }
@@ -33,7 +36,11 @@ struct SpentOptions: ParsableArguments {
     /// Says that figures come too late for a run that holds the grant.
     func remarkIfUnused(to output: CommandOutput) {
         guard areGiven else { return }
-        output.remark("Note: Your figures change nothing, because a run holds the grant with its counts.")
+        output.remark(
+            """
+            Note: The spending figures you provided have no effect, because a run already holds the grant and has its \
+            own totals.
+            """)
         output.remark(SpentQuestion.repair)
     }
 }
@@ -41,12 +48,14 @@ struct SpentOptions: ParsableArguments {
 /// Finds out what earlier grants have spent.
 struct SpentQuestion {
     fileprivate static let repair =
-        "To correct the counts of a grant, kill the enclave that holds it; a planned stop hands them over. "
-        + "\(GrantOnServer.erasing). Then members run renclave unlock, and take the figures of the audit logs."
+        "To correct a grant's spending totals, kill the enclave that holds it (a clean shutdown would pass the "
+        + "totals on). \(GrantOnServer.erasing). Then have the members run renclave unlock and use the figures "
+        + "from the audit logs."
 
     private static let priceOfCopy =
-        "Payments that no usable copy has are not counted, so this can cost one more budget."
-    private static let tornEnd = "If a crash has torn the end of a file, cut a copy after its last signed line."
+        "Payments that aren't in any usable copy aren't counted, so up to one extra budget could be spent."
+    private static let tornEnd =
+        "If a crash damaged the end of a file, make a copy and truncate it after the last signed line."
 
     let options: SpentOptions
     /// Of the budgets, in milliseconds.
@@ -68,7 +77,10 @@ struct SpentQuestion {
         guard blocksPayments(assumed) else { return assumed }
         guard !session.input.isTerminal else { return try await ask(assuming: assumed) }
         output.remark(
-            "Note: To count only what was signed, every member adds --spent-from-gateway, or answers at a terminal.")
+            """
+            Note: To count only what was actually signed, every member must add --spent-from-gateway or run the \
+            command in a terminal.
+            """)
         output.remark(Self.repair)
         return assumed
     }
@@ -98,13 +110,14 @@ struct SpentQuestion {
         case .needsConsent(let cause):
             throw CommandFailure.failed(
                 "\(cause) \(Self.priceOfCopy)",
-                hint: "To accept that, add --spent-from-copies. If the log itself is at hand, name it in --spent.")
+                hint:
+                    "To accept this risk, add --spent-from-copies. If you have the original log, pass it with --spent.")
         case .unusable(let cause):
             throw CommandFailure.failed(
                 ([cause] + figures.unusableCopies.prefix(1)).joined(separator: " "),
-                hint: "Name each file with entries since \(Moment(milliseconds: figures.since).text) in --spent, "
-                    + "or answer at a terminal. \(Self.tornEnd) "
-                    + "Without any log, the budgets count as spent in full.")
+                hint: "Pass every log file that has entries since \(Moment(milliseconds: figures.since).text) with "
+                    + "--spent, or run the command in a terminal. \(Self.tornEnd) Without any logs, the budgets "
+                    + "count as fully spent.")
         }
     }
 
@@ -129,8 +142,12 @@ struct SpentQuestion {
                 output.remark("Warning: \(failure.sentence)")
             }
         }
-        output.remark("Without figures, this counts as spent: \(assumed.words), whatever other members answer.")
-        let question = "Stop all payments under budgets for up to one window?"
+        output.remark(
+            """
+            Without figures from the logs, the following counts as spent, no matter what the other members answer: \
+            \(assumed.words).
+            """)
+        let question = "Block all payments that use a budget for up to one budget window?"
         guard (try? Confirmation.ask(question, isGiven: false, in: session)) != nil else { return nil }
         output.remark(Self.repair)
         return assumed
@@ -141,17 +158,19 @@ struct SpentQuestion {
     private func answer(to figures: LoggedFigures) -> [String] {
         if figures.obstacle == nil, figures.doubtOfCopies != nil {
             if figures.cutCopies.isEmpty || !figures.gapsBesideCopies.isEmpty {
-                output.remark("Warning: A log may be missing that has no usable copy. NONE of its payments is counted.")
+                output.remark(
+                    "Warning: A log may be missing, with no usable copy. If so, NONE of its payments are counted.")
             }
-            output.remark("Do you accept these incomplete figures, although that can cost one more budget?")
-            output.prompt("Type copy, no, or the names of all further files: ")
+            output.remark(
+                "Do you accept these incomplete figures, even though one extra budget could be spent as a result?")
+            output.prompt("Type copy to accept, no to decline, or the names of all additional files: ")
         } else if figures.obstacle == nil {
             let since = Moment(milliseconds: figures.since).text
-            output.remark("Do these logs have all that any instance has signed since \(since)?")
-            output.prompt("Type yes, no, or the names of all further files: ")
+            output.remark("Do these logs contain everything that any instance has signed since \(since)?")
+            output.prompt("Type yes, no, or the names of all additional files: ")
         } else {
             output.remark("To use only your own copies, run the command with --spent FILE. \(Self.tornEnd)")
-            output.prompt("Type the names of the files that are missing, or nothing: ")
+            output.prompt("Type the names of the missing files, or press Enter to skip: ")
         }
         guard let line = try? session.input.line(limit: SecretOrigin.limit) else {
             output.endPrompt()
@@ -165,10 +184,12 @@ struct SpentQuestion {
         for sentence in figures.missing { output.remark("MISSING: \(sentence)") }
         for sentence in figures.doubts + figures.unusableCopies { output.remark("Warning: \(sentence)") }
         for sentence in figures.cutCopies { output.remark("CUT: \(sentence) \(Self.priceOfCopy)") }
-        if let obstacle = figures.obstacle { return output.remark("These logs give no figures. \(obstacle)") }
+        if let obstacle = figures.obstacle {
+            return output.remark("Can't calculate spending from these logs. \(obstacle)")
+        }
         output.remark("Spent, \(GrantTerms.Loss.logged(figures.charges).words).")
         output.remark(
-            "A hostile gateway can cut a log, so compare the last entries with the time of your last payment. "
-                + "A log that was cut, or a missing one, costs one more budget.")
+            "A compromised gateway can truncate a log, so compare the last entries with the time of your last "
+                + "payment. If a log is truncated or missing, one extra budget could be spent.")
     }
 }

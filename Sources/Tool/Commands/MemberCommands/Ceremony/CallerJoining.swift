@@ -37,7 +37,7 @@ struct CallerJoining {
             try session.output.lines(
                 LabelledLines([("Caller", caller.name), ("Secret key", path), ("Words", caller.words.text)]).lines)
         }
-        session.output.remark("Read the caller's words to the members who add it to the rules.")
+        session.output.remark("Read the caller's words aloud to the members who will add it to the rules.")
         session.output.remark(
             hasFile
                 ? "To see your next step, run: renclave status"

@@ -12,11 +12,12 @@ import Session
 struct CeremonyForgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "forget",
-        abstract: "Forget a release that you approved, and that the other members dropped.",
+        abstract: "Forget a release that you approved but the other members dropped.",
         discussion: """
-            After you have approved a release, you give no share to an enclave of the one before it. This command \
-            undoes that. Your signature stays valid: enough members can still finish the approval. Without a \
-            file, it also withdraws any change that you approved from the gateway.
+            Once you've approved a release, the tool refuses to give your share to an enclave running the previous \
+            one. This command undoes that. Your signature stays valid, so enough members can still complete the \
+            approval. If you don't specify a file, the command also withdraws any change that you approved from the \
+            gateway.
             """
     )
 
@@ -40,14 +41,15 @@ struct CeremonyForgetCommand: ToolCommand {
         let carried = copy != nil && quorum.nonceBeforeProposal != nil ? quorum.newest.checked.nonce : nil
         guard let proposal = remembered ?? carried else {
             throw CommandFailure.failed(
-                "You have approved no manifest that still waits for approvals. Nothing was changed.",
-                hint: "To go back to an older release, all members must agree on renclave unlock --rollback.")
+                "You haven't approved any manifest that is still waiting for approvals. Nothing was changed.",
+                hint: "To go back to an older release, all members must agree to use renclave unlock --rollback.")
         }
-        session.output.remark("Warning: Other members may have finished manifest \(proposal). Ask them first.")
+        session.output.remark(
+            "Warning: Other members may have finished approving manifest \(proposal). Check with them first.")
         try Confirmation.ask("Forget manifest \(proposal)?", isGiven: yes, in: session)
         if remembered != nil { try memory.forgetProposal(keeping: present, in: session) }
         try await copy?.withdrawProposals()
-        try session.output.lines(["Forgotten: manifest \(proposal). Manifest \(present.nonce) counts again."])
+        try session.output.lines(["Forgot manifest \(proposal). Manifest \(present.nonce) applies again."])
         return .done
     }
 }

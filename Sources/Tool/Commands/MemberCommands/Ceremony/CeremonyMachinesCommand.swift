@@ -13,13 +13,14 @@ import TextFormats
 struct CeremonyMachinesCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "machines",
-        abstract: "Change or list the servers that may have a quorum key.",
+        abstract: "List or change the servers that are allowed to hold a quorum key.",
         discussion: """
-            With --add or --remove, the command prepares the change, and the members run renclave approve. No \
-            enclave needs to run. \(KeyLevel.price)
+            With --add or --remove, the command prepares the change, and the members then run renclave approve. No \
+            enclave needs to be running. \(KeyLevel.price)
 
-            Without them, it gives the approved list to the gateway's machine and its peers, and shows what each has \
-            signed. The exit status is then 1 while a machine has not signed, or a removal is not complete.
+            Without these options, it sends the approved list to the gateway's machine and its peers, and shows what \
+            each one has signed. In that case, the exit status is 1 until every machine has signed and any removal is \
+            complete.
             """
     )
 
@@ -27,14 +28,14 @@ struct CeremonyMachinesCommand: ToolCommand {
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("The files NAME.machine of new machines, from renclave server init.", valueName: "file"),
+        help: ArgumentHelp("Add machines, using the NAME.machine files from renclave server init.", valueName: "file"),
         completion: .file())
     var add: [String] = []
 
-    @Option(parsing: .upToNextOption, help: ArgumentHelp("The names of machines to remove.", valueName: "name"))
+    @Option(parsing: .upToNextOption, help: ArgumentHelp("Remove the machines with these names.", valueName: "name"))
     var remove: [String] = []
 
-    @Flag(help: ArgumentHelp(Proposal.jsonHelp + " For the list: level, manifest_hash, machines, removal."))
+    @Flag(help: ArgumentHelp(Proposal.jsonHelp + " When listing: level, manifest_hash, machines, removal."))
     var json = false
 
     @OptionGroup var author: AuthorOptions
@@ -67,7 +68,8 @@ struct CeremonyMachinesCommand: ToolCommand {
 
     private func machines(after listed: [Machine], in session: CommandSession) throws(CommandFailure) -> [Machine] {
         for name in remove where !listed.contains(where: { $0.name == name }) {
-            throw .failed("There is no machine \(name.quoted) in this file.", hint: "It lists \(listed.names).")
+            throw .failed(
+                "The quorum file has no machine named \(name.quoted).", hint: "Its machines are: \(listed.names).")
         }
         let added = try add.map { (path) throws(CommandFailure) in try Machine.read(path, in: session) }
         for machine in added where listed.contains(machine) {
@@ -75,7 +77,7 @@ struct CeremonyMachinesCommand: ToolCommand {
         }
         let machines = listed.filter { !remove.contains($0.name) } + added
         guard !machines.isEmpty else {
-            throw .failed("No machine would be left.", hint: "Name its successor with --add, in the same command.")
+            throw .failed("You can't remove every machine.", hint: "Add a replacement with --add in the same command.")
         }
         return machines
     }
@@ -87,7 +89,7 @@ struct CeremonyMachinesCommand: ToolCommand {
         for machine in next.machines.except(old.machines) { try machine.remarkWords(on: output) }
         if !add.isEmpty { next.level.warnings.forEach(output.remark) }
         if !remove.isEmpty { output.remark(MachinesPage.takesNothingBack) }
-        output.remark("Send \(path) to all members. Each of them runs: renclave approve \(path.shellWord)")
+        output.remark("Send \(path) to all members, and ask each of them to run: renclave approve \(path.shellWord)")
     }
 
     private func list(_ quorum: QuorumFile, in session: CommandSession) async throws -> CommandStatus {
@@ -97,7 +99,7 @@ struct CeremonyMachinesCommand: ToolCommand {
         page.add(to: &rows)
         try json ? session.output.json(page.json) : session.output.lines(rows.lines)
         if quorum.nonceBeforeProposal != nil {
-            session.output.remark("Note: Manifest \(quorum.newest.checked.nonce) still waits for approvals.")
+            session.output.remark("Note: Manifest \(quorum.newest.checked.nonce) is still waiting for approvals.")
         }
         page.remark(file: source.word, on: session.output)
         return page.isSettled ? .done : .failed
@@ -109,8 +111,10 @@ extension CheckedManifest {
     func requireServer() throws(CommandFailure) {
         guard level.isServer else {
             throw .failed(
-                "This key is not on a server, and its level (\(level.words)) cannot change.",
-                hint: "For another level, create a new key with renclave ceremony start, and move the money.")
+                "This quorum key isn't hosted on a server, and its level (\(level.words)) cannot be changed.",
+                hint:
+                    "To use a different level, create a new key with renclave ceremony start, and move the funds to it."
+            )
         }
     }
 }
@@ -122,7 +126,8 @@ extension QuorumFile {
         let checked = try OfferedManifest(envelope).checked()
         try requireLevel(of: checked)
         if nonceBeforeProposal != nil {
-            session.output.remark("Warning: This drops the changes of manifest \(newest.checked.nonce), a proposal.")
+            session.output.remark(
+                "Warning: This discards the pending changes proposed in manifest \(newest.checked.nonce).")
         }
         try add(envelope)
         return checked

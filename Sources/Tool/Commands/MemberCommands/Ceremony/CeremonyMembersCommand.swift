@@ -14,16 +14,16 @@ import TextFormats
 struct CeremonyMembersCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "members",
-        abstract: "Change who guards a quorum key. The key and its wallets stay the same.",
+        abstract: "Change the members of a quorum. The key and its wallets stay the same.",
         discussion: """
-            Without a file, you approve the change, and the gateway carries it to the others. With a file, the \
-            command only adds the change to it. Then the members run renclave approve: as many of the present members \
-            as the key needs, and everyone who joins. With the last approval, an enclave that has the key splits it \
-            again. renclave status lists what remains.
+            If you don't specify a file, you approve the change and the gateway delivers it to the others. If you do, \
+            the command only adds the change to that file. The members then run renclave approve: the threshold number \
+            of current members, plus everyone who is joining. After the last approval, an enclave that has the key \
+            splits it into new shares. renclave status lists the remaining steps.
 
-            Old shares stay valid until the keys that open them are destroyed: as many old members as were needed \
-            before can still restore the quorum key. Members who stay can renew their keys with renclave join --renew, \
-            and destroy the old ones with renclave key retire.
+            Old shares stay valid until the keys that open them are destroyed, so enough old members to meet the old \
+            threshold can still restore the quorum key. Members who stay can renew their keys with renclave join \
+            --renew, and destroy the old ones with renclave key retire.
             """,
         examples: ["renclave ceremony members --add dave --remove carol"]
     )
@@ -33,14 +33,16 @@ struct CeremonyMembersCommand: ToolCommand {
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Those who join or renew their key: their names, or the files of their public keys.", valueName: "member"),
+            "Add members or renew their keys. Specify their names or their public key files.", valueName: "member"),
         completion: .file())
     var add: [String] = []
 
-    @Option(parsing: .upToNextOption, help: ArgumentHelp("The names of members who leave.", valueName: "name"))
+    @Option(parsing: .upToNextOption, help: ArgumentHelp("Remove the members with these names.", valueName: "name"))
     var remove: [String] = []
 
-    @Option(help: ArgumentHelp("How many members are needed afterwards. (default: as before)", valueName: "count"))
+    @Option(
+        help: ArgumentHelp(
+            "Set how many members are required after the change. (default: unchanged)", valueName: "count"))
     var need: Int?
 
     @Flag(help: ArgumentHelp(Proposal.jsonHelp))
@@ -56,7 +58,7 @@ struct CeremonyMembersCommand: ToolCommand {
 
     func validate() throws {
         guard !add.isEmpty || !remove.isEmpty || need != nil else {
-            throw ValidationError("Say what changes, with --add, --remove or --need.")
+            throw ValidationError("Specify what to change with --add, --remove or --need.")
         }
     }
 
@@ -75,9 +77,9 @@ struct CeremonyMembersCommand: ToolCommand {
         let newest = quorum.present.manifest.checked
         if !next.hasBuild(of: newest) {
             session.output.remark(
-                "Warning: This enclave does not run the release of manifest \(newest.nonce), so the new members get "
-                    + "only the older one. Run this command at an enclave of the newer release instead, or run "
-                    + "renclave ceremony update again when the change is finished.")
+                "Warning: This enclave isn't running the release in manifest \(newest.nonce), so the new "
+                    + "members will get only the older release. Run this command against an enclave with the newer "
+                    + "release instead, or run renclave ceremony update again once the change is complete.")
         }
         if let copy {
             try await author.submit(quorum, in: copy, accepted: accepted, json: json, at: address, session)
@@ -97,12 +99,15 @@ struct CeremonyMembersCommand: ToolCommand {
         let present = try (held ?? quorum.presentManifest(in: session)).checked
         guard present.shareSet.set == quorum.present.manifest.checked.shareSet.set else {
             throw CommandFailure.failed(
-                "The enclave still has the members from before the last change.",
+                "The enclave is still using the member list from before the last change.",
                 hint: "Restart it, and load the key with the new shares: renclave unlock\(source.word)")
         }
         guard present.manifestSet.set == present.shareSet.set else {
             throw CommandFailure.failed(
-                "In this quorum, other members approve releases than unlock the key. This command cannot change them.")
+                """
+                In this quorum, the members who approve releases aren't the same as those who unlock the key. This \
+                command can't change the members of such a quorum.
+                """)
         }
         return present
     }
@@ -117,7 +122,7 @@ struct CeremonyMembersCommand: ToolCommand {
         var members = old.shareSet.members
         for name in remove {
             guard let place = present.shareSet.index(ofAlias: name) else {
-                throw .failed("There is no \(name.quoted) in this quorum.")
+                throw .failed("This quorum has no member named \(name.quoted).")
             }
             members.removeAll { $0 == old.shareSet.members[place] }
         }
@@ -137,10 +142,12 @@ struct CeremonyMembersCommand: ToolCommand {
                     enclave: old.enclave))
         } catch let flaw as ManifestFlaw where flaw.error == .badThreshold {
             throw .failed(
-                "A quorum of \(members.count) cannot need \(set.threshold) of its members.",
-                hint: members.count < 2 ? "It needs at least 2 members." : "Add --need with 2 to \(members.count).")
+                "A threshold of \(set.threshold) isn't valid for a quorum of \(members.count).",
+                hint: members.count < 2
+                    ? "A quorum needs at least 2 members." : "Pass --need with a number from 2 to \(members.count).")
         } catch {
-            throw .failed("Two members would have the same name or the same key.")
+            throw .failed(
+                "Two members would have the same name or the same key. Each member needs a unique name and key.")
         }
     }
 
@@ -148,6 +155,7 @@ struct CeremonyMembersCommand: ToolCommand {
         let proposal = try Proposal(next, in: path)
         let lines = MemberDifference(from: old, to: next).lines + ["Added to \(path)", proposal.line]
         try json ? output.json(proposal.json) : output.lines(lines)
-        output.remark("Send \(path) to all members, old and new. Each of them runs: renclave approve \(path.shellWord)")
+        output.remark(
+            "Send \(path) to all members, old and new, and ask each of them to run: renclave approve \(path.shellWord)")
     }
 }

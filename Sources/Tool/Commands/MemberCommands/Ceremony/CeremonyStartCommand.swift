@@ -19,9 +19,10 @@ struct CeremonyStartCommand: ToolCommand {
         commandName: "start",
         abstract: "Create a quorum key for members who have joined.",
         discussion: """
-            An enclave creates the key, splits it, and erases it. The result is one file, NAME.quorum, without any \
-            secret. The gateway carries it to members who joined with an invitation; otherwise, send it to them. Each \
-            runs renclave approve, and then as many as are needed run renclave unlock.
+            An enclave creates the key, splits it into shares, and erases it. The result is a single file, \
+            NAME.quorum, which contains no secrets. The gateway delivers it to members who joined with an invitation; \
+            send it to any others yourself. Every member runs renclave approve, and then the required number of \
+            members run renclave unlock.
             """,
         examples: [
             "renclave ceremony start acme --need 2 --machine v1.machine",
@@ -29,39 +30,42 @@ struct CeremonyStartCommand: ToolCommand {
         ]
     )
 
-    @Argument(help: "The name of the quorum, such as treasury. All wallets that are derived from the key depend on it.")
+    @Argument(help: "The name of the quorum, such as treasury. Every wallet derived from the key depends on this name.")
     var name: String
 
     @Argument(
         help: ArgumentHelp(
-            "The members' names, or the files of their public keys. (default: all who are invited as members)",
+            "The members' names or public key files. (default: everyone invited as a member)",
             valueName: "member"), completion: .file())
     var members: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "How many members are needed to unlock the key, and to approve a release.", valueName: "count"))
+            "Set how many members are required to unlock the key and to approve a release.", valueName: "count"))
     var need: Int
 
     @Option(
         help: ArgumentHelp(
-            "Also encrypt the whole key to this public key. Its owner alone can open it, without any member.",
+            """
+            Also encrypt the whole key to this public key. Its owner can then decrypt the quorum key alone, \
+            without any member.
+            """,
             valueName: "file"),
         completion: .file())
     var recoveryKey: String?
 
     @Option(
         help: ArgumentHelp(
-            "Create the key on the server with this NAME.machine. \(KeyLevel.price)", valueName: "file"),
+            "Create the key on the server identified by this NAME.machine file. \(KeyLevel.price)", valueName: "file"),
         completion: .file())
     var machine: String?
 
     @OptionGroup var accepted: AttestationOptions
 
-    @Flag(help: "Create a key for a trial, in a development enclave. It cannot protect money.")
+    @Flag(help: "Create a trial key in a development enclave. It isn't safe for real funds.")
     var trial = false
 
-    @Option(help: ArgumentHelp("Where to write the quorum file. (default: NAME.quorum)", valueName: "file"))
+    @Option(help: ArgumentHelp("Write the quorum file to this path. (default: NAME.quorum)", valueName: "file"))
     var output: String?
 
     @Flag(help: "Print one JSON object: quorum_file, quorum_key_fingerprint, manifest_hash, words.")
@@ -76,16 +80,16 @@ struct CeremonyStartCommand: ToolCommand {
         if !members.isEmpty { try validate(memberCount: members.count) }
         guard !trial || machine == nil else { throw ValidationError("Use either --trial or --machine.") }
         guard !trial || !accepted.isGiven else {
-            throw ValidationError("--trial verifies nothing, so it excludes --root and --policy.")
+            throw ValidationError("--trial skips verification, so it can't be combined with --root or --policy.")
         }
     }
 
     private func validate(memberCount count: Int) throws {
         guard (2...CheckedMembers.most).contains(count) else {
-            throw ValidationError("Name the public keys of 2 to \(CheckedMembers.most) members.")
+            throw ValidationError("Specify the public keys of 2 to \(CheckedMembers.most) members.")
         }
         guard (2...count).contains(need) else {
-            throw ValidationError("--need must be 2 to \(count), the number of members.")
+            throw ValidationError("--need must be between 2 and \(count), the number of members.")
         }
     }
 
@@ -116,7 +120,8 @@ struct CeremonyStartCommand: ToolCommand {
             try await share(file, at: address, in: session)
         } else {
             try say(file, to: session.output)
-            session.output.remark("Send \(path) to all members. Each of them runs: renclave approve \(path.shellWord)")
+            session.output.remark(
+                "Send \(path) to all members, and ask each of them to run: renclave approve \(path.shellWord)")
         }
         return .done
     }
@@ -131,7 +136,10 @@ extension CeremonyStartCommand {
         guard !MemberFiles.exists(path) else {
             throw .failed(
                 "\(path) already exists. Nothing was changed.",
-                hint: "To load its key: renclave unlock \(path.shellWord). To create another key, choose another name.")
+                hint: """
+                    To create a new key, choose a different name. To load the existing key, run: renclave unlock \
+                    \(path.shellWord)
+                    """)
         }
         try BootAnswerFile.demandWritable(path)
     }
@@ -143,7 +151,7 @@ extension CeremonyStartCommand {
             try await EnclaveStanding.ask($0)
         }
         guard standing.key == nil, standing.manifestHash == file.genesis.manifest.hash else { return nil }
-        session.output.remark("You created this key before. The gateway gets its file again.")
+        session.output.remark("You've already created this key. Sending its quorum file to the gateway again.")
         return file
     }
 
@@ -155,8 +163,8 @@ extension CeremonyStartCommand {
         let invited = uploads.names(invitedAs: .member)
         guard invited.count >= 2 else {
             throw CommandFailure.misuse(
-                "The gateway has invited fewer than two members.",
-                hint: "Invite them with renclave server invite, or name the files of their public keys.")
+                "Fewer than two members have been invited to this gateway.",
+                hint: "Invite them with renclave server invite, or specify their public key files.")
         }
         try validate(memberCount: invited.count)
         return try NewMembers(names: invited, among: uploads, in: session)
@@ -169,7 +177,8 @@ extension CeremonyStartCommand {
                 MemberSet(threshold: UInt32(need), members: members.sorted()), as: .shareSet, areNew: true)
         } catch {
             throw .failed(
-                "Two of the files have the same name or the same key.", hint: "Name one file for each member.")
+                "Two of the files have the same name or the same key.",
+                hint: "Specify exactly one file for each member.")
         }
     }
 
@@ -177,7 +186,7 @@ extension CeremonyStartCommand {
         guard standing.phase != .waitingForBootInstruction else { return }
         throw CommandFailure.failed(
             standing.key == nil
-                ? "This enclave already waits for the shares of a quorum key."
+                ? "This enclave is already waiting for the shares of a quorum key."
                 : "This enclave already holds a quorum key.",
             hint: "Start another enclave, or restart this one if its key can be unlocked again or was never used.")
     }
@@ -187,24 +196,27 @@ extension CeremonyStartCommand {
         _ standing: EnclaveStanding, at address: GatewayAddress, in session: CommandSession
     ) async throws -> (ReleaseTrust, KeyLevel) {
         guard let root = standing.attestationRoot else {
-            throw CommandFailure.failed("The enclave does not say who attests it.")
+            throw CommandFailure.failed("The enclave didn't report its attestation root, so it can't be verified.")
         }
         guard let machine else {
             guard !standing.place.isServer else {
                 throw CommandFailure.failed(
                     "This enclave runs on a server. \(KeyLevel.price)",
-                    hint: "To accept that, add --machine with the file NAME.machine from its administrator.")
+                    hint:
+                        "To accept this risk, add --machine with the NAME.machine file from the server's administrator."
+                )
             }
             return (try ReleaseTrust(of: root, accepted, in: session), standing.place.level)
         }
         let server = try Machine.read(machine, in: session)
         let noServer = CommandFailure.failed(
-            "This enclave has another level than a server.", hint: "Start renclave-enclave-server, or check --url.")
+            "You passed --machine, but this enclave isn't running at the server level.",
+            hint: "Start renclave-enclave-server, or check --url.")
         guard standing.place.isServer else { throw noServer }
         guard root == server.root else {
             throw CommandFailure.failed(
-                "This enclave runs on another machine than \(server.name.quoted).",
-                hint: "Check --url, and ask the administrator for the present NAME.machine.")
+                "This enclave is running on a different machine, not on \(server.name.quoted).",
+                hint: "Check --url, and ask the administrator for the current NAME.machine file.")
         }
         let trust = try ReleaseTrust(of: [server], accepted, in: session)
         let registers = try await trust.vouching.registers(at: address, in: session)
@@ -228,17 +240,17 @@ extension CeremonyStartCommand {
         guard !isPublic, session.input.isTerminal else { return }
         let readers = level.isServer ? "Do the administrator and each member" : "Does each member"
         let isOnlyCompared = hasCompared && members.allSatisfy(NewMembers.isName)
-        let question = isOnlyCompared ? "Create the key on this machine?" : "\(readers) read the same words?"
+        let question = isOnlyCompared ? "Create the key on this machine?" : "\(readers) see the same words?"
         try Confirmation.ask(question, isGiven: false, in: session)
     }
 
     private func confirmTrial(in session: CommandSession) throws(CommandFailure) {
         session.output.remark(
-            "This is a development enclave. Anyone can forge its attestation, so its key cannot protect money.")
+            "This is a development enclave. Anyone can forge its attestation, so its key isn't safe for real funds.")
         guard trial || session.input.isTerminal else {
-            throw .misuse("A key from this enclave is only for a trial.", hint: "Add --trial.")
+            throw .misuse("A key from this enclave can only be used for a trial.", hint: "Add --trial.")
         }
-        try Confirmation.ask("Create a key for a trial?", isGiven: trial, in: session)
+        try Confirmation.ask("Create a trial key?", isGiven: trial, in: session)
     }
 
     private func request(
@@ -262,8 +274,11 @@ extension CeremonyStartCommand {
         let manifest = genesis.stored.manifest
         guard manifest.level == level, manifest.machines.count <= 1 else {
             throw CommandFailure.failed(
-                "The genesis has another level or more machines than were shown. Nothing was saved.",
-                hint: "Do not trust this gateway. Ask its operators.")
+                """
+                The new key's manifest has a different level, or more machines, than you were shown. Nothing was \
+                saved.
+                """,
+                hint: "Do not trust this gateway. Contact its operators.")
         }
         let file = try QuorumFile(genesis.stored, [])
         try StagedFile(file.text.span, for: path, mode: 0o644).publish(
@@ -286,9 +301,9 @@ extension CeremonyStartCommand {
             try await QuorumCopy(file, at: path, through: address, in: session).upload(notice: file.notice)
         } catch let failure as CommandFailure {
             throw CommandFailure.failed(
-                "The key is created, but the members can't get its file yet. \(failure.sentence)",
+                "The key was created, but the members can't download its quorum file yet. \(failure.sentence)",
                 hint: "Run the same command again.")
         }
-        session.output.remark("Read the words to the members. Each of them runs: renclave approve")
+        session.output.remark("Read the words aloud to the members, and ask each of them to run: renclave approve")
     }
 }

@@ -17,13 +17,16 @@ struct CeremonyUpdateCommand: ToolCommand {
         commandName: "update",
         abstract: "Propose a new release of the enclave to the members.",
         discussion: """
-            The measurements come with this tool, so install the new release of renclave first. Without a file, you \
-            approve the release, and the gateway carries it to the other members, who run renclave approve. With a \
-            file, the command only adds the release to it. An enclave of the old release keeps its key until it stops.
-            In a trial, the measurements come from the enclave of --url, which must be of the new build. So they do on \
-            a server, if this tool came without any.
+            The measurements ship with this tool, so install the new release of renclave first. If you don't specify a \
+            file, you approve the release and the gateway delivers it to the other members, who run renclave approve. \
+            If you do, the command only adds the release to that file. An enclave running the old release keeps its \
+            key until it stops.
 
-            The flags change the level of a key on a server. Only the members' shares bring the key to the new level.
+            In a trial, the measurements come from the enclave at --url, which must be running the new build. The same \
+            applies on a server if this tool shipped without measurements.
+
+            The flags change the level of a key that is hosted on a server. The key can only reach the new level \
+            through the members' shares.
             """
     )
 
@@ -32,7 +35,8 @@ struct CeremonyUpdateCommand: ToolCommand {
     @Flag(inversion: .prefixedNo, help: "Keep the release, and change whether servers unlock themselves.")
     var autoUnlock: Bool?
 
-    @Flag(help: "Move the key from servers to AWS Nitro Enclaves, for good. The role is that of the enclave of --url.")
+    @Flag(
+        help: "Move the key from servers to AWS Nitro Enclaves permanently. Uses the IAM role of the enclave at --url.")
     var toNitro = false
 
     @OptionGroup var accepted: AttestationOptions
@@ -45,7 +49,9 @@ struct CeremonyUpdateCommand: ToolCommand {
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
-        guard !toNitro || autoUnlock == nil else { throw ValidationError("--to-nitro excludes the other levels.") }
+        guard !toNitro || autoUnlock == nil else {
+            throw ValidationError("--to-nitro can't be combined with --auto-unlock or --no-auto-unlock.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -61,10 +67,10 @@ struct CeremonyUpdateCommand: ToolCommand {
         }
         guard !([old] + proposed).contains(where: build.isNamed) else {
             throw CommandFailure.failed(
-                "The file already has a manifest for this build.",
+                "The quorum file already has a manifest for this build.",
                 hint: build.isNamed(by: old)
-                    ? "Install the new release of renclave on this computer first, or name it with --policy."
-                    : "If members have not approved it yet, they run: renclave approve\(source.word)")
+                    ? "Install the new release of renclave on this computer first, or specify it with --policy."
+                    : "If the members haven't approved it yet, ask them to run: renclave approve\(source.word)")
         }
         let nonce = try copy?.nextNonce ?? quorum.nextNonce()
         let manifest = try CommandFailure.making("manifest") { () throws(QuorumError) in
@@ -90,12 +96,15 @@ struct CeremonyUpdateCommand: ToolCommand {
         let added = "Added: manifest \(next.nonce) in \(path), for the change from \(change)"
         try json ? output.json(proposal.json) : output.lines([added, proposal.line])
         warn(ofMoveFrom: old, to: next, on: output)
-        output.remark("Send \(path) to the members. Each of them runs: renclave approve \(path.shellWord)")
+        output.remark("Send \(path) to the members, and ask each of them to run: renclave approve \(path.shellWord)")
     }
 
     private func warn(ofMoveFrom old: CheckedManifest, to next: CheckedManifest, on output: CommandOutput) {
         if autoUnlock != nil { next.level.warnings.forEach(output.remark) }
-        if toNitro { output.remark("The move takes back nothing: root on \(old.machines.names) could take the key.") }
+        if toNitro {
+            output.remark(
+                "Moving the key doesn't undo past exposure: root on \(old.machines.names) could have copied it.")
+        }
     }
 
     private func build(after old: CheckedManifest, in session: CommandSession) async throws -> Build {
@@ -127,7 +136,7 @@ struct CeremonyUpdateCommand: ToolCommand {
             try await EnclaveStanding.ask($0)
         }
         guard let application = standing.applicationHash else {
-            throw CommandFailure.failed("The enclave does not say what it runs.")
+            throw CommandFailure.failed("The enclave didn't report which build it's running.")
         }
         return Build(try await vouching.registers(at: address, in: session), application, root: root)
     }
@@ -149,7 +158,7 @@ struct CeremonyUpdateCommand: ToolCommand {
 
     private static let noRelease = CommandFailure.failed(
         "The policy has no measurements with an application_hash.",
-        hint: "Use the renclave.policy.json that make image writes.")
+        hint: "Use the renclave.policy.json file generated by make image.")
 }
 
 /// What a manifest says about the program that may have the key.

@@ -13,11 +13,11 @@ import TextFormats
 struct DrillCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
-        abstract: "Show that your key still opens your share, and who else has shown it.",
+        abstract: "Check that your key still opens your share, and see who else has checked.",
         discussion: """
-            No enclave is needed, and no share leaves the memory of this process. The gateway carries your signed \
-            answer to the others. If you name a file, send them that file or the printed line instead. The exit status \
-            is 0 if enough members have answered within --days.
+            You don't need an enclave, and your share never leaves this process's memory. The gateway delivers your \
+            signed response to the other members. If you specify a file, send them that file or the printed line \
+            instead. The exit status is 0 if enough members have responded within --days.
             """,
         examples: ["renclave drill", "renclave drill treasury.quorum"]
     )
@@ -28,10 +28,10 @@ struct DrillCommand: ToolCommand {
 
     @OptionGroup var additions: AdditionOptions
 
-    @Option(help: ArgumentHelp("Answers count for this many days.", valueName: "days"))
+    @Option(help: ArgumentHelp("Count responses from this many past days.", valueName: "days"))
     var days = 7
 
-    @Flag(help: "Only show who has answered.")
+    @Flag(help: "Only show who has responded.")
     var reportOnly = false
 
     @Flag(help: "Print one JSON object: answered, threshold, members.")
@@ -40,7 +40,7 @@ struct DrillCommand: ToolCommand {
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
-        guard (1...3660).contains(days) else { throw ValidationError("--days must be 1 to 3660.") }
+        guard (1...3660).contains(days) else { throw ValidationError("--days must be between 1 and 3660.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -53,7 +53,10 @@ struct DrillCommand: ToolCommand {
             let member = try own.read(for: present.checked.shareSet, in: session)
             let answer = try quorum.drill(as: member, at: session.clock())
             session.output.remark(
-                "Your key opens your share. If the others have their own copies of the file, send them:")
+                """
+                Your key opens your share. If the other members keep their own copies of the file, send them this \
+                line:
+                """)
             session.output.remark(MemberMessage.drill(answer).line)
         }
         _ = try quorum.save(to: file, in: session)
@@ -92,7 +95,8 @@ struct DrillCommand: ToolCommand {
             var rows = LabelledLines()
             for (member, answer) in zip(members.set.members, answers) {
                 rows.add(
-                    member.alias.quoted, answer.map { "can unlock, shown on \($0.moment.text)" } ?? "has not answered")
+                    member.alias.quoted,
+                    answer.map { "can unlock, confirmed on \($0.moment.text)" } ?? "hasn't responded")
             }
             rows.addGap()
             rows.add("Can unlock", "\(count) of \(members.keys.count); \(members.threshold) are needed")
@@ -101,7 +105,7 @@ struct DrillCommand: ToolCommand {
         guard count < members.threshold else { return .done }
         if !reportOnly {
             session.output.remark(
-                "Your part is done. The exit status is 1 until \(members.threshold) members have answered.")
+                "Your part is done. The exit status will be 1 until \(members.threshold) members have responded.")
         }
         return .failed
     }

@@ -13,7 +13,10 @@ import TextFormats
 /// The machines of a quorum key, what each stores, and what is outstanding of a removal.
 struct MachinesPage {
     static let takesNothingBack =
-        "A removal takes back nothing that the machine had. If it was in the wrong hands, move the money to a new key."
+        """
+        Removing a machine doesn't revoke anything it already had. If it may have been compromised, move the funds \
+        to a new key.
+        """
 
     private let delivery: MachineDelivery
     private let present: CheckedManifest
@@ -38,14 +41,15 @@ struct MachinesPage {
         guard let removal = delivery.removal else { return }
         rows.add("Removed", "\(removal.removed.names): \(removal.isComplete ? "complete" : "NOT COMPLETE")")
         if !removal.machines.isEmpty {
-            rows.addBelow("machines that have not signed for it: \(removal.machines.names)")
+            rows.addBelow("machines that haven't confirmed the removal: \(removal.machines.names)")
         }
         if !removal.members.isEmpty {
             let names = removal.members.map(\.quoted).joined(separator: ", ")
-            rows.addBelow("members not known to have the new file: \(names). They run renclave approve")
+            rows.addBelow("members who may not have the new file: \(names). Ask them to run renclave approve")
         }
         for proven in delivery.roll.removed where !proven.holdsNothing && !proven.servesOtherKey(than: present) {
-            rows.addBelow("\(proven.machine.name.quoted) still runs. There: sudo renclave server forget")
+            rows.addBelow(
+                "\(proven.machine.name.quoted) is still running. On that machine, run: sudo renclave server forget")
         }
     }
 
@@ -53,11 +57,13 @@ struct MachinesPage {
     ///
     /// - Parameter file: the end of the command in the hint.
     func remark(file: String, on output: CommandOutput) {
-        if let failure = delivery.failure { output.remark("Warning: No machine has signed. \(failure.sentence)") }
+        if let failure = delivery.failure {
+            output.remark("Warning: No machine has signed the list. \(failure.sentence)")
+        }
         if delivery.removal != nil { output.remark(Self.takesNothingBack) }
         if !isSettled {
             output.remark(
-                "When all machines run, with each other in PEERS: renclave ceremony machines\(file)")
+                "Once all machines are running and list each other in PEERS, run: renclave ceremony machines\(file)")
         }
     }
 
@@ -67,11 +73,11 @@ struct MachinesPage {
         let problem = [proven.status.problem].compactMap(\.self)
         guard let stored = proven.stored(for: present) else {
             let waits = proven.hasBooted && proven.status.run == nil && proven.status.stored == nil
-            let advice = waits ? ", and waits for it; to sign, its enclave must restart" : ""
-            return ["\(name): stores nothing of this key\(advice)"] + problem
+            let advice = waits ? " and is waiting for it; restart its enclave so that it can sign" : ""
+            return ["\(name): stores nothing for this key\(advice)"] + problem
         }
         let state = proven.status.run == nil ? "locked" : "has the key"
-        let mark = stored.manifestHash == present.hash ? "" : ", NOT THAT OF THIS FILE"
+        let mark = stored.manifestHash == present.hash ? "" : ", WHICH DOESN'T MATCH THIS FILE"
         return ["\(name): \(state), stores manifest \(stored.manifestNonce)\(mark)"] + problem
     }
 

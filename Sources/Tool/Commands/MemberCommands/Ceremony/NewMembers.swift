@@ -29,8 +29,8 @@ struct NewMembers {
         guard missing.isEmpty else {
             throw CommandFailure.failed(
                 "Still waiting for \(missing.map(\.quoted).joined(separator: ", ")) to join. Nothing was changed.",
-                hint: "Check the spelling. They run renclave join with their invitation. "
-                    + "Or name the file of a public key, NAME.pub.")
+                hint: "Check the spelling, and ask them to run renclave join with their invitation. Or specify a "
+                    + "public key file, NAME.pub.")
         }
         fetched = try names.compactMap { known?.upload(.memberKey, named: $0) }.map { try JoinedMember($0) }
         all =
@@ -57,7 +57,7 @@ extension QuorumMember {
     fileprivate init(ofFile path: String, in session: CommandSession) throws(CommandFailure) {
         let name = path.split(separator: "/").last?.split(separator: ".").first.map(String.init) ?? ""
         guard KeyName(name) != nil else {
-            throw .failed("The file \(path.quoted) must have the member's name, such as alice.pub.")
+            throw .failed("The file \(path.quoted) must be named after the member, for example alice.pub.")
         }
         self.init(alias: name, publicKey: try PublicKeyFile.read(path, "public key", in: session).bytes)
     }

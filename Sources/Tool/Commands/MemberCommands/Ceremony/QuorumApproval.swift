@@ -105,9 +105,10 @@ extension QuorumApproval {
         for other in copy.proposals where other.newest.checked != copy.file.newest.checked {
             let effect =
                 other.newest.checked == approved
-                ? "This takes your approval of it off the gateway."
-                : "If this one finishes first, it must be proposed again."
-            session.output.remark("Warning: \(other.subjectOfNewest) waits too, as \(other.proposalName). \(effect)")
+                ? "Continuing withdraws your approval of it from the gateway."
+                : "If this change completes first, that one must be proposed again."
+            session.output.remark(
+                "Warning: \(other.subjectOfNewest) is also pending, as \(other.proposalName). \(effect)")
         }
     }
 
@@ -135,7 +136,7 @@ extension QuorumApproval {
 struct AuthorOptions: ParsableArguments {
     @OptionGroup var own: OwnKeyOptions
 
-    @Flag(help: "Without a file: approve your own change without asking.")
+    @Flag(help: "Approve your own change without asking (only if you don't specify a file).")
     var yes = false
 
     @OptionGroup var nonces: NonceOptions
@@ -149,8 +150,14 @@ struct AuthorOptions: ParsableArguments {
         _ = try copy.uploads.get()
         guard !copy.lacksNewShares else {
             throw CommandFailure.failed(
-                "The enclave has changed its members, but your quorum file lacks the new shares. Nothing was changed.",
-                hint: "Keep all enclaves running. Run renclave status with the --url of the one that made the change.")
+                """
+                The enclave's members have changed, but your quorum file doesn't have the new shares. Nothing was \
+                changed.
+                """,
+                hint: """
+                    Keep all enclaves running. Run renclave status with --url set to the instance that made the \
+                    change.
+                    """)
         }
         var copy = copy
         copy.file = quorum
@@ -181,13 +188,14 @@ extension QuorumFile {
         let awaited = awaitedApprovers
         guard awaited.isEmpty else { return "Waiting for \(awaited.joined(separator: ", ")) to run: renclave approve" }
         guard pendingChange == nil else {
-            return "The change has all approvals, but no enclave has made the new shares. Run: renclave status"
+            return
+                "The change has all its approvals, but no enclave has created the new shares yet. Run: renclave status"
         }
         guard manifest(before: newest.checked) == nil else {
-            return "The change is approved. To see what remains, run: renclave status"
+            return "The change is approved. To see the remaining steps, run: renclave status"
         }
         let needed = newest.checked.shareSet.threshold
-        return "The key is approved. Unless it is already loaded, any \(needed) members now run: renclave unlock"
+        return "The key is approved. If it isn't loaded yet, any \(needed) members can now run: renclave unlock"
     }
 
     /// For the chat.
@@ -199,9 +207,9 @@ extension CheckedManifest {
     ///
     /// - Parameter file: the end of the command `renclave unlock`.
     func stepsForMove(from before: CheckedManifest, file: String) -> [String] {
-        let unlock = "members run: renclave unlock\(file)"
+        let unlock = "ask the members to run: renclave unlock\(file)"
         if level == .nitro {
-            return ["At the Nitro enclave, \(unlock)", "Then, on each server: sudo renclave server forget"]
+            return ["For the Nitro enclave, \(unlock)", "Then, on each server, run: sudo renclave server forget"]
         }
         guard level != before.level else { return [] }
         return ["On each machine, set AUTO_UNLOCK=\(level == .server(.unlocksItself)) and restart. Then \(unlock)"]

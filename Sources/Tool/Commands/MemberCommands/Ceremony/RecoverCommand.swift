@@ -20,16 +20,18 @@ import Wallets
 struct RecoverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Get the phrase or the key of a wallet from the members' keys, without any enclave.",
+        abstract: "Recover a wallet's phrase or key from the members' keys, without an enclave.",
         discussion: """
-            For the case that no enclave can be started any more. As many members as are needed meet at one machine \
-            without a network, with their secret keys; or the owner of the recovery key comes alone. The quorum key \
-            stays in locked memory. Destroy the machine's disk afterwards if you do not trust it.
+            Use this command if you can no longer start any enclave. The required number of members meet at one \
+            offline machine with their secret keys, or the owner of the recovery key runs it alone. The quorum key \
+            stays in locked memory. If you don't trust the machine, destroy its disk afterwards.
 
-            Name the file of a sealed wallet, or a derived wallet. Type, data and strength decide which one that is: \
-            any difference, even a capital letter, gives another one. A wallet's passphrase is not part of its phrase.
+            Specify a sealed wallet's file, or a derived wallet. A derived wallet is determined by its type, data and \
+            strength: any difference, even a capital letter, produces a different wallet. A wallet's passphrase is not \
+            part of its phrase.
 
-            If a wallet's file is lost, give its name, and with --rules any copy of the rules that names it.
+            If a wallet's file is lost, specify the wallet's name, and use --rules to pass any copy of the rules that \
+            includes it.
             """
     )
 
@@ -38,7 +40,8 @@ struct RecoverCommand: ToolCommand {
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("The members' secret keys, or the recovery key.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("Use these members' secret keys, or the recovery key.", valueName: "file"),
+        completion: .file())
     var key: [String]
 
     @OptionGroup var wallet: WalletNameOptions
@@ -47,10 +50,11 @@ struct RecoverCommand: ToolCommand {
     var rules: String?
 
     @Option(
-        help: ArgumentHelp("The word list of a derived phrase. (default: english)", valueName: "language"))
+        help: ArgumentHelp(
+            "Use this language's word list for a derived phrase. (default: english)", valueName: "language"))
     var language: SeedLanguage?
 
-    @Option(help: ArgumentHelp("Read the passphrase of all keys from a file.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Read the passphrase for all keys from a file.", valueName: "file"), completion: .file())
     var passphraseFile: String?
 
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a secret.
@@ -58,7 +62,7 @@ struct RecoverCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Keys are read from files.")
+            throw ValidationError("Unexpected argument. Keys can only be read from files, with --key.")
         }
     }
 
@@ -72,7 +76,7 @@ struct RecoverCommand: ToolCommand {
         let pair = try quorum.quorumKey(from: keys)
         let namespace = quorum.genesis.manifest.manifest.namespace.name
         if let sealed = source.sealed, WalletSeal.network(ofKey: sealed) != nil {
-            guard language == nil else { throw CommandFailure.misuse("An imported key has no --language.") }
+            guard language == nil else { throw CommandFailure.misuse("--language doesn't apply to an imported key.") }
             let key = try CommandFailure.explaining {
                 try WalletSeal(pair, namespaceName: namespace).openKey(sealed, memory: .guarded)
             }
@@ -90,7 +94,7 @@ struct RecoverCommand: ToolCommand {
             }
             return try recovery.phrase(of: sealed, source: source, in: language, session.output)
         }
-        session.output.remark("Anyone who reads these words can take the wallet:")
+        session.output.remark("Anyone who sees these words can spend the wallet's funds:")
         try session.output.lines([phrase])
         return .done
     }
@@ -101,7 +105,8 @@ struct RecoverCommand: ToolCommand {
             return WalletSource(seedType: wallet.seedType, seedData: wallet.seedData, strength: wallet.strength)
         }
         guard MemberFiles.exists(path) || !Names.KnownWallet.isName(path) || path == "-" else {
-            throw .failed("There is no file with this name.", hint: "For a wallet's name, add --rules FILE.")
+            throw .failed(
+                "There is no wallet file with this name.", hint: "To look up a wallet by name, add --rules FILE.")
         }
         let file = try WalletFile(path, in: session)
         return WalletSource(sealed: file.sealed, expected: file.identifier)
@@ -117,7 +122,7 @@ struct RecoverCommand: ToolCommand {
             let names = rules.names.wallets.map(\.name)
             throw .failed(
                 "These rules have no wallet with this name.",
-                hint: names.isEmpty ? nil : "They have: \(names.joined(separator: ", "))")
+                hint: names.isEmpty ? nil : "Available wallets: \(names.joined(separator: ", "))")
         }
         return source
     }
@@ -125,7 +130,7 @@ struct RecoverCommand: ToolCommand {
 
 extension CommandFailure {
     fileprivate static let otherID = Self.failed(
-        "The sealed wallet is another one than its wallet_id says.", hint: "The file was changed. Use another copy.")
+        "The sealed wallet doesn't match its wallet_id.", hint: "The file has been modified. Use another copy.")
 }
 
 /// Gives the phrases of wallets, as an enclave with this quorum key does.
@@ -150,7 +155,7 @@ private struct PhraseRecovery {
             }
         }
         if language != .english {
-            output.remark("Note: Each language gives another wallet. The enclave signs with the English phrase.")
+            output.remark("Note: Each language produces a different wallet. The enclave signs with the English phrase.")
         }
         return try text(of: mnemonic, in: language)
     }
@@ -161,7 +166,10 @@ private struct PhraseRecovery {
         try WalletSeal(pair, namespaceName: namespace).open(sealed, memory: .arena(arena)) { entropy, facts in
             guard wanted == nil || wanted == facts.language else {
                 throw CommandFailure.failed(
-                    "This wallet's phrase is \(facts.language.rawValue). In another language it is another wallet.",
+                    """
+                    This wallet's phrase is in \(facts.language.rawValue). Any other language would produce a \
+                    different wallet.
+                    """,
                     hint: "Leave out --language.")
             }
             guard let strength = SeedStrength(rawValue: UInt16(8 * entropy.count)) else {
@@ -175,7 +183,7 @@ private struct PhraseRecovery {
             if let identifier = source.expected, identifier != plain.identifier {
                 // A wallet with a name has no passphrase.
                 guard source.name == nil else { throw CommandFailure.otherID }
-                output.remark("This wallet also needs its passphrase. The words alone open another wallet.")
+                output.remark("This wallet also needs its passphrase. The words alone open a different wallet.")
             }
             return try text(of: mnemonic, in: facts.language)
         }
@@ -193,7 +201,7 @@ extension QuorumFile {
     /// Opens the quorum key with the recovery key, or with the shares of enough members.
     fileprivate func quorumKey(from keys: [MemberKey]) throws(CommandFailure) -> QuorumKeyPair {
         let damaged = CommandFailure.failed(
-            "The keys do not open the quorum key.", hint: "The file may be damaged. Use another member's copy.")
+            "These keys can't decrypt the quorum key.", hint: "The file may be damaged. Use another member's copy.")
         let pair: QuorumKeyPair
         do {
             if let recoveryKey = genesis.recoveryKey, let wrapped = genesis.record.wrappedQuorumKey,
@@ -212,7 +220,8 @@ extension QuorumFile {
             throw damaged
         }
         guard pair.publicKey == genesis.manifest.quorumKey else {
-            throw .failed("The keys open another quorum key than the one in the file. Do not use it.")
+            throw .failed(
+                "These keys decrypt a quorum key that doesn't match the one in the quorum file. Do not use this file.")
         }
         return pair
     }
@@ -230,9 +239,13 @@ extension QuorumFile {
         guard let (split, owners) = found.first(where: { $1.count >= $0.commitments.threshold }) else {
             let members = present.manifest.checked.shareSet
             throw CommandFailure.failed(
-                "\(found.first?.1.count ?? 0) of the keys belong to members, and \(members.threshold) are needed.",
+                """
+                Not enough member keys: you provided \(found.first?.1.count ?? 0), but \(members.threshold) are \
+                required.
+                """,
                 hint: genesis.recoveryKey == nil
-                    ? "Name the keys of other members too." : "Or use the recovery key alone.")
+                    ? "Pass more members' keys with --key."
+                    : "Pass more members' keys with --key, or use the recovery key on its own.")
         }
         var shares = try ShareCollection(capacity: owners.count, shareBytes: ShareCollection.seedShareBytes)
         for owner in owners {

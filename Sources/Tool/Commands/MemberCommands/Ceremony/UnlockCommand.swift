@@ -15,18 +15,20 @@ import TextFormats
 struct UnlockCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "unlock",
-        abstract: "Give your share to an enclave, so that it gets the quorum key.",
+        abstract: "Send your share to an enclave so that it can load the quorum key.",
         discussion: """
-            Run this after a ceremony, after each restart of the enclave, and for a new release. The command boots the \
-            enclave if it is empty, verifies it, and encrypts your share to it. As many members as are needed run it, \
-            in any order.
+            Run this after a ceremony, after every enclave restart, and for a new release. The command boots the \
+            enclave if it's empty, verifies it, and encrypts your share to it. The required number of members must run \
+            it, in any order.
 
-            If you do not reach the gateway, ask a member who does to run the command first, and to send you their \
-            copy of the file. The command then prints a line for that member, who adds it with --add.
+            If you can't reach the gateway, ask a member who can to run the command first and send you their copy of \
+            the file. The command then prints a line for you to send back, which that member passes to --add.
 
-            Once the enclave has the key, the command loads the rules that you approved or saw last. If they have \
-            budgets whose grant is lost, it asks two questions, and approves a new one. It never ends a freeze.
-            With --from, the key comes from another enclave that has it, and no member's share is needed.
+            Once the enclave has the key, the command loads the rules that you most recently approved or saw. If they \
+            have budgets and the grant was lost, it asks two questions and approves a new grant. It never lifts a \
+            freeze.
+
+            With --from, the key comes from another enclave that already has it, and no shares are needed.
             """,
         examples: ["renclave unlock", "renclave unlock treasury.quorum"]
     )
@@ -39,12 +41,13 @@ struct UnlockCommand: ToolCommand {
     @OptionGroup var lost: LostGrantOptions
     @OptionGroup var proposals: OpenProposalOptions
 
-    @Option(help: ArgumentHelp("Get the key from the enclave of this gateway.", valueName: "url"))
+    @Option(help: ArgumentHelp("Get the key from the enclave behind this gateway.", valueName: "url"))
     var from: String?
 
     @Option(
         help: ArgumentHelp(
-            "In a script: the file's words, to accept a machine or level that you never approved.", valueName: "text"))
+            "Pass the quorum file's words in a script, to accept a machine or level that you haven't approved.",
+            valueName: "text"))
     var words: String?
 
     @OptionGroup var accepted: AttestationOptions
@@ -70,8 +73,9 @@ struct UnlockCommand: ToolCommand {
         let added = try additions.apply(to: &quorum, in: session)
         quorum.rememberMembers(state: nonces.state, in: session)
         if quorum.pendingChange != nil {
-            session.output.remark("Note: This file has a change of members that is not finished.")
-            session.output.remark("If another member has finished it, stop here, and get their copy of the file.")
+            session.output.remark("Note: This quorum file contains an unfinished change of members.")
+            session.output.remark(
+                "If another member has already finished it, stop here and get their copy of the file.")
         }
         remarkLevel(of: quorum, on: session.output)
         let rules = RulesRestoring(address: address, session: session)
@@ -112,7 +116,9 @@ struct UnlockCommand: ToolCommand {
     ) async throws -> CommandStatus {
         let session = grant.session
         let member = try own.find(for: place.manifest.checked.shareSet, in: session)
-        if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
+        if member == nil {
+            session.output.remark("No share will be sent, because this machine doesn't have a member's key.")
+        }
         if member != nil {
             try confirm(place, in: session)
             try await FreezeExchange(at: rules.address, under: place.manifest.checked, in: session).learn()
@@ -141,7 +147,7 @@ struct UnlockCommand: ToolCommand {
         try await proposals.settle(at: nil, under: place.manifest.checked, in: session)
         guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { return }
         let approval = await grant.approval(by: member, setupKey: place.key, attestedAt: place.attestedAt)
-        session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")
+        session.output.remark("Can't reach the gateway. Send this line to the member who sent you the file:")
         let manifest = place.manifest.checked
         var remote = try RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
         remote.grant = approval
@@ -213,10 +219,10 @@ extension UnlockCommand {
         let new = levels.newMachines(in: manifest)
         let finding =
             new.isEmpty
-            ? "You never approved this level: \(manifest.level.words)."
-            : "You never approved the machine\(new.count == 1 ? "" : "s") \(new.names)."
+            ? "You haven't approved this level: \(manifest.level.words)."
+            : "You haven't approved the machine\(new.count == 1 ? "" : "s") \(new.names)."
         guard words != nil || session.input.isTerminal else {
-            throw .failed(finding, hint: "Run the command at a terminal, or add --words with those of the file.")
+            throw .failed(finding, hint: "Run the command in a terminal, or pass the quorum file's words with --words.")
         }
         let spoken = try SpokenWords(of: manifest)
         let page = QuorumPage(file: place.quorum, manifest: place.manifest, reader: nil, memory: levels, words: spoken)

@@ -15,17 +15,17 @@ struct KeyGenerateCommand: ToolCommand {
         abstract: "Create a member's key pair.",
         discussion: """
             Writes NAME.secret, which only you can read, and NAME.pub, which you can give to anyone. The secret key is \
-            never shown on the screen. At a terminal, the command asks for a passphrase. The secret file is then in \
-            renclave's own format, and useless without the passphrase. QuorumOS can read all other key files.
+            never displayed. In a terminal, the command asks for a passphrase. A secret file with a passphrase uses \
+            renclave's own format, and is useless without that passphrase. QuorumOS can read all other key files.
             """
     )
 
-    @Argument(help: "The name of the files, usually the member's alias: 1 to 64 bytes, without slashes and dots.")
+    @Argument(help: "The base name for the files, usually the member's alias: 1 to 64 bytes, with no slashes or dots.")
     var name: String
 
     @Option(
         help: ArgumentHelp(
-            "The directory to write to, created if missing. (default: the current directory)", valueName: "dir"),
+            "Write to this directory, creating it if needed. (default: the current directory)", valueName: "dir"),
         completion: .directory
     )
     var directory: String?
@@ -43,11 +43,11 @@ struct KeyGenerateCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+            throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
         guard KeyName(name) != nil else { throw ValidationError("The name \(KeyName.rule).") }
         guard !noPassphrase || writing.passphraseFile == nil && !writing.passphrasePrompt else {
-            throw ValidationError("--no-passphrase excludes --passphrase-file and --passphrase-prompt.")
+            throw ValidationError("--no-passphrase can't be combined with --passphrase-file or --passphrase-prompt.")
         }
     }
 

@@ -13,7 +13,7 @@ struct KeyPassphraseCommand: ToolCommand {
         commandName: "passphrase",
         abstract: "Set, change or remove the passphrase of a secret key.",
         discussion: """
-            The file is replaced in one step. Copies of the old file keep the old passphrase: destroy them.
+            The file is replaced atomically. Copies of the old file still use the old passphrase, so destroy them.
             """
     )
 
@@ -21,7 +21,7 @@ struct KeyPassphraseCommand: ToolCommand {
     var file: String
 
     @Option(
-        help: ArgumentHelp("Read the present passphrase from a file.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("Read the current passphrase from a file.", valueName: "file"), completion: .file())
     var passphraseFile: String?
 
     @Option(
@@ -37,10 +37,14 @@ struct KeyPassphraseCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+            throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
         guard !MemberFiles.isStandardInput(file) else {
-            throw ValidationError("The secret key must be a file, because it is replaced.")
+            throw ValidationError(
+                """
+                The secret key can't be read from standard input, because this command replaces its file. Specify \
+                a file.
+                """)
         }
         guard newPassphraseFile == nil || !remove else {
             throw ValidationError("Use either --new-passphrase-file or --remove, not both.")
@@ -51,7 +55,7 @@ struct KeyPassphraseCommand: ToolCommand {
         try MemberFiles.demandOneStandardInput([passphraseFile, newPassphraseFile])
         guard remove || newPassphraseFile != nil || session.input.isTerminal else {
             throw CommandFailure.misuse(
-                "There is no terminal to type a new passphrase.", hint: "Add --new-passphrase-file, or --remove.")
+                "Can't ask for a new passphrase without a terminal.", hint: "Add --new-passphrase-file, or --remove.")
         }
         let pair = try KeyFile.readSeed(file, passphraseFile: passphraseFile, in: session)
         let passphrase = try NewSecretOptions.memberPassphrase(
@@ -59,7 +63,8 @@ struct KeyPassphraseCommand: ToolCommand {
         try KeyFile.text(of: pair, passphrase: passphrase).withBytes { text throws(CommandFailure) in
             try StagedFile(text, for: file, mode: 0o600).publish(replacing: true)
         }
-        session.output.remark(remove ? "The secret key has no passphrase." : "The secret key has the new passphrase.")
+        session.output.remark(
+            remove ? "The secret key no longer has a passphrase." : "The secret key now uses the new passphrase.")
         return .done
     }
 }

@@ -13,11 +13,11 @@ import Session
 struct KeyRetireCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "retire",
-        abstract: "Destroy your keys that open only old shares of a quorum key.",
+        abstract: "Destroy your old keys, which open only outdated shares of a quorum key.",
         discussion: """
-            After a change of members, old shares stay valid as long as the keys that open them exist. The command \
-            checks that your present key opens your present share before it destroys the old ones on this machine. \
-            Destroy all other copies yourself, and old keys on a hardware token too.
+            After a change of members, old shares stay valid for as long as the keys that open them exist. The command \
+            checks that your current key opens your current share, and then destroys the old keys on this machine. You \
+            must destroy all other copies yourself, including old keys on a hardware token.
             """
     )
 
@@ -35,24 +35,26 @@ struct KeyRetireCommand: ToolCommand {
         let (earlier, others) = quorum.keysAroundPresent
         let old = keyring.entries(of: earlier.filter { !others.contains($0.1) }, in: session)
         guard !old.isEmpty else {
-            throw CommandFailure.failed("This machine has no old key of this quorum. Nothing was changed.")
+            throw CommandFailure.failed("This machine has no old keys for this quorum. Nothing was changed.")
         }
         for (alias, key) in present.people where old.contains(where: { $0.alias == alias }) {
             guard let kept = keyring.entries(of: [(alias, key)], in: session).first else {
                 throw CommandFailure.failed(
-                    "The present key of \(alias.quoted) is not on this machine. Nothing was destroyed.",
-                    hint: "Run this where that key is, so that it can be tested first.")
+                    "The current key for \(alias.quoted) is not on this machine. Nothing was destroyed.",
+                    hint: "Run this command on the machine that has that key, so that it can be tested first.")
             }
             let pair = try KeyFile.read(kept.path, passphraseFile: nil, in: session)
             try quorum.checkShare(of: OwnKey(alias: alias, pair: pair))
-            session.output.remark("The present key of \(alias.quoted) opens its share.")
+            session.output.remark("The current key for \(alias.quoted) opens its share.")
         }
         let onTokens = old.compactMap { KeyFile.onToken($0.path, in: session) }
         for entry in old { session.output.remark("Old key: \(entry.path)") }
         try Confirmation.ask("Destroy \(old.count == 1 ? "this key" : "these keys")?", isGiven: yes, in: session)
         for entry in old {
             // The paths are copied for the calls.
-            guard unsafe unlink(entry.path) == 0 else { throw CommandFailure.system("\(entry.path) stays", errno) }
+            guard unsafe unlink(entry.path) == 0 else {
+                throw CommandFailure.system("Couldn't delete \(entry.path)", errno)
+            }
             unsafe unlink("\(entry.path.dropLast(".secret".count)).pub")
         }
         let count = old.count - onTokens.count
@@ -61,7 +63,7 @@ struct KeyRetireCommand: ToolCommand {
         let unused = onTokens.filter { !remaining.contains(where: $0.sharesPlace) }
         try session.output.lines(
             ["Destroyed: \(count) old \(count == 1 ? "key" : "keys")"]
-                + unused.map { "Delete with its maker's tool: the keys \($0.ids) on the token \($0.token)" })
+                + unused.map { "Use the manufacturer's tool to delete the keys \($0.ids) from the token \($0.token)" })
         return .done
     }
 }

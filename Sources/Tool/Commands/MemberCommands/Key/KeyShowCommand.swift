@@ -13,9 +13,9 @@ import TextFormats
 struct KeyShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
-        abstract: "Show the public key and the fingerprint of a key.",
+        abstract: "Show a key's public key and fingerprint.",
         discussion: """
-            The file holds a secret key or a public key. Of a secret key, only the public half is shown. The \
+            The file can contain a secret key or a public key. For a secret key, only the public half is shown. The \
             fingerprint is the SHA-256 hash of the public key's 130 bytes.
             """
     )
@@ -39,7 +39,7 @@ struct KeyShowCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("Name one file, or - for standard input. Secrets are never accepted as arguments.")
+            throw ValidationError("Specify one file, or - for standard input. Secrets are never accepted as arguments.")
         }
     }
 
@@ -72,11 +72,12 @@ struct KeyShowCommand: ToolCommand {
     private func joinedKeyFile(in session: CommandSession) throws(CommandFailure) -> String {
         let files = (try? MemberKeyring(in: session).publicKeyFiles()) ?? []
         guard let only = files.first else {
-            throw .misuse("This machine has no key from renclave join.", hint: "Name a key: renclave key show FILE")
+            throw .misuse(
+                "This machine has no key created by renclave join.", hint: "Specify a key file: renclave key show FILE")
         }
         guard files.count == 1 else {
             throw .misuse(
-                "This machine has several keys from renclave join.",
+                "This machine has more than one key created by renclave join.",
                 hint: "Add one of these files to the command: \(files.sorted().joined(separator: " "))")
         }
         return only

@@ -21,12 +21,12 @@ struct TokenOptions: ParsableArguments {
 
     @Option(
         name: .customLong("signing-id"),
-        help: ArgumentHelp("Sign with this key of the token, and create none.", valueName: "hex"))
+        help: ArgumentHelp("Sign with this existing key on the token instead of creating one.", valueName: "hex"))
     var signingID: String?
 
     @Option(
         name: .customLong("encryption-id"),
-        help: ArgumentHelp("Decrypt with this key of the token, and create none.", valueName: "hex"))
+        help: ArgumentHelp("Decrypt with this existing key on the token instead of creating one.", valueName: "hex"))
     var encryptionID: String?
 
     private var existing: TokenKeyIDs? { TokenKeyIDs(hexSigning: signingID ?? "", hexEncryption: encryptionID ?? "") }
@@ -34,11 +34,11 @@ struct TokenOptions: ParsableArguments {
     func validate() throws {
         let namesKeys = signingID != nil || encryptionID != nil
         guard let module else {
-            if namesKeys || token != nil { throw ValidationError("Name the token's module with --pkcs11.") }
+            if namesKeys || token != nil { throw ValidationError("Specify the token's PKCS#11 module with --pkcs11.") }
             return
         }
         guard TokenKeyFile.isModulePath(module) else {
-            throw ValidationError("--pkcs11 needs the absolute path of the module.")
+            throw ValidationError("--pkcs11 must be the absolute path to the module.")
         }
         guard !namesKeys || existing != nil else {
             throw ValidationError("Use --signing-id and --encryption-id together, with two different hexadecimal IDs.")

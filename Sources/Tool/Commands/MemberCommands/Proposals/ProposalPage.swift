@@ -53,12 +53,12 @@ package struct ProposalPage {
         try await comparisons().forEach(say)
         say("")
         if proven.current == nil, !predecessors.isEmpty {
-            say("Warning: It is not proven which rules these replace. Read all of them above.")
+            say("Warning: Can't verify which rules this proposal replaces. Read all the rules above.")
         }
         if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(say) }
         if comparison.permitsMore { say("Warning: These rules permit MORE than before.") }
         if isInForce, proven.lackGrant(rules) {
-            say("These rules are in force, but their budgets still need the grant.")
+            say("These rules are active, but their budgets still need a grant.")
         }
         if proven.freezes.isFrozen { say(proven.freezes.warning(isKept: keepsFreeze)) }
     }
@@ -70,7 +70,7 @@ package struct ProposalPage {
         else { return [] }
         let uploads = (try? await Uploads(at: address, in: session))?.all ?? []
         let rows = LabelledLines(rules.comparisons(since: proven.current, uploads: uploads))
-        return ["", "Compare with their owners, in person or by phone:"] + rows.lines.map { "  \($0)" }
+        return ["", "Confirm these with their owners, in person or by phone:"] + rows.lines.map { "  \($0)" }
     }
 
     /// The valid approvals that add up with one that is given now.
@@ -84,7 +84,10 @@ package struct ProposalPage {
 extension FreezeLog {
     /// For a member who is about to approve rules.
     func warning(isKept: Bool) -> String {
-        let effect = isKept ? "Your approval keeps it frozen." : "Your approval ENDS THE FREEZE. First ask why."
+        let effect =
+            isKept
+            ? "Your approval won't lift the freeze."
+            : "Your approval ENDS THE FREEZE. Find out why signing was frozen first."
         return "WARNING: Signing is FROZEN \(TerminalText.printable(words)). \(effect)"
     }
 }

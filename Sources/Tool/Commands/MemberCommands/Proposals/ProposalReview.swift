@@ -15,10 +15,10 @@ import TextFormats
 /// How a member reads and approves a proposal, the same for `rules propose` and `inbox approve`.
 package struct ProposalOptions: ParsableArguments {
     /// Whether the screen leaves nothing out.
-    @Flag(help: "Show everything: a request's hashes, or every condition of a proposal's rules.")
+    @Flag(help: "Show everything: a request's hashes, or every condition in a proposal's rules.")
     package var whole = false
 
-    @Flag(help: "For a proposal, without a question: approve it also if that ends a freeze.")
+    @Flag(help: "Approve a proposal even if that ends a freeze (when approving without a prompt).")
     var liftFreeze = false
 
     @OptionGroup var approving: RulesApprovalOptions
@@ -53,8 +53,8 @@ package struct ProposalReview {
     package func requireApprovable() throws(CommandFailure) {
         guard proven.areInForce(rules) || rules.version >= proven.lowestVersion else {
             throw .failed(
-                "This proposal has version \(rules.version), but the enclave takes only \(proven.lowestVersion) or "
-                    + "higher.", hint: RulesProposal.howToRepeat(rules.proposalIdentifier))
+                "This proposal is for version \(rules.version), but the enclave only accepts version "
+                    + "\(proven.lowestVersion) or higher.", hint: RulesProposal.howToRepeat(rules.proposalIdentifier))
         }
         try options.approving.requireNew(rules, in: session)
         _ = try options.approving.endsFreeze(proven.freezes)
@@ -73,8 +73,8 @@ package struct ProposalReview {
         }
         guard !isGiven || options.liftFreeze else {
             throw .failed(
-                "This approval would end a freeze, so it needs an answer. Nothing was signed.",
-                hint: "If that is intended, add --lift-freeze. Otherwise add --keep-frozen.")
+                "This approval would end a freeze, so you must confirm it explicitly. Nothing was signed.",
+                hint: "To end the freeze, add --lift-freeze. To keep signing frozen, add --keep-frozen.")
         }
         try Confirmation.ask(RulesApprovalOptions.questionInFreeze, isGiven: isGiven, in: session)
     }
@@ -103,14 +103,14 @@ package struct ProposalReview {
         ])
         guard approvals.count >= needed || proven.areInForce(rules) else {
             remarkOnLeftOut(of: after, beside: approvals)
-            return session.output.suggest("Other members run: \(command)")
+            return session.output.suggest("Ask the other members to run: \(command)")
         }
         do {
             try await finish(
                 ApprovedRules(rules, approvals: approvals), grants: after.grants + [grant].compactMap(\.self),
                 resumptions: resumptions)
         } catch {
-            session.output.remark("Note: The approvals are kept. To finish, any member runs: \(command)")
+            session.output.remark("Note: The approvals have been saved. To finish, any member can run: \(command)")
             throw error
         }
     }
@@ -119,8 +119,8 @@ package struct ProposalReview {
         let given = proposal.approvals.flatMap { rules.valid([$0.given], under: manifest) }.map(\.memberAlias)
         for name in given where !counted.contains(where: { $0.memberAlias == name }) {
             session.output.remark(
-                "Note: \(name.quoted) has approved against other rules, or with an earlier release of the tool, and "
-                    + "must approve again.")
+                "Note: \(name.quoted) must approve again. Their approval was based on different rules, or made "
+                    + "with an earlier release of the tool.")
         }
     }
 

@@ -36,7 +36,10 @@ package struct RenewedRules {
             session: session)
         try review.requireApprovable()
         session.output.remark(
-            "Note: This freeze has voided a version, so the same rules need your approval as version \(rules.version).")
+            """
+            Note: This freeze invalidated a version of the rules, so you need to approve the same rules as version \
+            \(rules.version).
+            """)
         let proposal = try await GatewayClient.withClient(of: address, in: session) {
             try await $0.propose(
                 rules, replacing: proven.current, by: member.alias, note: "to end the freeze", under: manifest)
@@ -64,8 +67,11 @@ package struct RenewedRules {
             newest.version >= min(approved, voided)
         else {
             throw CommandFailure.failed(
-                "This freeze ends only with a higher version of the rules, and nothing proves which rules were active.",
-                hint: "Choose them yourself, and run: renclave rules propose FILE")
+                """
+                Only a higher version of the rules can end this freeze, but the tool can't verify which rules were \
+                active.
+                """,
+                hint: "Choose the rules yourself, and run: renclave rules propose FILE")
         }
         return newest
     }

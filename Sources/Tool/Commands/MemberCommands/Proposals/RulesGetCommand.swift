@@ -13,8 +13,8 @@ import Session
 /// `renclave rules get`
 struct RulesGetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "get", abstract: "Write the rules in force, or those of a proposal, to a file.",
-        discussion: "The enclave proves their version, and the members' approvals their text.",
+        commandName: "get", abstract: "Write the active rules, or a proposal's rules, to a file.",
+        discussion: "The version is verified against the enclave's proof, and the text against the members' approvals.",
         examples: ["renclave rules get --force", "renclave rules get again.json --proposal 4b441203"])
 
     @Argument(help: ArgumentHelp("Where to write the rules.", valueName: "file"), completion: .file())
@@ -23,7 +23,7 @@ struct RulesGetCommand: ToolCommand {
     @Option(help: ArgumentHelp("Write this proposal, whether or not members have approved it.", valueName: "id"))
     var proposal: String?
 
-    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
+    @Flag(help: "Write even if the file exists, keeping the existing file under a different name.")
     var force = false
 
     @OptionGroup var own: QuorumOptions
@@ -31,7 +31,7 @@ struct RulesGetCommand: ToolCommand {
 
     func validate() throws {
         if let proposal { try InboxIdentifier.requireDigits(proposal) }
-        guard !MemberFiles.isStandardInput(file) else { throw ValidationError("Name a file for the rules.") }
+        guard !MemberFiles.isStandardInput(file) else { throw ValidationError("Specify a file to write the rules to.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -42,9 +42,9 @@ struct RulesGetCommand: ToolCommand {
             let bytes = rules.bytes
             try FileBatch.write(bytes.span, to: file, mode: 0o644, force: force, remarkingOn: session.output)
         }
-        try session.output.lines(["\(file) has \(name)."])
+        try session.output.lines(["\(file) now contains \(name)."])
         session.output.suggest(
-            "Change it, such as with renclave rules add. Then: renclave rules propose \(file.shellWord)")
+            "Edit the file, for example with renclave rules add. Then run: renclave rules propose \(file.shellWord)")
         return .done
     }
 
@@ -57,17 +57,21 @@ struct RulesGetCommand: ToolCommand {
             guard let found = try all.proposal(beginningWith: digits) else {
                 throw CommandFailure.failed("The inbox has no proposal \(digits).", hint: "Run renclave inbox --all.")
             }
-            return (try found.rules(under: manifest), "the rules of the proposal")
+            return (try found.rules(under: manifest), "the proposed rules")
         }
         if let current = try await ProvenRules(at: address, under: manifest, in: session).current {
             return (current, "the active rules")
         }
         guard let last = try ProvenRules.lastSeen(under: manifest, in: session) else {
             throw CommandFailure.failed(
-                "No rules are proven to be in force, and you have seen none.",
-                hint: "renclave inbox --all lists proposals for --proposal. renclave rules new writes the first rules.")
+                "Can't verify that any rules are active, and you haven't seen any before.",
+                hint: """
+                    To find a proposal for --proposal, run renclave inbox --all. To create your first rules, run \
+                    renclave rules new.
+                    """)
         }
-        session.output.remark("Warning: No rules are proven to be in force. These are the last that you saw in force.")
+        session.output.remark(
+            "Warning: Can't verify that any rules are active. Using the last rules that you saw active.")
         return (last, "version \(last.version) of the rules")
     }
 }

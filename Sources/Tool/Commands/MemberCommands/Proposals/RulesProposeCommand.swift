@@ -16,24 +16,24 @@ import TextFormats
 /// `renclave rules propose`
 struct RulesProposeCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "propose", abstract: "Put rules into the inbox, where members approve them.",
+        commandName: "propose", abstract: "Submit rules to the inbox for the members to approve.",
         discussion: """
-            It needs a member's token. It checks the rules, and shows what they change. If their version is taken, it \
-            writes a higher one into the file. Members then run renclave inbox approve ID, and the last approval \
-            loads the rules. At a terminal, you are asked for your own approval at once.
+            Requires a member's token. The command checks the rules and shows what they change. If their version \
+            number is already taken, it writes a higher one to the file. Members then run renclave inbox approve ID, \
+            and the last approval loads the rules. In a terminal, you're asked for your own approval right away.
             """,
-        examples: [#"renclave rules propose --note "for the invoices of May""#])
+        examples: [#"renclave rules propose --note "for the May invoices""#])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file = RulesEditOptions.usualFile
 
-    @Option(help: ArgumentHelp("Tell the members why.", valueName: "text"))
+    @Option(help: ArgumentHelp("Tell the members the reason for the change.", valueName: "text"))
     var note: String?
 
     @Flag(help: "Also approve the rules, without asking.")
     var approve = false
 
-    @Flag(help: "Instead of a file: propose the active rules again, adjusted to a change of members.")
+    @Flag(help: "Propose the active rules again, updated for a change of members, instead of a file.")
     var newMembers = false
 
     @OptionGroup var member: OwnKeyOptions
@@ -48,7 +48,7 @@ struct RulesProposeCommand: ToolCommand {
         do {
             _ = try JSONBody(object.finished(), Fields([field]))[field]
         } catch {
-            throw ValidationError("--note must be one line of visible text, with 1 to 256 bytes.")
+            throw ValidationError("--note must be a single line of visible text, 1 to 256 bytes long.")
         }
     }
 
@@ -80,10 +80,13 @@ struct RulesProposeCommand: ToolCommand {
             try await $0.propose(rules, replacing: proven.current, by: name, note: note, under: manifest)
         }
         let identifier = Hex.encode(rules.proposalIdentifier)
-        try session.output.lines(["Proposed. Members run: renclave inbox approve \(identifier)"])
+        try session.output.lines(["Proposed. Ask the members to run: renclave inbox approve \(identifier)"])
         for other in others where other.state == .waiting && other.identifier != rules.proposalIdentifier {
             session.output.remark(
-                "Warning: The proposal \(other.name) waits too. The rules that are loaded last replace all others.")
+                """
+                Warning: The proposal \(other.name) is also pending. Whichever rules are loaded last replace all \
+                others.
+                """)
         }
         try await review.show(proposal)
         guard try wantsToApprove(review, in: session) else { return .done }
@@ -97,7 +100,9 @@ struct RulesProposeCommand: ToolCommand {
         let written = try RulesFile(draft: file, under: manifest, in: session)
         guard written.rules.remarks.areRulesReachable else {
             _ = written.remarkOnOrder(to: session.output)
-            throw CommandFailure.failed("A rule can never decide. Nothing was proposed.", hint: "Move or remove it.")
+            throw CommandFailure.failed(
+                "One of the rules is unreachable, so it would never apply. Nothing was proposed.",
+                hint: "Move or remove that rule.")
         }
         return written.rules
     }
@@ -108,14 +113,15 @@ struct RulesProposeCommand: ToolCommand {
         in session: CommandSession
     ) throws -> SigningRules {
         guard let present = manifests.last, let former = manifests.last(where: { !$0.hasMembers(of: present) }) else {
-            throw CommandFailure.failed("The members have never changed. Nothing was proposed.")
+            throw CommandFailure.failed(
+                "--new-members doesn't apply, because the members have never changed. Nothing was proposed.")
         }
         // After a restart, the enclave has no rules, and requires at least those that were active.
         let seen = try ProvenRules.lastSeen(under: present, in: session)
         guard let active = proven.current ?? seen.flatMap({ $0.version + 1 >= proven.lowestVersion ? $0 : nil }) else {
             throw CommandFailure.failed(
-                "Nothing proves which rules are active. Nothing was proposed.",
-                hint: "Ask a member who has approved them to run this command.")
+                "Can't verify which rules are active. Nothing was proposed.",
+                hint: "Ask a member who approved the active rules to run this command.")
         }
         var draft = try RulesDraft(active.bytes, path: "The document", under: present)
         try draft.replace(former.manifestSet, with: present.manifestSet)
@@ -131,7 +137,7 @@ struct RulesProposeCommand: ToolCommand {
         guard session.input.isTerminal else { return false }
         session.output.remark("As a member, you can approve it now.")
         if (try? review.confirm(isGiven: false)) != nil { return true }
-        session.output.remark("It waits without your approval.")
+        session.output.remark("The proposal is in the inbox, but you haven't approved it.")
         return false
     }
 
@@ -147,16 +153,17 @@ struct RulesProposeCommand: ToolCommand {
         if isWaiting, (try? memory.demandNewest(rules)) != nil { return rules }
         if let current = proven.current, rules.version < current.version {
             session.output.remark(
-                "Warning: \(file) is older than version \(current.version), and undoes what that has changed. "
-                    + "To start from the rules in force: renclave rules get --force")
+                "Warning: \(file) is older than version \(current.version), so it would undo that version's "
+                    + "changes. To start from the active rules, run: renclave rules get --force")
             if session.input.isTerminal {
-                try Confirmation.ask("Propose it all the same?", isGiven: false, in: session)
+                try Confirmation.ask("Propose it anyway?", isGiven: false, in: session)
             }
         }
         var draft = try RulesDraft(file, under: manifest, in: session)
         let raised = try draft.finish(lowest: lowest, in: session)
         try draft.write(raised, in: session)
-        session.output.remark("Note: Version \(rules.version) is taken, so \(file) now has version \(raised.version).")
+        session.output.remark(
+            "Note: Version \(rules.version) is already taken, so \(file) was updated to version \(raised.version).")
         return raised
     }
 }

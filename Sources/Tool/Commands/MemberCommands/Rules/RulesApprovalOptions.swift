@@ -13,16 +13,16 @@ import Session
 
 /// What a member's approval of rules takes, the same for a file and for a proposal.
 struct RulesApprovalOptions: ParsableArguments {
-    static let question = "Let these callers move money as the rules say?"
-    static let questionInFreeze = "END THE FREEZE, and let these callers move money as the rules say?"
+    static let question = "Allow these callers to move funds under these rules?"
+    static let questionInFreeze = "END THE FREEZE, and allow these callers to move funds under these rules?"
 
     @OptionGroup var logs: SpentOptions
     @OptionGroup var accepted: AttestationOptions
 
-    @Flag(help: "Allow a version of the rules that is more than ten billion above the last one.")
+    @Flag(help: "Allow a rules version that is more than ten billion higher than the previous one.")
     var allowJump = false
 
-    @Flag(help: "During a freeze: approve the rules, but keep signing frozen.")
+    @Flag(help: "Approve the rules during a freeze, but keep signing frozen.")
     var keepFrozen = false
 
     /// Whether an approval of new rules also ends these freezes.
@@ -30,8 +30,11 @@ struct RulesApprovalOptions: ParsableArguments {
         guard keepFrozen else { return freezes.isFrozen }
         guard let voided = freezes.openVoidedVersion, freezes.open.isEmpty else { return false }
         throw .failed(
-            "This freeze has voided version \(voided), so any higher version ends it. Nothing was signed.",
-            hint: "To keep signing frozen, upgrade all instances, and run renclave freeze again before you approve.")
+            """
+            This freeze invalidated version \(voided) of the rules, so any higher version would end it. Nothing \
+            was signed.
+            """,
+            hint: "To keep signing frozen, upgrade all instances and run renclave freeze again before you approve.")
     }
 
     /// The member's consent to resume under these rules; nil if it is not wanted or not needed.
@@ -56,7 +59,7 @@ struct RulesApprovalOptions: ParsableArguments {
     ) async throws -> GrantOffer? {
         guard !rules.budgets.isEmpty else { return nil }
         guard let manifest = manifests.last, let address else {
-            return GrantApprover.Outcome.declined("that needs --quorum").remarked(on: session.output).map {
+            return GrantApprover.Outcome.declined("that requires --quorum").remarked(on: session.output).map {
                 GrantOffer($0, run: nil)
             }
         }
@@ -79,7 +82,7 @@ struct RulesComparison {
     init(of rules: SigningRules, with predecessors: [(rules: SigningRules, isInForce: Bool)]) {
         let changes = predecessors.map { rules.changes(from: $0.rules, quote: \.quoted) }
         let pages = zip(changes, predecessors).flatMap { Self.page($0, since: $1) }
-        lines = pages.isEmpty ? ["You have seen no earlier version, so all of this is new."] : pages
+        lines = pages.isEmpty ? ["You haven't seen an earlier version, so all of this is new."] : pages
         permitsMore = changes.joined().contains(where: \.permitsMore)
     }
 
@@ -93,19 +96,19 @@ struct RulesComparison {
         let pages = zip(changes, predecessors).flatMap { changes, before -> [String] in
             let last = before.isInForce ? "the last rules that you saw active" : "the last rules that you approved"
             let name = before.rules.hash == active?.hash ? "the active rules" : last
-            guard !changes.isEmpty else { return ["Nothing changes against \(name)."] }
-            return ["Changes against \(name):"] + changes.flatMap(\.briefPage)
+            guard !changes.isEmpty else { return ["No changes from \(name)."] }
+            return ["Changes from \(name):"] + changes.flatMap(\.briefPage)
         }
-        lines = pages.isEmpty ? ["You have seen no earlier rules, so all of this is new."] : pages
+        lines = pages.isEmpty ? ["You haven't seen any earlier rules, so all of this is new."] : pages
         permitsMore = changes.joined().contains(where: \.permitsMore)
     }
 
     private static func page(_ changes: [RuleChange], since before: (rules: SigningRules, isInForce: Bool)) -> [String]
     {
-        let status = before.isInForce ? "which is or was in force" : "the last that you approved"
-        let version = "version \(before.rules.version), \(status)"
-        guard !changes.isEmpty else { return ["Nothing changes against \(version)."] }
-        return ["Changes against \(version):"] + changes.flatMap(\.page)
+        let status = before.isInForce ? "" : ", the last one that you approved"
+        let version = "version \(before.rules.version)\(status)"
+        guard !changes.isEmpty else { return ["No changes from \(version)."] }
+        return ["Changes from \(version):"] + changes.flatMap(\.page)
     }
 }
 
@@ -114,7 +117,7 @@ extension RuleChange {
     var page: [String] {
         var below = lines.map { "\($0.label) \($0.text)" }
         if let new = newPasskeyHolder.flatMap(NamedPasskey.init) {
-            below.append("Compare with \(new.name.quoted), in person or by phone: \(new.words.text)")
+            below.append("Confirm these words with \(new.name.quoted), in person or by phone: \(new.words.text)")
             below.append("Check that this is your console: \(new.passkey.origin)")
         }
         return page(with: below)

@@ -13,13 +13,13 @@ import Session
 /// `renclave rules approve`
 struct RulesApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "approve", abstract: "Show rules in words, and sign them as a member.",
+        commandName: "approve", abstract: "Review rules in plain language, and sign them as a member.",
         discussion: """
-            The approval goes into FILE.approvals. Ask the owner of each caller for its key, in person or by phone. \
-            The command first shows what changes against the newest rules that you have seen, or that the gateway \
-            has. From now on, an enclave that you unlock accepts no older rules. If the rules have budgets, you \
-            also approve or renew their grant. If it shows a freeze, you also agree to end it. To pass no files on, \
-            use renclave rules propose.
+            Your approval is saved in FILE.approvals. Confirm each caller's key with its owner, in person or by phone. \
+            The command first shows what has changed since the newest rules that you've seen or that the gateway has. \
+            From then on, any enclave that you unlock rejects older rules. If the rules have budgets, you also approve \
+            or renew their grant. If the command shows a freeze, you also agree to end it. To avoid passing files \
+            around, use renclave rules propose.
             """)
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
@@ -71,7 +71,11 @@ struct RulesApproveCommand: ToolCommand {
                 + "\($0.manifestSet.threshold) approvals."
         }
         try session.output.lines(["Approved in \(file.approvalsPath).\(count ?? "")"])
-        session.output.suggest("Pass both files on. With enough approvals: renclave rules load \(self.file.shellWord)")
+        session.output.suggest(
+            """
+            Send both files to the next member. Once there are enough approvals, run: renclave rules load \
+            \(self.file.shellWord)
+            """)
         return .done
     }
 

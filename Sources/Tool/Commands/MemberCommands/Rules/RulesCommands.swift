@@ -20,9 +20,9 @@ import Wallets
 /// `renclave rules check`
 struct RulesCheckCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "check", abstract: "Find all mistakes in rules, or see which rule would decide a request.",
+        commandName: "check", abstract: "Check rules for mistakes, or see which rule would apply to a request.",
         discussion:
-            "It works offline. The exit status is 1 if a rule is unreachable, or if no rule permits the request.",
+            "Works offline. The exit status is 1 if a rule is unreachable, or if no rule permits the request.",
         examples: ["renclave rules check rules.json", "renclave rules check rules.json request.json --caller payouts"])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
@@ -30,12 +30,15 @@ struct RulesCheckCommand: ToolCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "A body of POST /sign or /wallets/export. Name a sealed wallet by \"wallet_name\" or \"wallet_id\".",
+            """
+            A request body for POST /sign or /wallets/export. Identify a sealed wallet by "wallet_name" or \
+            "wallet_id".
+            """,
             valueName: "request"),
         completion: .file())
     var request: String?
 
-    @Option(help: ArgumentHelp("Who sends the request. (default: each caller in turn)", valueName: "name"))
+    @Option(help: ArgumentHelp("Check the request as this caller. (default: each caller in turn)", valueName: "name"))
     var caller: String?
 
     @OptionGroup var own: QuorumOptions
@@ -46,7 +49,7 @@ struct RulesCheckCommand: ToolCommand {
             try session.output.lines(LabelledLines(file.rules.page).lines)
             file.rules.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
             guard file.remarkOnOrder(to: session.output) else { return .failed }
-            session.output.suggest("If this is right, run: renclave rules propose \(self.file.shellWord)")
+            session.output.suggest("If this looks right, run: renclave rules propose \(self.file.shellWord)")
             return .done
         }
         let body = try file.rules.resolvingWallet(in: MemberFiles.read(request, "request", in: session))
@@ -57,9 +60,12 @@ struct RulesCheckCommand: ToolCommand {
         if try node.object()[WalletCalls.request.flexible.name] != nil { use.flexible = ("", .zero) }
         if use.intent == nil, use.walletID != nil, try node.object()[WalletCalls.source.passphrase.name] != nil {
             throw CommandFailure.failed(
-                "An export is judged by the id of the wallet without its passphrase, which this request does not tell.",
-                hint: "Remove \"passphrase\", and put that id into \"wallet_id\". renclave wallet account "
-                    + "--wallet-id any shows it.")
+                """
+                Exports are checked against the ID that the wallet has without its passphrase, and this request \
+                doesn't include that ID.
+                """,
+                hint: "Remove \"passphrase\", and set \"wallet_id\" to that ID. To find it, use renclave wallet "
+                    + "account --wallet-id any.")
         }
         if let passphrase = try node.object()[WalletCalls.source.passphrase.name] {
             use.hasPassphrase = try CommandFailure.explaining { try !passphrase.utf8().isEmpty }
@@ -67,7 +73,10 @@ struct RulesCheckCommand: ToolCommand {
         if let named = try node.object()[WalletCalls.request.toWallet.name] {
             use.ownRecipient = try file.rules.assumedRecipient(named, of: use)
             session.output.remark(
-                "Note: This assumes that to_wallet has the first recipient's address. The enclave checks that.")
+                """
+                Note: This check assumes that the first recipient's address belongs to to_wallet. The enclave \
+                verifies that.
+                """)
         }
         var (rows, isPermitted) = (file.rules.screen(of: use, isWhole: true), false)
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
@@ -77,7 +86,7 @@ struct RulesCheckCommand: ToolCommand {
                 if rule.approvals > 0 {
                     words += " with \(ApprovalText.words(forApprovals: rule.approvals))"
                 }
-                return rule.budgets.isEmpty ? words : words + " while its budgets have enough left"
+                return rule.budgets.isEmpty ? words : words + " as long as its budgets have enough left"
             }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
             let barrier = file.rules.barrier(to: use, by: name)
@@ -115,7 +124,7 @@ extension SigningRules {
 struct RulesLoadCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "load", abstract: "Send approved rules to the enclave.",
-        discussion: "It sends FILE and FILE.approvals. Instances that have this one in PEERS take the rules from it.")
+        discussion: "Sends FILE and FILE.approvals. Instances that list this one in PEERS fetch the rules from it.")
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file: String
@@ -123,7 +132,7 @@ struct RulesLoadCommand: ToolCommand {
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
 
-    @Flag(help: "Print the gateway's answer as one line of JSON.")
+    @Flag(help: "Print the gateway's response as one line of JSON.")
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -139,8 +148,8 @@ struct RulesLoadCommand: ToolCommand {
                     "\(file.approvalsPath) has \(approvals.count) of \(members.manifestSet.threshold) "
                         + "approvals. Nothing was sent.",
                     hint: try file.changedLineEnds(under: members, in: session)
-                        ?? "Members run renclave rules approve \(self.file.shellWord). Any change of that file "
-                        + "voids its approvals."
+                        ?? "Ask the members to run renclave rules approve \(self.file.shellWord). Any change to "
+                        + "that file invalidates its approvals."
                 )
             }
             let approved = ApprovedRules(file.rules, approvals: approvals)
@@ -154,7 +163,8 @@ struct RulesLoadCommand: ToolCommand {
         try json ? session.output.json(answer.json ?? "") : session.output.lines([delivery.words])
         delivery.remarkOnFreeze(to: session.output)
         session.warnIfRulesEnd(at: file.rules.validUntil)
-        session.output.suggest("Callers sign with renclave wallet sign. To check the installation: renclave doctor")
+        session.output.suggest(
+            "Callers can now sign with renclave wallet sign. To check the installation, run: renclave doctor")
         // A damaged record is reported last, so that the new rules don't stay without their grant.
         let recording = Result {
             guard manifest != nil else { return }
@@ -173,14 +183,17 @@ struct RulesLoadCommand: ToolCommand {
 /// `renclave rules show`
 struct RulesShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show the rules that the enclave holds, and who approved them.",
+        commandName: "show", abstract: "Show the rules loaded in the enclave, and who approved them.",
         discussion:
-            "With your quorum file, the approvals are verified, and an enclave that you unlock accepts no older rules.")
+            """
+            If you provide your quorum file, the approvals are verified, and any enclave that you unlock later \
+            rejects older rules.
+            """)
 
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
 
-    @Flag(help: "Print the gateway's answer as one line of JSON.")
+    @Flag(help: "Print the gateway's response as one line of JSON.")
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -198,9 +211,10 @@ struct RulesShowCommand: ToolCommand {
             }
             guard standing.phase == .applicationReady else {
                 throw CommandFailure.failed(
-                    "The enclave is locked, so it holds no rules.", hint: "Members run renclave unlock.")
+                    "The enclave is locked, so it has no rules loaded.", hint: "Ask the members to run: renclave unlock"
+                )
             }
-            throw CommandFailure.failed("The enclave holds no rules.", hint: "Run renclave rules load FILE.")
+            throw CommandFailure.failed("The enclave has no rules loaded.", hint: "Run renclave rules load FILE.")
         }
         let rules = try CommandFailure.explaining { try SigningRules(Array(document.utf8)) }
         let valid = manifest.map { rules.valid(approvals, under: $0) } ?? approvals
@@ -208,12 +222,12 @@ struct RulesShowCommand: ToolCommand {
         try json ? session.output.json(answer.json ?? "") : session.output.lines(LabelledLines(rows).lines)
         session.warnIfRulesEnd(at: rules.validUntil)
         guard let manifest else {
-            session.output.remark("Not verified: the approvals. Use --quorum.")
+            session.output.remark("The approvals weren't verified. To verify them, pass --quorum.")
             return .done
         }
         guard rules.quorumKey == manifest.quorumKey.fingerprint, valid.count >= manifest.manifestSet.threshold else {
             throw CommandFailure.failed(
-                "Too few of today's members have approved these rules for your quorum key.",
+                "Not enough of the current members have approved these rules for your quorum key.",
                 hint: "Approve a new version.")
         }
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
@@ -222,12 +236,14 @@ struct RulesShowCommand: ToolCommand {
         }
         if let runs, !runs.isEmpty {
             let words = TerminalText.printable(runs.map(\.status).freezes.words)
-            session.output.remark("Warning: Signing is frozen \(words). To resume, members run: renclave unfreeze")
+            session.output.remark(
+                "Warning: Signing is frozen \(words). To resume, ask the members to run: renclave unfreeze")
             try FreezeMemory(quorumKey: rules.quorumKey, in: session).learn(from: runs)
         }
         let highest = try memory.highest
         if highest > rules.version {
-            session.output.remark("Warning: You have seen version \(highest), which is not in force here.")
+            session.output.remark(
+                "Warning: You've seen version \(highest) of the rules, but it isn't active on this enclave.")
         }
         try memory.rememberInForce(ApprovedRules(rules, approvals: valid))
         return .done

@@ -15,18 +15,20 @@ import TextFormats
 /// `renclave rules exposure`
 struct RulesExposureCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "exposure", abstract: "Show what the stolen key of each caller can cost.",
+        commandName: "exposure", abstract: "Show how much you could lose if a caller's key were stolen.",
         discussion: """
-            It works offline, and counts what the rules permit without approvals. An allowance counts in full, and the \
-            fee counts with the coins. Each request that it shows can be given to renclave rules check.
-            Where passkeys alone can approve, it adds what a thief gets who has also taken the console's server.
+            Works offline, and adds up what the rules permit without approvals. Allowances count in full, and fees are \
+            included in coin amounts. You can pass any request that it shows to renclave rules check.
+
+            If passkeys alone can approve a request, it also shows what a thief could get by taking over the console's \
+            server as well.
             """,
         examples: ["renclave rules exposure rules.json"])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file: String
 
-    @Flag(help: "Print one JSON object: callers, each with name, total, requests and perhaps with_console.")
+    @Flag(help: "Print one JSON object: callers, each with name, total, requests and, if applicable, with_console.")
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -51,7 +53,11 @@ struct RulesExposureCommand: ToolCommand {
         let pages = all.map { name, alone, more in
             var rows = [("Caller", name)] + Self.rows(alone, names: rules.names)
             if !more.isEmpty {
-                rows.append(("Console", "with that key and the console's server, passkeys can add this"))
+                rows.append(
+                    (
+                        "Console",
+                        "a thief who also controls the console's server could get this too, through passkey approvals"
+                    ))
                 rows += Self.rows(more, names: rules.names)
             }
             return LabelledLines(rows).lines
@@ -79,17 +85,19 @@ struct RulesExposureCommand: ToolCommand {
             return ["no limit, because a request can be repeated"]
         }
         let open = exposures.filter(\.budgets.isEmpty).map {
-            "no limit for \($0.subject(names)), which no budget counts under the rule \($0.rule.quoted)"
+            "no limit for \($0.subject(names)), which no budget covers under the rule \($0.rule.quoted)"
         }
-        return open + ["for all else, \(limit)"]
+        return open + ["for everything else, \(limit)"]
     }
 
     private static func rows(_ exposures: [Exposure], names: Names) -> [Statement] {
-        guard !exposures.isEmpty else { return [("  In total", "nothing: all that costs money needs approvals")] }
+        guard !exposures.isEmpty else {
+            return [("  In total", "nothing: everything that costs money requires approvals")]
+        }
         var rows: [Statement] = []
         for exposure in exposures {
             let place = exposure.staysInOwnWallets ? ", only to your own wallets" : ""
-            let words = "\(exposure.words(names))\(place), by the rule \(exposure.rule.quoted)"
+            let words = "\(exposure.words(names))\(place), under the rule \(exposure.rule.quoted)"
             rows.append((rows.isEmpty ? "  One request" : "", words))
         }
         rows += totals(exposures, names: names).enumerated().map { ($0.offset == 0 ? "  In total" : "", $0.element) }
@@ -97,9 +105,9 @@ struct RulesExposureCommand: ToolCommand {
         for exposure in exposures where shown.insert(exposure.rule).inserted {
             let none =
                 exposure.staysInOwnWallets
-                ? "none is shown, because only the enclave knows these addresses; "
-                    + "a thief can still spend up to these amounts on fees"
-                : "none was found, so the amounts are only upper bounds"
+                ? "no example, because only the enclave knows these addresses; a thief can still spend up to "
+                    + "these amounts on fees"
+                : "no example found, so the amounts are only upper bounds"
             let request = exposure.request?.line ?? none
             rows.append(("  Rule", exposure.rule.quoted))
             if !exposure.walletNames.isEmpty {
@@ -119,33 +127,33 @@ extension Exposure {
             return "\(network.name), from \(payers.map(\.description).joined(separator: " or "))"
         }
         if let chainID { return "\(network.name) \(chainID)" }
-        return network.family.hasManyCoins ? "every chain of \(network.name)" : network.name
+        return network.family.hasManyCoins ? "every \(network.name) chain" : network.name
     }
 
     /// Such as `fees in ETH on ethereum 1`.
     fileprivate func subject(_ names: Names) -> String {
-        guard let network else { return "the export of the phrase" }
+        guard let network else { return "exporting the phrase" }
         let speller = Speller(network, chainID: chainID, names: names)
         let asset: String =
             switch stake {
             case .everything: "any asset"
-            case .uncounted: "what is not counted"
+            case .uncounted: "anything that isn't counted"
             case .token(let token): token.map(speller.text) ?? "any token"
-            case .coin: speller.unit(of: .coin)?.symbol ?? "the coin"
+            case .coin: speller.unit(of: .coin)?.symbol ?? "the native coin"
             }
         return "\(isOnlyFee ? "fees in " : "")\(asset) on \(chain(of: network))"
     }
 
     fileprivate func words(_ names: Names) -> String {
-        guard let network else { return "no limit, through the export of the phrase" }
+        guard let network else { return "no limit, by exporting the phrase" }
         let chain = chain(of: network)
         let speller = Speller(network, chainID: chainID, names: names)
         switch (stake, most) {
         case (.everything(let way), _): return "no limit on \(chain), through \(way)"
-        case (.uncounted, _): return "no limit on \(chain) for what is not counted"
-        case (.coin, nil): return "no limit for the coin on \(chain)"
+        case (.uncounted, _): return "no limit on \(chain) for anything that isn't counted"
+        case (.coin, nil): return "no limit for the native coin on \(chain)"
         case (.token(let token), nil): return "no limit for \(token.map(speller.text) ?? "any token") on \(chain)"
-        case (.token(nil), let most?): return "at most \(most) of the smallest unit of any token on \(chain)"
+        case (.token(nil), let most?): return "at most \(most) base units of any token on \(chain)"
         case (_, let most?): return "at most \(speller.text(Money(most, stake.asset ?? .coin))) on \(chain)"
         }
     }
@@ -175,7 +183,7 @@ extension Exposure {
 extension Exposure.Uncounted {
     fileprivate var words: String {
         switch self {
-        case .method(let signature): "all else that the contract does in \(signature)"
+        case .method(let signature): "anything else that the contract does in \(signature)"
         case .staking: "staking, which can lock any amount"
         }
     }

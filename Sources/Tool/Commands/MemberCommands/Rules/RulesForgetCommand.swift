@@ -14,9 +14,9 @@ struct RulesForgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "forget", abstract: "Forget a draft of the rules that you approved.",
         discussion: """
-            Afterwards you can approve a lower version, and an enclave that you unlock accepts one. An enclave that \
-            you have already unlocked must restart. Your signature stays valid: remove it from FILE.approvals, and \
-            from every copy.
+            Afterwards, you can approve a lower version, and any enclave that you unlock will accept one. An enclave \
+            that you've already unlocked must be restarted. Your signature stays valid, so remove it from \
+            FILE.approvals and from every copy of that file.
             """)
 
     @Argument(help: ArgumentHelp("The draft, or its version.", valueName: "file-or-version"), completion: .file())
@@ -32,22 +32,27 @@ struct RulesForgetCommand: ToolCommand {
         let (version, quorumKey) = try draft(under: manifests.last, in: session)
         let memory = RulesMemory(quorumKey: quorumKey, in: session)
         guard try memory.knows(version) else {
-            throw CommandFailure.failed("You have not seen version \(version). The highest is \(try memory.highest).")
+            throw CommandFailure.failed(
+                """
+                You haven't seen version \(version) of the rules. The highest version you've seen is \
+                \(try memory.highest).
+                """)
         }
         let known = try? memory.approved(version: version) // Forgetting is also the way to remove a damaged draft.
         if try memory.wasInForce(version) {
-            session.output.remark("Warning: Version \(version) has been in force, so it is not a draft.")
+            session.output.remark("Warning: Version \(version) has already been active, so it is not a draft.")
         } else if let known, manifests.contains(where: known.isComplete) {
             session.output.remark("Warning: Enough members have approved version \(version), so it is not a draft.")
         } else {
-            session.output.remark("Warning: Other members may have finished version \(version). Ask them first.")
+            session.output.remark(
+                "Warning: Other members may have finished approving version \(version). Check with them first.")
         }
-        session.output.remark("If you forget it, an enclave that you unlock accepts the rules before it again.")
+        session.output.remark("If you forget it, any enclave that you unlock will accept the earlier rules again.")
 
         try Confirmation.demandPossible(isGiven: yes, in: session)
         try Confirmation.ask("Forget version \(version) of the rules?", isGiven: yes, in: session)
         try memory.forget(version)
-        try session.output.lines(["Forgotten: version \(version). The highest is now \(memory.highest)."])
+        try session.output.lines(["Forgot version \(version). The highest version is now \(memory.highest)."])
         return .done
     }
 
@@ -58,7 +63,9 @@ struct RulesForgetCommand: ToolCommand {
             let rules = try RulesFile(draft, in: session).rules
             return (rules.version, rules.quorumKey)
         }
-        guard let manifest else { throw .misuse("Name your quorum file with --quorum, or the file of the draft.") }
+        guard let manifest else {
+            throw .misuse("Specify your quorum file with --quorum, or pass the draft's file instead of its version.")
+        }
         return (version, manifest.quorumKey.fingerprint)
     }
 }
