@@ -12,16 +12,20 @@ package import Quorum
 package struct AuditCheck {
     /// What is wrong; each completes "Line 7 …".
     package enum Flaw: String, Error {
-        case changed = "was changed, or is not an entry"
-        case cut = "is cut off"
+        case changed = "has been modified or is not a valid entry"
+        case cut = "is truncated"
         case foreign = "is not from an enclave of this quorum"
-        case doubled = "repeats an earlier entry, or was moved"
+        case doubled = "duplicates an earlier entry or has been moved"
         case gap = "does not follow the entry before it: entries were removed or moved"
-        case noStart = "is of a run whose start is missing or damaged, so no entry of that run can be checked or shown"
-        case unsignedStart = "begins a run, but has no signature"
-        case brokenBatch = "is covered by no signature: its batch was changed, or entries were removed or moved"
-        case unfinishedBatch = "is covered by no signature: the file ends before the last entry of its batch"
-        case overlongBatch = "is covered by no signature: more lines lack one than any batch has"
+        case noStart = """
+            belongs to a run whose first entry is missing or damaged, so none of that run's entries can be verified or \
+            shown
+            """
+        case unsignedStart = "starts a run but has no signature"
+        case brokenBatch = "is not covered by a signature: its batch was modified, or entries were removed or moved"
+        case unfinishedBatch = "is not covered by a signature: the file ends before the last entry of its batch"
+        case overlongBatch =
+            "is not covered by a signature: there are more unsigned lines in a row than a batch can contain"
     }
 
     /// What is known about a line, or about several lines that share a flaw.

@@ -83,8 +83,9 @@ struct ChainBooks: Sendable {
             guard lacking > 0 else { continue }
             report(
                 .doubtful,
-                "Before the check begins, \(name(of: address)) used \(lacking) nonces that the log lacks. For an "
-                    + "imported key, say where to start with --since, or use --acknowledge with --state.")
+                "Before the checked period, \(name(of: address)) used \(lacking) nonces that are missing from "
+                    + "the audit log. For an imported key, set the starting point with --since, or use --acknowledge "
+                    + "with --state.")
         }
     }
 
@@ -149,16 +150,25 @@ struct ChainBooks: Sendable {
         on execution: Execution, _ flows: [Flow], covered: ClosedRange<Int64>, _ doubts: inout Doubts
     ) -> (Finding.Kind, String) {
         let time = execution.time ?? 0
-        if time > covered.upperBound { return (.interrupted, "The logs at hand may not reach that time.") }
+        if time > covered.upperBound { return (.interrupted, "The available audit logs may end before that time.") }
         if time < covered.lowerBound - covered.lowerBound % 1000 {
-            return (.doubtful, "The logs don't go back far enough. Unless you have archived a file, they were erased.")
+            return (
+                .doubtful,
+                "The audit logs don't go back far enough. Unless you archived an older file, they have been erased."
+            )
         }
         if let signer = execution.signer {
             guard execution.fee == .zero, doubts.unnamed[signer, default: 0] > 0 else {
-                return (.unexplained, "The log doesn't have it: the key was used elsewhere, or the log was cut.")
+                return (
+                    .unexplained,
+                    "It isn't in the audit log: either the key was used elsewhere, or the log was truncated."
+                )
             }
             doubts.unnamed[signer, default: 0] -= 1
-            return (.doubtful, "The log has a transaction whose fee another key pays, but not its ID.")
+            return (
+                .doubtful,
+                "The audit log shows a transaction whose fee is paid by another key, but doesn't record its ID."
+            )
         }
         var allowances = doubts.allowances
         for flow in flows {
@@ -166,13 +176,19 @@ struct ChainBooks: Sendable {
             guard let left = allowances[holding], left >= flow.amount else {
                 return (
                     .unexplained,
-                    "The log has no signature or allowance for it: the key was used elsewhere, or the log was cut."
+                    """
+                    The audit log has no signature or allowance for it: either the key was used elsewhere, or the \
+                    log was truncated.
+                    """
                 )
             }
             allowances[holding] = left.reduced(by: flow.amount)
         }
         doubts.allowances = allowances
-        return (.doubtful, "The log has an allowance that is large enough, but the event doesn't name its spender.")
+        return (
+            .doubtful,
+            "The audit log shows an allowance that would cover it, but the transfer event doesn't identify the spender."
+        )
     }
 
     // MARK: Balances
@@ -195,9 +211,9 @@ struct ChainBooks: Sendable {
             let who = lines.count == 1 ? name(of: lines[0].holding.address) : "\(lines.count) addresses"
             let why =
                 asset == Flow.coin
-                ? "Nodes keep no earlier balances, so they come from an earlier run with --state."
-                : "Its contract tells no balance."
-            report(.uncheckable, "The \(unit(of: asset).symbol) of \(who) can't be added up. \(why)")
+                ? "Nodes don't keep past balances, so the opening balance has to come from an earlier run with --state."
+                : "The token contract doesn't report a balance."
+            report(.uncheckable, "The \(unit(of: asset).symbol) balance of \(who) can't be reconciled. \(why)")
         }
     }
 
@@ -210,14 +226,14 @@ struct ChainBooks: Sendable {
         switch line.difference {
         case .none, .unknown: break
         case .missing(let amount):
-            let sentence = "\(wallet) has \(money(amount, of: asset)) less than its transactions explain."
+            let sentence = "\(wallet) has \(money(amount, of: asset)) less than its transactions account for."
             let kind = asset == Flow.coin && chain.network.name == "tron" ? lossOfTRX : .unexplained
-            report(kind, sentence + (kind == .unexplained ? "" : " The logs at hand may end too early."))
+            report(kind, sentence + (kind == .unexplained ? "" : " The available audit logs may end too early."))
         case .surplus(let amount):
             report(
                 .uncheckable,
-                "\(wallet) has \(money(amount, of: asset)) more than its transactions explain, so the node or the "
-                    + "token doesn't report every transfer.")
+                "\(wallet) has \(money(amount, of: asset)) more than its transactions account for, so the node "
+                    + "or the token isn't reporting every transfer.")
         }
     }
 

@@ -45,10 +45,10 @@ package struct Checkpoint: Sendable {
         } catch {
             throw .failed(
                 "\(path.quoted) is damaged, or is from a newer release.",
-                hint: "Restore it. Or remove it, and say where to start with --since.")
+                hint: "Restore the file, or delete it and set the starting point with --since.")
         }
         guard isOwn else {
-            throw .failed("\(path.quoted) belongs to another quorum.", hint: "Name a new file in --state.")
+            throw .failed("\(path.quoted) belongs to another quorum.", hint: "Pass a new file to --state.")
         }
     }
 

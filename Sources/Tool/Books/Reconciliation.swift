@@ -174,7 +174,8 @@ package struct Reconciliation: Sendable {
         let startsLater =
             terms.firstBlocks[books.chain].map { $0 > finalized.number } ?? (terms.since ?? 0 > finalized.time)
         if isFirst && startsLater {
-            books.report(.interrupted, "The stated start is after the last finalized block, \(finalized.number).")
+            books.report(
+                .interrupted, "The specified starting point is after the last finalized block, \(finalized.number).")
         } else if terms.until ?? 0 > finalized.time {
             books.report(.interrupted, sentence)
         } else if terms.until == nil, Moment.now.milliseconds - finalized.time > Self.longestFinality {

@@ -47,7 +47,7 @@ struct ApprovalWaiter: Sendable {
         } catch {
             throw SignerError(endingWait: error.sentence, hint: error.hint, request: refusal.inboxRequest)
         }
-        if isFirst { logger.info("waits for approvals", metadata: ["request": "\(wait.request ?? "")"]) }
+        if isFirst { logger.info("waiting for approvals", metadata: ["request": "\(wait.request ?? "")"]) }
     }
 
     /// - Returns: whether to ask again.

@@ -66,9 +66,9 @@ struct ServedChains: Sendable {
         guard payers.isEmpty else { return payers }
         let own = options.wallets.lazy.compactMap(\.networkOfKey).first
         throw CommandFailure.failed(
-            "The node is for \(network == .ethereum ? "an EVM chain" : network.name), but no wallet here has a key "
-                + "for \(network.name).",
-            hint: own.map { "Use another wallet, or a node for this one: --node \($0.name)=URL" })
+            "The node is for \(network == .ethereum ? "an EVM chain" : network.name), but none of the signer's "
+                + "wallets has a key for \(network.name).",
+            hint: own.map { "Use another wallet, or use a node for this wallet's chain: --node \($0.name)=URL" })
     }
 }
 

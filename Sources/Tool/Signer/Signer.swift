@@ -153,7 +153,7 @@ package struct Signer: Sendable {
         for chain in paymentCalls?.payments.chains ?? [] {
             for error in await chain.context.nodes.verifyAll() {
                 guard error.reason != Reason.badChainID.rawValue else { throw .failed(error.sentence) }
-                monitor.logger.warning("the node does not tell its chain", metadata: ["error": "\(error.sentence)"])
+                monitor.logger.warning("cannot determine the node's chain", metadata: ["error": "\(error.sentence)"])
             }
         }
     }

@@ -136,9 +136,17 @@ protocol HistoryReader: Sendable {
 }
 
 extension ChainReader.Failure {
-    static var behind: Self { Self("The node is behind the block at which the last run stopped.") }
+    static var behind: Self {
+        Self(
+            """
+            The node hasn't reached the block where the last reconciliation stopped. Wait for it to sync, or use \
+            another node.
+            """)
+    }
 
-    static func lacks(_ what: String) -> Self { Self("The node doesn't have \(what). Use one that keeps its history.") }
+    static func lacks(_ what: String) -> Self {
+        Self("The node doesn't have \(what). Use a node that keeps its history.")
+    }
 }
 
 extension Collection where Element: Sendable, Index == Int {

@@ -34,8 +34,8 @@ struct EVMHistory: HistoryReader {
                 history.findings.append(
                     Finding(
                         .unexplained,
-                        "\(address) has used \(lacking) nonces that the log lacks. An archive node can name their "
-                            + "transactions."))
+                        "\(address) has used \(lacking) nonces that are missing from the audit log. Use an "
+                            + "archive node to identify those transactions."))
             }
         }
         history.findings += try await delegations(of: scope, at: Set([before.number, last.number]))
@@ -91,7 +91,7 @@ struct EVMHistory: HistoryReader {
             return try await state(at: block, of: scope, known: scope.earlier)
         } catch let failure as ChainReader.Failure {
             throw ChainReader.Failure(
-                "\(failure.sentence) The balances of block \(block.number) may need an archive node.")
+                "\(failure.sentence) Reading the balances at block \(block.number) may require an archive node.")
         }
     }
 
@@ -131,7 +131,7 @@ struct EVMHistory: HistoryReader {
     private func nonces(of address: String, in history: ChainHistory) throws -> Range<Int64> {
         guard let first = history.opening.nonces[address], let end = history.closing.nonces[address], first <= end
         else {
-            throw ChainReader.Failure("The node reports a nonce of \(address) that has gone back.")
+            throw ChainReader.Failure("The node reports that the nonce of \(address) has decreased.")
         }
         return first..<end
     }
@@ -149,7 +149,7 @@ struct EVMHistory: HistoryReader {
             let coins = transaction.flows.filter { $0.asset == Flow.coin }
             let found = try await execution(id, by: transaction.payer, nonce: nonce, coins: coins, events)
             guard found.map({ blocks.contains($0.block) }) ?? true else {
-                throw ChainReader.Failure("The node's receipt of \(id) contradicts its nonces.")
+                throw ChainReader.Failure("The node's receipt for \(id) contradicts the nonces that it reports.")
             }
             return found
         }.compactMap(\.self)
@@ -190,13 +190,14 @@ struct EVMHistory: HistoryReader {
             history.findings.append(
                 Finding(
                     isLogged ? .doubtful : .unexplained,
-                    "In block \(block), an EIP-7702 authorization used the nonce \(nonce) of \(address). The log has "
-                        + (isLogged ? "one, but not its nonce." : "none.")))
+                    "In block \(block), an EIP-7702 authorization used nonce \(nonce) of \(address). "
+                        + "The audit log has "
+                        + (isLogged ? "an authorization, but doesn't record its nonce." : "none.")))
         }
         let rest = all.count - used.count - open.count
         if rest > 0 {
             history.findings.append(
-                Finding(.unexplained, "\(address) has used \(rest) more nonces that the log lacks."))
+                Finding(.unexplained, "\(address) has used \(rest) more nonces that are missing from the audit log."))
         }
         return executions
     }
@@ -244,7 +245,7 @@ struct EVMHistory: HistoryReader {
                 return Finding(
                     isLogged ? .uncheckable : .unexplained,
                     "\(address) is delegated to code (EIP-7702), which can move its coins without a nonce."
-                        + (isLogged ? "" : " The log has no such authorization."))
+                        + (isLogged ? "" : " The audit log has no such authorization."))
             }
             return nil
         }.compactMap(\.self)

@@ -45,7 +45,7 @@ struct SolanaHistory: HistoryReader {
         var transactions: [String: SolanaRecord] = [:]
         for (key, account) in zip(keys, try await accounts(keys)) {
             guard let holding = holdings[key], account.slot >= scope.finalized.number else {
-                throw ChainReader.Failure("The node has fallen behind during the check.")
+                throw ChainReader.Failure("The node fell behind during the check. Try again.")
             }
             let ids = try await signatures(of: key, through: account.slot, period)
             let new = ids.filter { transactions[$0] == nil }
@@ -108,7 +108,7 @@ struct SolanaHistory: HistoryReader {
     // MARK: The node
 
     private func required(_ result: JSONNode?) throws(ChainReader.Failure) -> JSONNode {
-        guard let result else { throw .lacks("a block or a transaction that it has listed") }
+        guard let result else { throw .lacks("a block or transaction that it listed earlier") }
         return result
     }
 
@@ -130,7 +130,9 @@ struct SolanaHistory: HistoryReader {
             let result = try await required(node.call("getMultipleAccounts", .array(some), options)).object()
             let slot = try result.required("context").object().required("slot").whole()
             let values = try result.required("value").list()
-            guard values.count == some.count else { throw result.node.refusal(.outOfRange, "has other accounts") }
+            guard values.count == some.count else {
+                throw result.node.refusal(.outOfRange, "doesn't match the requested accounts")
+            }
             accounts += try values.map { value in
                 let fields = value.kind == .null ? nil : try value.object()
                 let data = try fields?.required("data").list().first?.utf8() ?? []

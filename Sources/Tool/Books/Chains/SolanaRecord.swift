@@ -89,7 +89,7 @@ struct SolanaRecord: Sendable {
     private static func coinPostings(in meta: JSONBody, keys: [String]) throws -> [Posting] {
         let (before, after) = try (meta.required("preBalances").list(), meta.required("postBalances").list())
         guard before.count == keys.count, after.count == keys.count else {
-            throw meta.node.refusal(.outOfRange, "has other balances than accounts")
+            throw meta.node.refusal(.outOfRange, "has different numbers of balances and accounts")
         }
         return try keys.indices.map { place in
             let change = try Change(key: keys[place], before: before[place].amount(), after: after[place].amount())

@@ -113,7 +113,7 @@ struct EventMerger {
 
     /// A node that prunes or cuts its events says nothing about that.
     func requireAllEvents() throws(ChainReader.Failure) {
-        guard awaited == 0 else { throw .lacks("all Transfer events of the period") }
+        guard awaited == 0 else { throw .lacks("all Transfer events for the period") }
     }
 }
 

@@ -73,7 +73,7 @@ struct TronHistory: HistoryReader {
 
     private func block(_ request: JSONValue) async throws -> BlockMark {
         guard let header = try await call("getblock", request)["block_header"]?.object().required("raw_data").object()
-        else { throw ChainReader.Failure.lacks("a block of the period") }
+        else { throw ChainReader.Failure.lacks("one of the blocks in the period") }
         return try BlockMark(number: header["number"]?.whole() ?? 0, time: header["timestamp"]?.whole() ?? 0)
     }
 
@@ -94,7 +94,11 @@ struct TronHistory: HistoryReader {
             let createdAt = account["address"] == nil ? nil : try account["create_time"]?.whole() ?? 0
             return Reading(block: block, createdAt: createdAt, balances: balances)
         }
-        throw ChainReader.Failure("The node is too slow to tell the balances of \(address) within one block.")
+        throw ChainReader.Failure(
+            """
+            The node is too slow to report all balances of \(address) within one block. Try again, or use a faster \
+            node.
+            """)
     }
 
     /// nil if the contract tells none.
@@ -126,7 +130,7 @@ struct TronHistory: HistoryReader {
             func balance(after block: BlockMark) throws -> Amount {
                 let turnover = Turnover(of: holding, in: executions.filter { $0.block > block.number })
                 guard present + turnover.outgoing >= turnover.incoming || asset == Flow.coin else {
-                    throw ChainReader.Failure.lacks("all Transfer events of \(address)")
+                    throw ChainReader.Failure.lacks("all Transfer events for \(address)")
                 }
                 return (present + turnover.outgoing).reduced(by: turnover.incoming)
             }
@@ -177,6 +181,6 @@ struct TronHistory: HistoryReader {
         guard let known, try await call("gettransactioninfobyid", ["value": .string(known)]).names.isEmpty else {
             return
         }
-        throw ChainReader.Failure.lacks("the receipts of transactions")
+        throw ChainReader.Failure.lacks("transaction receipts")
     }
 }

@@ -25,7 +25,7 @@ package final class EvidenceFolder {
     package init(_ path: String, manifests: [CheckedManifest]) throws(CommandFailure) {
         // The path is copied for the call.
         guard unsafe access(Directory.path(of: Self.name(ofLog: 1), in: path), F_OK) != 0 else {
-            throw .failed("\(path.quoted) already has evidence.", hint: "Name a new folder in --evidence.")
+            throw .failed("\(path.quoted) already contains evidence.", hint: "Pass a new directory to --evidence.")
         }
         self.path = path
         for folder in ["logs", "manifests", "rules"] { try Directory.make(Directory.path(of: folder, in: path)) }

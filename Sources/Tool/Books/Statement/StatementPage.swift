@@ -49,15 +49,15 @@ private struct StatementPage {
         try writeBalances()
         try writeCharts()
         try writeRows("Payments", of: [.payment, .unlogged])
-        try writeRows("Transfers between own wallets", of: [.ownTransfer])
+        try writeRows("Transfers between your wallets", of: [.ownTransfer])
         try writeRows("Money received", of: [.incoming])
-        try writeEvents("Changes of rules", result.log.governance.rulesLoaded)
+        try writeEvents("Rule changes", result.log.governance.rulesLoaded)
         try writeEvents("Freezes", result.log.governance.freezes)
         try file.write(
             """
-            <p class="muted" style="margin-top:2rem">This page compares the enclave's signed audit log with what the \
-            named nodes report of finalized blocks. It is evidence, not an audit opinion. Notes and payment IDs are \
-            the callers' own words. Times are in UTC.</p></html>
+            <p class="muted" style="margin-top:2rem">This page compares the enclave's signed audit log with the \
+            finalized blocks reported by the specified nodes. It is evidence, not an audit opinion. Notes and payment \
+            IDs are supplied by the callers. Times are in UTC.</p></html>
 
             """)
     }
@@ -90,7 +90,7 @@ private struct StatementPage {
         try file.write("<h2>Daily spending against each limit</h2>\n")
         guard !result.budgets.isEmpty else { return try file.write("<p>No budget was used.</p>\n") }
         try file.write(
-            "<p class=\"muted\">Budgets count what was signed, with the highest fee.</p><div class=\"charts\">\n")
+            "<p class=\"muted\">Budgets count what was signed, including the maximum fee.</p><div class=\"charts\">\n")
         for use in result.budgets {
             try file.write(
                 "<figure><h3>\(use.budget.name.html)</h3><p class=\"muted\">A\(String(use.words.dropFirst()).html)</p>"
@@ -146,7 +146,7 @@ private struct StatementPage {
 
     private func changes(by event: Governance.Event, after earlier: Governance.Event?) -> [String] {
         guard let hash = event.rules else { return [] }
-        guard let new = result.versions[hash] else { return ["Its text is not at hand."] }
+        guard let new = result.versions[hash] else { return ["The text of these rules is not available."] }
         guard let old = earlier?.rules.flatMap({ result.versions[$0] }) else { return [] }
         return new.changes(from: old, quote: \.quoted).map {
             "\($0.text)\($0.permitsMore ? ", which permits more" : "")."

@@ -125,8 +125,8 @@ extension ChainBooks {
 extension LedgerLine {
     /// For programs, and for people.
     static let headings = [
-        ("opening", "Opening"), ("received", "Received"), ("own_in", "From own"), ("paid", "Paid"),
-        ("own_out", "To own"),
+        ("opening", "Opening"), ("received", "Received"), ("own_in", "Internal in"), ("paid", "Paid"),
+        ("own_out", "Internal out"),
         ("fees", "Fees"), ("closing", "Closing"), ("difference", "Difference"),
     ]
 }

@@ -26,8 +26,8 @@ extension Reconciliation {
     package var conclusion: String {
         switch verdict {
         case .clean: "Everything that left these wallets has a signature in the audit log."
-        case .notChecked: "Nothing unexplained was found, but not everything could be checked."
-        case .unexplained: "The audit log doesn't explain everything."
+        case .notChecked: "No discrepancies were found, but not everything could be checked."
+        case .unexplained: "Some activity is not explained by the audit log."
         }
     }
 

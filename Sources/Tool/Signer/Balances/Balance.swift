@@ -55,8 +55,8 @@ extension Nodes {
     func requireBalance(of asset: Currency, heldBy holder: Address) async throws(SignerError) -> Amount {
         guard let amount = try await balance(of: asset, heldBy: holder) else {
             throw SignerError(
-                .nodeRefused, "The contract of \(asset.symbol) tells no balance on the node's chain.",
-                hint: "compare its \"contract\" in the rules with that chain")
+                .nodeRefused, "The \(asset.symbol) contract doesn't report a balance on the node's chain.",
+                hint: #"check that the asset's "contract" in the rules is correct for that chain"#)
         }
         return amount
     }

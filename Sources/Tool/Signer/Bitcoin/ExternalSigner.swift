@@ -26,8 +26,8 @@ package struct ExternalSigner {
         fingerprint = try await client.names(of: wallet).fingerprint
         guard let expected, Hex.decode(expected) != fingerprint else { return }
         throw CommandFailure.failed(
-            "The node asks for another wallet. This one has the fingerprint \(Hex.encode(fingerprint)).",
-            hint: "Give -signer the wallet with which the node's wallet was created.")
+            "The node requested a different wallet. This wallet's fingerprint is \(Hex.encode(fingerprint)).",
+            hint: "In -signer, specify the wallet that the node's wallet was created from.")
     }
 
     /// The network for Core's name of a chain.
@@ -61,7 +61,10 @@ package struct ExternalSigner {
         let origin = descriptor.drop { $0 != "[" }.dropFirst().prefix { $0 != "]" }
         guard Hex.decode(String(origin.prefix(8))) == fingerprint,
             let path = try? DerivationPath("m" + origin.dropFirst(8))
-        else { throw CommandFailure.failed("The descriptor does not name a key of this wallet with its path.") }
+        else {
+            throw CommandFailure.failed(
+                "The descriptor doesn't contain a key from this wallet with its derivation path.")
+        }
         return .fields(["address": .string(try await client.addresses(of: wallet, on: network, at: [path])[0])])
     }
 

@@ -44,7 +44,7 @@ extension EVMFamily {
             return named
         }
         if let named = order.transfer.nonce {
-            guard named == last else { throw .mustWait(for: earlier, "is not used yet") }
+            guard named == last else { throw .mustWait(for: earlier, "hasn't been used yet") }
             try require(named, notBelow: used, norBehind: free, age: age, book)
             return named
         }
@@ -55,7 +55,7 @@ extension EVMFamily {
         // A transaction that the audit log shows may be stuck in the pool, and can be signed again.
         let isOwnInPool = book.occupants(of: last).contains { $0.key == earlier.key }
         guard last >= used, last >= reading.pendingCount || isOwnInPool else {
-            throw .mustWait(for: earlier, "a transaction has taken that the signer has not identified yet")
+            throw .mustWait(for: earlier, "has been used by a transaction that the signer hasn't identified yet")
         }
         return last
     }
@@ -70,9 +70,9 @@ extension EVMFamily {
         guard isBlocked || age < Self.timeToFillGap else { return }
         throw SignerError(
             .noncePending,
-            "The nonce \(named) comes after \(free), whose transaction is not signed. It would be mined whenever "
-                + "another payment takes \(free), so it was not sent.",
-            hint: "send the transaction with the nonce \(free) first; it may be waiting for approvals")
+            "Nonce \(named) comes after nonce \(free), whose transaction hasn't been signed. This transaction "
+                + "was not sent, because it would be mined as soon as any other payment used nonce \(free).",
+            hint: "send the transaction with nonce \(free) first; it may be waiting for approvals")
     }
 
     func requireUnused(_ slot: Slot, by quote: EVMQuote, in book: Book<Self>) throws(SignerError) {
@@ -80,8 +80,8 @@ extension EVMFamily {
         guard count > slot else { return }
         throw SignerError(
             .noncePending,
-            "This payment was last requested with the nonce \(slot). A transaction has taken it, and the signer does "
-                + "not know yet which.", hint: "try again in a moment")
+            "This payment was last requested with nonce \(slot). A transaction has used that nonce, but the "
+                + "signer doesn't know which one yet.", hint: "try again in a moment")
     }
 
     // MARK: A payment
@@ -167,16 +167,17 @@ extension EVMFamily {
         guard let balance = reading.balances[nil], balance < cost + coins + fees else { return }
         // The earlier payments will cost less than their highest fees.
         throw shortage(
-            "\(balance) wei", needs: "up to \(cost) wei with its fee", inFlight: coins + fees,
+            "\(balance) wei", needs: "up to \(cost) wei including the fee", inFlight: coins + fees,
             mayPass: balance >= cost + coins)
     }
 
     private func shortage(_ balance: String, needs: String, inFlight: Amount, mayPass: Bool) -> SignerError {
-        let earlier = inFlight == .zero ? "" : " Payments that are not mined yet can take \(inFlight) of that."
+        let earlier = inFlight == .zero ? "" : " Payments that haven't been mined yet may use \(inFlight) of that."
         // Libraries know this error by its first words.
         return SignerError(
-            .insufficientFunds, "insufficient funds: \(address) has \(balance), and this needs \(needs).\(earlier)",
-            hint: "fund that address, and send the payment again with the same id", mayPass: mayPass)
+            .insufficientFunds,
+            "insufficient funds: \(address) has \(balance), but this payment needs \(needs).\(earlier)",
+            hint: "fund that address, then send the payment again with the same ID", mayPass: mayPass)
     }
 
     // MARK: Replacements
@@ -226,8 +227,9 @@ extension EVMFamily {
         guard let newest = sent.last, let cancellation else { throw .tooLate }
         guard newest.type != 3 || !isPooled else {
             throw SignerError(
-                .failed, .notSupported, "Nodes replace a transaction with blobs only by another one with blobs.",
-                hint: "send one with the nonce \(nonce), and with all three prices doubled")
+                .failed, .notSupported,
+                "Nodes only allow a blob transaction to be replaced by another blob transaction.",
+                hint: "send a blob transaction with nonce \(nonce) and all three gas prices doubled")
         }
         let least = Prices(outbidding: sent)
         if let waiting = waitingReplacement(of: payment, covering: least), waiting.unsigned.cancels(for: address) {

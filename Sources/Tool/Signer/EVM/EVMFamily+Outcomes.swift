@@ -213,9 +213,10 @@ extension EVMFamily {
 
     func obstacle(before slot: Slot, in book: Book<Self>) -> String? {
         guard let count = lastSurvey?.count else { return nil }
-        if count > slot { return "Its nonce is used, but the node has no receipt for it yet." }
+        if count > slot { return "Its nonce has been used, but the node has no receipt for it yet." }
         guard count < slot, count >= stored.minedCount, !book.isTaken(count) else { return nil }
-        return "It waits behind the nonce \(count), which this journal has not sent. Replace that transaction: call "
-            + "eth_sendTransaction with that nonce and a higher fee, to the wallet's own address."
+        return "It is waiting behind nonce \(count), which wasn't sent from this journal. To replace that "
+            + "transaction, call eth_sendTransaction with that nonce and a higher fee, sending to the wallet's own "
+            + "address."
     }
 }

@@ -171,7 +171,7 @@ struct EVMFamily: ChainFamily {
 
 /// The value of `--max-fee`.
 package struct FeeCap: Sendable {
-    package static let rule = "must be an amount such as \"0.02 ETH\", or digits in wei"
+    package static let rule = #"must be an amount such as "0.02 ETH", or a whole number of wei"#
     /// Of the coin of every EVM chain.
     private static let decimals = 18
 

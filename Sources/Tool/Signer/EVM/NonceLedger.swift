@@ -110,9 +110,15 @@ extension EVMFamily {
             let hint =
                 switch missing {
                 case .behind:
-                    "if the node lags, ask again later; if the chain was reset, run renclave payments confirm --reset"
+                    """
+                    if the node is lagging, try again later; if the chain was reset, run renclave payments confirm \
+                    --reset
+                    """
                 case .otherNode:
-                    "to send them here, run renclave payments confirm --resend; after a rehearsal, use --reset"
+                    """
+                    to send them to this node, run renclave payments confirm --resend; if they were from a \
+                    rehearsal, use --reset instead
+                    """
                 }
             throw SignerError(
                 .needsConfirmation, words(for: missing), hint: hint, field: LackingTransactions.field,
@@ -122,7 +128,10 @@ extension EVMFamily {
         throw SignerError(
             .needsConfirmation, sentence,
             hint:
-                "run renclave payments recover; or, if no id that you will send is paid yet, renclave payments confirm",
+                """
+                run renclave payments recover; or, if none of the IDs that you will send has been paid yet, run \
+                renclave payments confirm
+                """,
             mayPass: stored.discrepancy == nil)
     }
 
@@ -164,9 +173,9 @@ extension EVMFamily {
         guard first < count else { return }
         throw SignerError(
             .needsConfirmation,
-            "\(address) has sent a transaction with the nonce \(first) that neither the journal nor the audit log has.",
-            hint: "name the older audit files too; if it paid no id, such as before the key was imported, run "
-                + "renclave payments confirm")
+            "\(address) has sent a transaction with nonce \(first) that is in neither the journal nor the audit log.",
+            hint: "pass the older audit files too; if that transaction didn't pay any ID (for example, it was sent "
+                + "before the key was imported), run renclave payments confirm")
     }
 
     /// Begins again on a chain that was reset. Nothing is erased, and what was still open has an unknown outcome.
@@ -178,19 +187,25 @@ extension EVMFamily {
 
     /// nil if the journal explains every nonce.
     var discrepancySentence: String? {
-        if stored.discrepancy == .reset { return "Chain \(chainID) was reset since \(address) last sent." }
+        if stored.discrepancy == .reset {
+            return "Chain \(chainID) has been reset since \(address) last sent a transaction."
+        }
         guard stored.discrepancy == .ahead || hasUnknownInPool || !stored.suspects.isEmpty else { return nil }
-        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, so it cannot "
-            + "know which ids they have paid."
+        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, so the signer "
+            + "can't tell which payment IDs they paid."
     }
 
     func words(for missing: NonceLedger.MissingTransactions) -> String {
         switch missing {
         case .behind:
-            "The node lacks transactions of \(address) that were final. It lags, or chain \(chainID) was reset."
+            """
+            The node is missing transactions from \(address) that were already final. Either the node is lagging, \
+            or chain \(chainID) was reset.
+            """
         case .otherNode:
-            "The node lacks transactions of \(address) that went to \(stored.nodes.joined(separator: " or ")). If "
-                + "that was a rehearsal, they must not be sent here."
+            "The node is missing transactions from \(address) that were sent to "
+                + "\(stored.nodes.joined(separator: " or ")). If that was a rehearsal, they must not be sent to this "
+                + "node."
         }
     }
 }

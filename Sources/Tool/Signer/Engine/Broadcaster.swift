@@ -65,7 +65,10 @@ struct Broadcaster: Sendable {
         var trouble = Trouble()
         if isFrozen {
             trouble.sentences.append(
-                "Signing is frozen, so the signer doesn't broadcast it. It is already signed, and can still be mined.")
+                """
+                Signing is frozen, so the signer isn't broadcasting this transaction. It has already been signed \
+                and can still be mined.
+                """)
         }
         switch entry?.delivery {
         case .accepted, .alreadyKnown, .slotUsed, nil: break

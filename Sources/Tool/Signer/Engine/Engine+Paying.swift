@@ -209,7 +209,7 @@ extension Engine {
 
     /// For a payment without an id whose earlier attempt would never be decided.
     private mutating func giveUp(_ payment: Payment<Family>?) {
-        guard var payment else { return finish(.failure(SignerError(.failed, .internal, "Nothing was built."))) }
+        guard var payment else { return finish(.failure(SignerError(.failed, .internal, "No transaction was built."))) }
         for place in payment.attempts.indices where payment.attempts[place].status.isWatched {
             payment.attempts[place].status = .abandoned
         }
@@ -224,7 +224,8 @@ extension Engine {
             guard case .waiting = payment.phase, payment.state.name == .waiting,
                 !jobs.contains(where: { $0.concerns(payment) })
             else { continue }
-            let refusal = Refusal(explanation: "It waited for three days. Send it again to pay it.")
+            let refusal = Refusal(
+                explanation: "The payment stopped waiting after three days. To pay it, send it again.")
             book.update(payment.key) { $0.phase = .rejected(refusal) }
         }
     }

@@ -23,14 +23,17 @@ struct RecoveredPayment<Chain: ChainTypes>: Sendable {
 
 extension Engine {
     private static var restoredSentence: String {
-        "The journal is a backup or is being recovered, so it may lack payments that were made since."
+        "The journal is a backup or is being recovered, so it may be missing more recent payments."
     }
 
     func requireCompleteJournal() throws(SignerError) {
         guard isRestored else { return }
         throw SignerError(
             .needsConfirmation, Self.restoredSentence,
-            hint: "run renclave payments recover, which reads the audit log; without one, renclave payments confirm")
+            hint: """
+                run renclave payments recover, which reads the audit log; if you have no audit log, run renclave \
+                payments confirm
+                """)
     }
 
     mutating func check() throws(SignerError) {
@@ -57,7 +60,10 @@ extension Engine {
     private mutating func stopWaitingPayments(after confirmation: Confirmation) {
         let refusal = Refusal(
             reason: SignerError.Cause.needsConfirmation.rawValue,
-            explanation: "It waited while the journal did not fit the chain. Send it again if it is not paid.")
+            explanation: """
+                The payment was waiting while the journal was out of sync with the chain. If it hasn't been paid, send \
+                it again.
+                """)
         for payment in book.payments.values {
             // Its transaction has expired by now, and must not be rebuilt by itself either.
             if Family.transactionsExpire, case .sent = payment.state, case .sending = payment.phase {
@@ -85,7 +91,8 @@ extension Engine {
             payment.add(logged: logged)
             let wasCancelled = recovered.attempts.last?.isCancellation == true
             if wasCancelled, [.waiting, .rejected].contains(payment.state.name) {
-                payment.phase = .cancelled(explanation: "The audit log shows that a cancellation was signed for it.")
+                payment.phase = .cancelled(
+                    explanation: "The audit log shows that a cancellation was signed for this payment.")
             }
             book.save(payment)
         }
@@ -107,7 +114,7 @@ extension Engine {
 
 extension Refusal {
     fileprivate static let onlyLogged = Refusal(
-        explanation: "The audit log shows that it was signed, but it is not mined.")
+        explanation: "The audit log shows that this payment was signed, but it hasn't been mined.")
 }
 
 extension Payment {

@@ -18,8 +18,8 @@ extension Engine {
         guard order.id == nil else {
             // One transaction would count for both.
             throw SignerError(
-                .idConflict, "An equal payment without this id has the nonce \(slot).",
-                hint: "leave out the nonce; to replace that payment, leave out the id")
+                .idConflict, "An identical payment without this ID is already using nonce \(slot).",
+                hint: "omit the nonce; or, to replace that payment, omit the ID")
         }
         return replaced
     }
@@ -61,14 +61,14 @@ extension Engine {
         case .sent:
             if case .cancelled = payment.phase { return finish(.success(.recorded)) }
             guard let slot = payment.attempts.last(where: \.isSent)?.slot, book.unmined.contains(slot) else {
-                throw .cannotCancel("A transaction with its nonce is mined")
+                throw .cannotCancel("A transaction with this payment's nonce has already been mined")
             }
             guard book.occupants(of: slot).last?.key == key else {
-                throw .cannotCancel("Another payment is taking its nonce")
+                throw .cannotCancel("Another payment is taking over this payment's nonce")
             }
             try signReplacement(for: .cancel(payment, slot, isPooled: broadcaster.isPooled(slot)))
         case .mined, .failed, .replaced, .outcomeUnknown:
-            throw .cannotCancel("That payment is \(payment.state.name.rawValue)")
+            throw .cannotCancel("This payment's state is \(payment.state.name.rawValue)")
         }
     }
 
@@ -79,20 +79,21 @@ extension Engine {
         let open = payment.attempts.filter { $0.status == .open }
         for attempt in open { try family.requireUnused(attempt.slot, by: quote, in: book) }
         try family.requireMatchingChain(forID: true)
-        stop(payment, "The signer has not sent it.")
+        stop(payment, "The signer has not sent this payment.")
     }
 
     /// The signer stops sending and rebuilding it. Its state is `cancelled` only once every attempt has expired.
     private mutating func letExpire(_ payment: Payment<Family>) throws(SignerError) {
         guard !payment.attempts.contains(where: { $0.receipt != nil }) else {
-            throw .cannotCancel("Its transaction is mined")
+            throw .cannotCancel("This payment's transaction has already been mined")
         }
         if payment.isCancelRequested { return finish(.success(.recorded)) }
-        stop(payment, "No transaction for it was mined.")
+        stop(payment, "No transaction was mined for this payment.")
     }
 
     private mutating func stop(_ payment: Payment<Family>, _ explanation: String) {
-        let inbox = payment.refusal?.request.map { " Take it out of the inbox: renclave inbox reject \($0)" } ?? ""
+        let inbox =
+            payment.refusal?.request.map { " To remove it from the inbox, run: renclave inbox reject \($0)" } ?? ""
         book.update(payment.key) { $0.phase = .cancelled(explanation: explanation + inbox) }
         schedule.forget(payment.key)
         finish(.success(.recorded))
@@ -128,7 +129,7 @@ extension Engine {
         let kind = signing.draft.isCancellation ? "cancellation" : "bump"
         let request = error.setback == .outage ? sending.replacement?.request : error.openRequest
         sending.replacement = Refusal(
-            reason: error.reason, explanation: "Its \(kind) is not signed. \(error.sentence)", request: request)
+            reason: error.reason, explanation: "Its \(kind) hasn't been signed. \(error.sentence)", request: request)
         book.update(signing.key) { $0.phase = .sending(sending) }
     }
 }

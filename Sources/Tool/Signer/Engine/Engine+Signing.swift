@@ -16,7 +16,7 @@ extension Engine {
         let attempt = Attempt<Family>(
             slot: draft.slot, transaction: draft.transaction, isCancellation: draft.isCancellation,
             lifetime: Family.transactionsExpire ? .expires(requested: now) : .untilSlotIsUsed)
-        guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "is not decided yet") }
+        guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "still has an unresolved transaction") }
         book.save(payment)
         jobs[0].stage = .signing(signing)
         let order = payment.order(

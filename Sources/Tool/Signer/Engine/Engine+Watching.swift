@@ -113,7 +113,9 @@ extension Engine {
             var sentences = trouble?.sentences ?? []
             if isOverdue {
                 let causes = [watch.failure, family.obstacle(before: slot, in: book)].compactMap(\.self)
-                sentences = ["It is not mined after \(settings.stuckAfter.components.seconds) s."] + causes + sentences
+                sentences =
+                    ["The transaction hasn't been mined after \(settings.stuckAfter.components.seconds) s."] + causes
+                    + sentences
             }
             let new = Sending(
                 isStuck: isOverdue || trouble?.needsAttention == true,
@@ -202,13 +204,13 @@ extension Payment {
     private static var mostExpiriesInARow: Int { 3 }
 
     private static var expired: Refusal {
-        Refusal(explanation: "Its transaction expired without being mined, so the signer builds a new one.")
+        Refusal(explanation: "The transaction expired without being mined, so the signer is building a new one.")
     }
 
     private static var expiredTooOften: Sending {
         let explanation =
-            "Its last \(mostExpiriesInARow) transactions expired without being mined, and nothing was paid. Check "
-            + "the node, then send it again with the same id."
+            "The last \(mostExpiriesInARow) transactions for this payment expired without being mined, and "
+            + "nothing was paid. Check the node, then send the payment again with the same ID."
         return Sending(isStuck: true, replacement: Refusal(reason: Refusal.expiredReason, explanation: explanation))
     }
 
@@ -233,7 +235,7 @@ extension Payment {
         switch (phase, finding.status) {
         case (.sending, .open):
             let place = attempts.contains(where: \.expires) ? "transaction" : "nonce"
-            phase = .sending(Sending(problem: "A reorg has undone the block that had its \(place)."))
+            phase = .sending(Sending(problem: "A reorg removed the block that contained this payment's \(place)."))
             since = now
         case (.sending, .mined):
             phase = .sending(Sending())

@@ -55,10 +55,10 @@ enum PaymentState: Equatable, Sendable {
             return sentences.isEmpty ? nil : sentences.joined(separator: " ")
         case .mined: return nil
         case .failed(let receipt) where receipt.result == .movedNothing:
-            return "It was mined, but the token transferred nothing. Only its fee was paid."
-        case .failed: return "It was mined, but reverted. Only its fee was paid."
+            return "The transaction was mined, but no tokens were transferred. Only the fee was paid."
+        case .failed: return "The transaction was mined but reverted. Only the fee was paid."
         case .replaced(let receipt):
-            return "The transaction 0x\(Hex.encode(receipt.transaction)) of another payment was mined in its place."
+            return "Transaction 0x\(Hex.encode(receipt.transaction)), from another payment, was mined in its place."
         case .cancelled(let receipt):
             return "The cancellation 0x\(Hex.encode(receipt.transaction)) was mined in its place."
         case .withdrawn(let explanation), .outcomeUnknown(let explanation): return explanation
@@ -100,7 +100,8 @@ extension Payment {
         case .waiting(let refusal, let continues): return .waiting(refusal, continues: continues)
         case .rejected(var refusal):
             guard canStillBeMined else { return .rejected(refusal) }
-            refusal.explanation = "\(refusal.explanation ?? "") An earlier transaction for it can still be mined."
+            refusal.explanation =
+                "\(refusal.explanation ?? "") An earlier transaction for this payment can still be mined."
             return .waiting(refusal, continues: false)
         case .cancelled(let explanation):
             return canStillBeMined ? stateWhileCancelling : .withdrawn(explanation: explanation)
@@ -133,10 +134,11 @@ extension Payment {
     private var stateWhileCancelling: PaymentState {
         guard attempts.contains(where: \.expires) else {
             // The audit log shows a signature, but the signer has no bytes to send or to outbid.
-            let end = "another transaction with its nonce is final, such as the next new payment"
-            return .sent(Sending(isStuck: true, problem: "It can be mined until \(end)."))
+            let end = "another transaction with the same nonce, such as the next new payment, is final"
+            return .sent(Sending(isStuck: true, problem: "This payment can still be mined until \(end)."))
         }
-        let explanation = "It is cancelled once its transaction has expired. Until then, it can still be mined."
+        let explanation =
+            "The payment will be cancelled once its transaction expires. Until then, it can still be mined."
         let isSigned = attempts.contains { $0.id != nil && $0.status.isWatched }
         return isSigned
             ? .sent(Sending(problem: explanation)) : .waiting(Refusal(explanation: explanation), continues: false)
@@ -150,10 +152,14 @@ extension Payment {
 
     private var uncertainty: String? {
         if attempts.contains(where: { $0.status == .abandoned }) {
-            return "The signer no longer follows its transaction, for example because the chain was reset."
+            return
+                "The signer is no longer tracking this payment's transaction, for example because the chain was reset."
         }
         guard attempts.contains(where: { $0.status == .unexplained }) else { return nil }
-        return "Its nonce is used, but the node shows no transaction of the journal with it. The signer keeps looking."
+        return """
+            This payment's nonce has been used, but the node doesn't show any of the journal's transactions with that \
+            nonce. The signer is still looking.
+            """
     }
 
     private static func state(afterOwn receipt: Receipt) -> PaymentState {
@@ -163,7 +169,8 @@ extension Payment {
         case .cancellation: .cancelled(by: receipt)
         case .unverified:
             .outcomeUnknown(
-                explanation: "It was mined, but the token reported no transfer. Check the recipient's balance.")
+                explanation:
+                    "The transaction was mined, but the token didn't report a transfer. Check the recipient's balance.")
         }
     }
 }

@@ -83,21 +83,21 @@ extension SignerError {
 
     static let idRequired = SignerError(
         RequestError(
-            .missingField, "transaction.payment_id", "is required, because the signer runs with --require-id",
+            .missingField, "transaction.payment_id", "is required because the signer was started with --require-id",
             hint: "ethers and viem drop it from sendTransaction; see docs/guides/payments.md"))
 
     static let queued = SignerError(
-        .noncePending, "It is queued until earlier payments are mined.", hint: "try again in a moment")
+        .noncePending, "This payment is queued until earlier payments are mined.", hint: "try again in a moment")
 
     static let slotTaken = SignerError(
         .noncePending, "Another transaction took the nonce while this one was being signed.",
         hint: "try again in a moment")
 
     static let cancelled = SignerError(
-        .paymentClosed, "The payment with this id was cancelled.", hint: "to pay after all, use a new id")
+        .paymentClosed, "The payment with this ID was cancelled.", hint: "if you still want to pay, use a new ID")
 
     /// Only a bump gets it, and its payment is then reported as stuck.
-    static let feeLimitReached = SignerError(.failed, .outOfRange, "A higher price would cost more than --max-fee.")
+    static let feeLimitReached = SignerError(.failed, .outOfRange, "Raising the gas price would exceed --max-fee.")
 
     /// The `field` of ``awaitsExpiry``.
     static let expiryField = "expiry"
@@ -106,14 +106,18 @@ extension SignerError {
         .needsConfirmation, "Transactions from before the restore can still be mined, so they must expire first.",
         hint: "try again in a few minutes", field: expiryField, mayPass: true)
 
-    static let tooLate = SignerError(.paymentClosed, "The payment has ended meanwhile.")
+    static let tooLate = SignerError(.paymentClosed, "The payment has already ended.")
 
     static let approvalsOvertaken = SignerError(
-        endingWait: "Another transaction has taken the nonce while this one waited, so its approvals are void.",
-        hint: "ask again; with the signer's --max-fee, the approvals of a payment outlive its nonce", request: nil)
+        endingWait:
+            "Another transaction used the nonce while this one was waiting, so its approvals are no longer valid.",
+        hint: """
+            send the request again; if the signer is started with --max-fee, a payment's approvals stay valid when its \
+            nonce changes
+            """, request: nil)
 
     static func cannotCancel(_ cause: String) -> SignerError {
-        SignerError(.paymentClosed, "\(cause), so it cannot be cancelled.")
+        SignerError(.paymentClosed, "\(cause), so the payment cannot be cancelled.")
     }
 
     /// Libraries know this error by its first words.
@@ -124,39 +128,46 @@ extension SignerError {
     static func mustWait(for payment: Payment<some ChainTypes>, _ cause: String) -> SignerError {
         guard !payment.attempts.contains(where: \.expires) else {
             return SignerError(
-                .noncePending, "An earlier transaction for this payment can still be mined, so that must expire first.",
+                .noncePending, "An earlier transaction for this payment can still be mined, so it must expire first.",
                 hint: "try again in a few minutes")
         }
         return SignerError(
             .noncePending,
-            "This payment was last requested with the nonce \(payment.lastSlotText), which \(cause). With another "
-                + "nonce, it could be paid twice.",
-            hint: "try again in a moment; on a chain that makes blocks only on demand, use --confirmations 1")
+            "This payment was last requested with nonce \(payment.lastSlotText), which \(cause). With a "
+                + "different nonce, the payment could be made twice.",
+            hint: "try again in a moment; if the chain only produces blocks on demand, use --confirmations 1")
     }
 
     static func mayBePaid(_ payment: Payment<some ChainTypes>) -> SignerError {
         SignerError(
             .outcomeUnknown,
-            "This payment was requested before with the nonce \(payment.lastSlotText), and the signer does not know "
-                + "which transaction has used it. It may have been paid, so nothing was sent now.",
-            hint: "look at the transaction with that nonce; if it is another, send the payment again"
-                + (payment.id == nil ? "" : " with a new id"))
+            "This payment was previously requested with nonce \(payment.lastSlotText), and the signer doesn't "
+                + "know which transaction used that nonce. It may already have been paid, so nothing was sent this "
+                + "time.",
+            hint: "look up the transaction with that nonce; if it isn't this payment, send the payment again"
+                + (payment.id == nil ? "" : " with a new ID"))
     }
 
     static func mayBeSent(_ id: TransactionID, after error: SignerError) -> SignerError {
         SignerError(
             .outcomeUnknown,
-            "\(error.sentence) It may have the transaction 0x\(Hex.encode(id)), which the signer keeps sending.",
-            hint: "do not pay again; the same request gets that hash", transaction: id)
+            """
+            \(error.sentence) The node may have received transaction 0x\(Hex.encode(id)), and the signer will keep \
+            sending it.
+            """,
+            hint: "do not pay again; repeating the same request returns that hash", transaction: id)
     }
 
     static func mayBeRepeat(of payment: Payment<some ChainTypes>, _ id: TransactionID) -> SignerError {
-        let history = payment.wasDropped ? "The node had lost it" : "Its client missed that response"
+        let history =
+            payment.wasDropped
+            ? "The node had dropped that transaction" : "The client that sent it never received the response"
         return SignerError(
             .outcomeUnknown,
-            "An equal payment has the transaction 0x\(Hex.encode(id)), and is \(payment.state.name.rawValue). "
-                + "\(history). This may be a repeat, so nothing was sent now.",
-            hint: "if this is a further payment, send it again", transaction: id)
+            "An identical payment already has transaction 0x\(Hex.encode(id)), and its state is "
+                + "\(payment.state.name.rawValue). \(history). This request may be a duplicate, so nothing was sent "
+                + "this time.",
+            hint: "if you do mean to make an additional payment, send the request again", transaction: id)
     }
 
     /// - Parameter account: such as "0x… on chain 1".
@@ -164,12 +175,15 @@ extension SignerError {
         let amount = payment.summary.amount.map { "\($0) " } ?? ""
         return SignerError(
             .idConflict,
-            "The id \((payment.id ?? "").quoted) belongs to another payment: \(amount)to "
+            "The ID \((payment.id ?? "").quoted) belongs to another payment: \(amount)to "
                 + "\(payment.summary.recipient ?? "a new contract") from \(account), which is "
                 + "\(payment.state.name.rawValue).",
             hint: payment.effect.isEmpty
-                ? "it was recovered from the audit log, which doesn't show its data, so a repeat can't be compared"
-                : "a repeat needs the same sender, recipient, value and data; give a new payment a new id")
+                ? """
+                that payment was recovered from the audit log, which doesn't record its data, so a retry can't be \
+                compared with it
+                """
+                : "a retry must have the same sender, recipient, value and data; use a new ID for a new payment")
     }
 }
 

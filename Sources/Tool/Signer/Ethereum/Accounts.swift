@@ -38,7 +38,7 @@ struct Accounts: Sendable {
         }
         guard options.path == nil && options.count == 1 || !options.wallets.allSatisfy(\.isImportedKey) else {
             throw CommandFailure.failed(
-                "An imported key has one address, and no paths.", hint: "Leave out --path and --count.")
+                "An imported key has only one address and no derivation paths.", hint: "Leave out --path and --count.")
         }
         var all: [Account] = []
         for (place, wallet) in options.wallets.enumerated() where wallet.hasKeys(for: Self.network) {
@@ -68,7 +68,10 @@ struct Accounts: Sendable {
         guard let account = all.first(where: { $0.address == address }) else {
             throw SignerError(
                 .unknownAccount, "The signer has no key for \(address).",
-                hint: "eth_accounts lists its addresses, and --count gives it more of each wallet")
+                hint: """
+                    eth_accounts lists the signer's addresses; start it with --count to use more addresses from each \
+                    wallet
+                    """)
         }
         return account
     }

@@ -21,8 +21,8 @@ struct ChainIdentity: Sendable {
         guard let number = try await number(), number != wanted else { return }
         throw RequestError(
             .badChainID, field: "transaction.chainId",
-            message: "This is for chain \(wanted), but the signer is on chain \(number).",
-            hint: "JSON-RPC serves the signer's first EVM chain, so start another signer for this one")
+            message: "This request is for chain \(wanted), but the signer is on chain \(number).",
+            hint: "JSON-RPC only serves the signer's first EVM chain, so start another signer for this chain")
     }
 
     /// Adds the chain to a transaction without one, and refuses another.

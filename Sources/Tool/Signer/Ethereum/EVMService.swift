@@ -159,7 +159,7 @@ final class EVMService: ChainService {
 
     func reserve(for transfer: EVMTransfer, from payer: Payer) async throws -> Amount {
         guard let fee = try await feeSample(for: transfer, from: payer).highestFee else {
-            throw SignerError(expectedToFail: "the node's trial of the transfer reverts")
+            throw SignerError(expectedToFail: "the transfer reverts when the node simulates it")
         }
         return fee
     }
@@ -183,14 +183,17 @@ extension EVMService {
         let ledger = family.stored
         if let missing = ledger.missing, missing != before.missing {
             logger.warning(
-                "payments are refused until renclave payments confirm",
+                "refusing payments until you run renclave payments confirm",
                 metadata: ["cause": "\(family.words(for: missing))"])
         }
         let isNew = ledger.discrepancy != before.discrepancy || ledger.suspects.isEmpty != before.suspects.isEmpty
         if isNew, context.journal.isDurable, let cause = family.discrepancySentence {
             logger.warning(
-                "ids are refused until renclave payments confirm",
-                metadata: ["cause": "\(cause)", "hint": "renclave payments recover finds them in the audit log"])
+                "refusing payments with an ID until you run renclave payments confirm",
+                metadata: [
+                    "cause": "\(cause)",
+                    "hint": "run renclave payments recover to find the missing transactions in the audit log",
+                ])
         }
     }
 
@@ -211,7 +214,8 @@ extension EVMService {
         let wasShort = needs.withLock { exchange(&$0[address], with: isShort ? needed : nil) != nil }
         guard isShort != wasShort else { return }
         logger.log(
-            level: isShort ? .warning : .info, isShort ? "a wallet cannot pay its fees" : "a wallet can pay again",
+            level: isShort ? .warning : .info,
+            isShort ? "a wallet cannot pay its fees" : "a wallet can pay its fees again",
             metadata: ["address": "\(address)", "balance_wei": "\(balance)", "needed_wei": "\(needed)"])
     }
 

@@ -34,7 +34,7 @@ extension Node: EVMNode {
         }
         guard let found else { return nil }
         guard let fields = try? found.members(["number", "hash", "baseFeePerGas"]) else {
-            throw unavailable("answered \(method) with something other than a block")
+            throw unavailable("returned something other than a block for \(method)")
         }
         return BlockHeader(
             number: Int64(try number(in: fields["number"], of: method, bits: Self.countBits).low),
@@ -98,7 +98,7 @@ extension Node: EVMNode {
         do {
             return try Self.receipt(found, of: id)
         } catch {
-            throw unavailable("answered eth_getTransactionReceipt with something other than a receipt")
+            throw unavailable("returned something other than a receipt for eth_getTransactionReceipt")
         }
     }
 
@@ -119,7 +119,7 @@ extension Node: EVMNode {
     func send(_ signed: SignedBytes) async throws(SignerError) {
         let stated = try await call("eth_sendRawTransaction", .list([.data(signed.bytes)]))
         guard (try? stated?.hex()) != signed.id else { return }
-        throw SignerError(.nodeUnavailable, "The node answered with another transaction's hash.")
+        throw SignerError(.nodeUnavailable, "The node responded with the hash of a different transaction.")
     }
 
     /// nil for the receipt of a transaction that is not in a block yet, which some nodes and rollups give.

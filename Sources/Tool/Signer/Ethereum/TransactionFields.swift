@@ -21,8 +21,10 @@ struct TransactionFields: Sendable {
         init?(in object: JSONBody) throws {
             guard let first = object["blobs"], try !first.elements(atMost: Self.mostBlobs).isEmpty else { return nil }
             let lists = try Self.names.map { name in
-                try object.required(name, hint: "the signer computes no commitments and proofs")
-                    .elements(atMost: Self.mostBlobs * Self.cells).map { try $0.hex() }
+                try object.required(
+                    name, hint: "the signer doesn't compute blob commitments or proofs, so include them in the request"
+                )
+                .elements(atMost: Self.mostBlobs * Self.cells).map { try $0.hex() }
             }
             var encoded: [UInt8] = []
             if lists[2].count == Self.cells * lists[0].count { encoded.append(rlp: [1]) }

@@ -22,7 +22,7 @@ struct TransactionOrder: Sendable {
         let keyed = try key.map { try PaymentID(WrittenJSON.text($0).node(named: "Idempotency-Key")) }
         if let named, let keyed, named.text != keyed.text {
             throw RequestError(
-                .unknownField, "transaction.payment_id", "contradicts the header Idempotency-Key",
+                .unknownField, "transaction.payment_id", "conflicts with the Idempotency-Key header",
                 hint: "send only one of them")
         }
         id = named ?? keyed

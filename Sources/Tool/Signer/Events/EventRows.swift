@@ -55,7 +55,7 @@ extension Records {
             for row in try database.run(sql, [start, start + pageSize]) {
                 let (payment, body): (Int64, [UInt8]) = try (row["payment"], row["body"])
                 guard let isFinal = try? JSONNode(parsing: body).object().required("final").truth() else {
-                    throw JournalFault.damaged("an event is not JSON")
+                    throw JournalFault.damaged("an event is not valid JSON")
                 }
                 if isFinal { payments.remove(payment) } else { payments.insert(payment) }
             }
@@ -74,7 +74,9 @@ extension Records {
     func events(after number: Int64, limit: Int64) throws -> [PaymentEvent] {
         try database.run("SELECT * FROM events WHERE number > ? ORDER BY number LIMIT ?", [number, limit]).map { row in
             let (number, body): (Int64, [UInt8]) = try (row["number"], row["body"])
-            guard (try? JSONNode(parsing: body)) != nil else { throw JournalFault.damaged("an event is not JSON") }
+            guard (try? JSONNode(parsing: body)) != nil else {
+                throw JournalFault.damaged("an event is not valid JSON")
+            }
             let id = "\(number)-\(Hex.encode(try row["tag"] as [UInt8]))"
             let json = WrittenJSON.object([
                 ("id", .text(id)), ("type", .text("payment.\((try row["state"] as StateName).rawValue)")),
@@ -92,8 +94,12 @@ extension Records {
             return number
         }
         throw SignerError(
-            .unknownCursor, "The journal has no event with this cursor. It may have been lost or restored since.",
-            hint: "start again without after, and handle each payment's state only once")
+            .unknownCursor,
+            """
+            The journal has no event with this cursor. The journal may have been lost or restored since the cursor \
+            was issued.
+            """,
+            hint: "start again without the after parameter, and handle each payment state only once")
     }
 
     // MARK: The webhook

@@ -60,12 +60,12 @@ struct EventWebhook: Sendable {
             if exchange(&term, with: journal.term) != term { position = nil }
             do {
                 if try await deliverPage(after: &position, in: term) { pause = .zero }
-                if pauseAfterFailure.take() != nil { logger.info("the webhook takes events again") }
+                if pauseAfterFailure.take() != nil { logger.info("the webhook is accepting events again") }
             } catch {
                 if pauseAfterFailure == nil {
                     let cause = (error as? Undelivered)?.cause ?? SignerError(error).sentence
                     logger.warning(
-                        "an event is not delivered, and will be sent again",
+                        "event delivery failed and will be retried",
                         metadata: ["webhook": "\(target.address.server.text)", "cause": "\(cause)"])
                 }
                 pause = pauseAfterFailure.map { min($0 * 2, Self.pauses.upperBound) } ?? Self.pauses.lowerBound
@@ -101,17 +101,17 @@ struct EventWebhook: Sendable {
         var request = target.address.request(posting: event.json.bytes)
         let time = "\(Moment.now.milliseconds / 1000)"
         guard let signature = target.secret.signature(of: event.json.bytes, id: event.id, timestamp: time) else {
-            return Undelivered(cause: "it cannot be signed, for lack of memory")
+            return Undelivered(cause: "not enough memory to sign the event")
         }
         request.headers.add(contentsOf: [
             ("webhook-id", event.id), ("webhook-timestamp", time), ("webhook-signature", signature),
         ])
         do {
             let status = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit).status
-            return (200...299).contains(status) ? nil : Undelivered(cause: "the status \(status)")
+            return (200...299).contains(status) ? nil : Undelivered(cause: "HTTP status \(status)")
         } catch {
             return Undelivered(
-                cause: error is TimeLimitExceeded ? "no response in time" : target.address.server.cause(of: error))
+                cause: error is TimeLimitExceeded ? "the request timed out" : target.address.server.cause(of: error))
         }
     }
 }

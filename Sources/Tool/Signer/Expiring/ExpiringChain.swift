@@ -105,8 +105,8 @@ enum Sighting: Equatable, Sendable {
     case interrupted(cause: String)
 
     static let missingBlocks = unprovable(
-        reason: "Its transaction has expired, but the node doesn't have all blocks that could hold it, so it may be "
-            + "paid. Add a node with a longer history.")
+        reason: "The transaction has expired, but the node doesn't have all the blocks that could contain it, so the "
+            + "payment may have been made. Add a node with a longer history.")
 }
 
 /// What to ask a node about the attempts that are not final.
@@ -194,10 +194,11 @@ extension SignerError {
         of address: String, has balance: Amount, needs: Amount, inFlight: Amount, _ words: (Amount) -> String
     ) -> SignerError? {
         guard balance < needs + inFlight else { return nil }
-        let earlier = inFlight == .zero ? "" : " Payments that are not mined yet can take \(words(inFlight)) of that."
+        let earlier =
+            inFlight == .zero ? "" : " Payments that haven't been mined yet may use \(words(inFlight)) of that."
         return SignerError(
             .insufficientFunds,
-            "insufficient funds: \(address) has \(words(balance)), and this needs \(words(needs)).\(earlier)",
-            hint: "fund that address, and send the payment again with the same id", mayPass: balance >= needs)
+            "insufficient funds: \(address) has \(words(balance)), but this payment needs \(words(needs)).\(earlier)",
+            hint: "fund that address, then send the payment again with the same ID", mayPass: balance >= needs)
     }
 }

@@ -70,7 +70,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         _ goal: Goal<Self>, from quote: ExpiringQuote<Chain>, in book: Book<Self>, at now: Moment
     ) throws(SignerError) -> Draft<Self>? {
         guard case .pay(let order, let earlier, _) = goal, let id = order.id, case .terms(let terms) = quote else {
-            throw SignerError(.failed, .notSupported, "On this chain, the signer only makes payments with an id.")
+            throw SignerError(.failed, .notSupported, "On this chain, every payment requires an ID.")
         }
         let mark = max(terms.mark, finalMark)
         func hasTimeLeft(_ transaction: Transaction) -> Bool {
@@ -89,7 +89,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
                 transfer: order.transfer, paymentID: id, slot: slot, expiredCount: earlier?.expiredSignatures ?? 0,
                 inFlight: transactions(after: terms.block, in: book)), on: terms)
         guard hasTimeLeft(transaction) else {
-            throw SignerError(.nodeUnavailable, "The node lags, so a new transaction would expire at once.")
+            throw SignerError(.nodeUnavailable, "The node is lagging, so a new transaction would expire immediately.")
         }
         return draft(transaction, in: slot, after: earlier)
     }
@@ -185,7 +185,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
             searchedBlocks[slot] = block
             return present
         case .interrupted(let cause):
-            let reason = "Its transaction has expired, but the node doesn't show whether it was mined. \(cause)"
+            let reason = "The transaction has expired, but the node doesn't show whether it was mined. \(cause)"
             let lasting = status(after: .unprovable(reason: reason), in: slot, present, at: now)
             interruptions[slot] = count
             return count > Self.mostInterruptions ? lasting : present

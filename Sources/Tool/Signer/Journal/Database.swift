@@ -59,9 +59,9 @@ enum JournalFault: Error, Equatable {
     var words: String {
         switch self {
         case .damaged(let how): "is damaged (\(how))"
-        case .newer(let version): "has version \(version), which only a newer release of renclave reads"
-        case .full: "cannot grow, because its disk is full"
-        case .constraint: "has refused a row that it already has"
+        case .newer(let version): "has format version \(version), which requires a newer release of renclave"
+        case .full: "cannot be written because its disk is full"
+        case .constraint: "rejected a duplicate row"
         case .unreachable(let why), .disconnected(let why): "cannot be read or written (\(why))"
         }
     }
@@ -70,10 +70,10 @@ enum JournalFault: Error, Equatable {
         switch self {
         case .damaged:
             "stop the signer, and see \"Recover the journal\" in docs/guides/payment-problems.md"
-        case .newer: "run the release that wrote it"
-        case .full: "make room on that disk, and ask again"
-        case .constraint, .unreachable: "check its disk and its permissions, and ask again"
-        case .disconnected: "check the database and its URL, and try again; a running signer reconnects by itself"
+        case .newer: "use the release that wrote the journal"
+        case .full: "free up space on that disk, then try again"
+        case .constraint, .unreachable: "check the journal's disk and file permissions, then try again"
+        case .disconnected: "check the database and its URL, then try again; a running signer reconnects automatically"
         }
     }
 

@@ -17,7 +17,7 @@ final class Journal: Sendable {
     }
 
     private static let standby = SignerError(
-        .addressInUse, "This signer is a standby. Another one sends from the journal in PostgreSQL.",
+        .addressInUse, "This signer is a standby. Another signer is sending payments from the PostgreSQL journal.",
         hint: "send through the signer whose GET /ready succeeds; if that one has stopped, try again in a few seconds")
 
     let isDurable: Bool
@@ -51,7 +51,10 @@ final class Journal: Sendable {
             var metadata: Logger.Metadata = [:]
             if case .folder(let path) = location { metadata["folder"] = "\(path)" }
             logger.warning(
-                "the journal is only in memory, so ids are refused; give --state a folder that the signer can write",
+                """
+                the journal is only in memory, so payments with an ID are refused; pass --state with a directory \
+                that the signer can write to
+                """,
                 metadata: metadata)
         }
         await recheck()
@@ -62,7 +65,8 @@ final class Journal: Sendable {
         // A journal that exists holds nonces, so nothing is sent without it.
         guard folder.mayHaveFile || folder.prepare() else { return nil }
         if !folder.mayHaveFile, folder.wasUsed {
-            logger.warning("the journal is gone, so a new one begins", metadata: ["file": "\(folder.file)"])
+            logger.warning(
+                "the journal is missing, so the signer is starting a new one", metadata: ["file": "\(folder.file)"])
         }
         return folder
     }
@@ -97,15 +101,16 @@ final class Journal: Sendable {
             try store.check(afterFault: hasFault)
             guard hasFault else { return }
             status.withLock { $0.fault = nil }
-            logger.info("the journal can be written again")
+            logger.info("the journal is writable again")
         }
     }
 
     func requireDurable() throws(SignerError) {
         guard !isDurable else { return }
         throw SignerError(
-            .journalRequired, "The signer has no journal on a disk, so it cannot keep the promise of an id.",
-            hint: "start it with --state and a folder that it can write")
+            .journalRequired,
+            "The signer has no journal on disk, so it can't guarantee that an ID is paid at most once.",
+            hint: "start the signer with --state and a directory that it can write to")
     }
 
     /// Makes this process the only one that sends for an address on a chain from this journal.
@@ -114,7 +119,8 @@ final class Journal: Sendable {
         guard let term else { throw refusalToSend }
         guard try !lock("\(chain.id)-\(address)"), let folder else { return term }
         throw SignerError(
-            .addressInUse, "Another signer sends for \(address) on \(chain) from the journal in \(folder.path).",
+            .addressInUse,
+            "Another signer is already sending for \(address) on \(chain), using the journal in \(folder.path).",
             hint: "send through that signer, or stop it first")
     }
 

@@ -45,7 +45,7 @@ struct JournalCopy {
         repeat {
             let originals = try page(of: table, after: last, in: source)
             guard try page(of: table, after: last, in: target).map(Self.content) == originals.map(Self.content) else {
-                throw JournalFault.damaged("the copy of the table \(table.name) differs from its original")
+                throw JournalFault.damaged("the copy of table \(table.name) differs from the original")
             }
             last = originals.last
         } while last != nil

@@ -6,7 +6,7 @@ package enum JournalLocation: Sendable {
     case folder(String)
     case postgres(PostgresURL)
 
-    package static let rule = "must be a folder, or it \(PostgresURL.rule)"
+    package static let rule = "must be a directory or a database URL. The URL \(PostgresURL.rule)"
 
     /// nil if the text breaks ``rule``. A mistyped URL, or libpq's keywords, must not become a folder: two signers
     /// would each have a journal, and its name is logged.
@@ -28,7 +28,7 @@ package enum JournalLocation: Sendable {
 /// A URL for libpq. It can hold a password, so no message shows it.
 package struct PostgresURL: Sendable, CustomStringConvertible {
     package static let rule =
-        "must be a URL such as postgresql://user@host/database. In a password, write @ as %40, / as %2F and ? as %3F"
+        "must have the form postgresql://user@host/database. In a password, write @ as %40, / as %2F and ? as %3F"
 
     let text: String
 

@@ -89,7 +89,7 @@ enum JournalMigration {
                 try database.execute(script: JournalSchema.stamp)
             }
         } catch {
-            throw error as? JournalFault ?? .damaged("it cannot be brought to version \(JournalSchema.version)")
+            throw error as? JournalFault ?? .damaged("it cannot be upgraded to version \(JournalSchema.version)")
         }
     }
 

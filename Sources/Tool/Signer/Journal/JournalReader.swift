@@ -14,7 +14,7 @@ package struct JournalReader: Sendable {
         guard case .folder(let path) = location, !JournalFolder(path: path).mayHaveFile else { return }
         throw .failed(
             "There is no journal in \(path.quoted).",
-            hint: "Name the signer's folder with --state, or the running signer with --signer.")
+            hint: "Specify the signer's directory with --state, or a running signer with --signer.")
     }
 
     private var name: String {
@@ -76,7 +76,7 @@ package struct JournalReader: Sendable {
         if case .folder = location, unsafe stat(name, &own) == 0, unsafe stat(path, &other) == 0,
             (own.st_dev, own.st_ino) == (other.st_dev, other.st_ino)
         {
-            throw .failed("\(path.quoted) is the journal itself.", hint: "Name a file in another folder.")
+            throw .failed("\(path.quoted) is the journal itself.", hint: "Choose a file in a different directory.")
         }
         let draft = "\(path).\(getpid()).partial"
         // The path is copied for the call.
@@ -97,7 +97,8 @@ package struct JournalReader: Sendable {
             return count
         } catch {
             let words = (error as? JournalFault)?.words ?? "cannot be written"
-            throw .failed("The backup \(path.quoted) \(words).", hint: "Check its folder, and the journal \(name).")
+            throw .failed(
+                "The backup \(path.quoted) \(words).", hint: "Check the backup's directory and the journal \(name).")
         }
     }
 
@@ -121,7 +122,7 @@ package struct JournalReader: Sendable {
     /// - Returns: how many payments it has.
     package func move(to url: PostgresURL) throws(CommandFailure) -> Int64 {
         guard case .folder(let path) = location else {
-            throw .misuse("--state must name the folder of a journal, and --to the database.")
+            throw .misuse("--state must be a journal directory, and --to must be the database URL.")
         }
         let folder = JournalFolder(path: path)
         let file = try explainingFaults {
@@ -135,7 +136,8 @@ package struct JournalReader: Sendable {
             guard store.term != nil else { throw Self.inUse("the database") }
             return try store.transaction(writes: true) { target in
                 guard try target.isEmpty() else {
-                    throw CommandFailure.failed("The database already has a journal.", hint: "Use an empty database.")
+                    throw CommandFailure.failed(
+                        "The database already contains a journal.", hint: "Use an empty database.")
                 }
                 return try file.transaction(writes: true) {
                     guard try folder.takeAllLocks() else { throw Self.inUse(path.quoted) }
@@ -149,7 +151,9 @@ package struct JournalReader: Sendable {
     }
 
     private static func inUse(_ place: String) -> CommandFailure {
-        .failed("A signer is using the journal in \(place), so nothing was moved.", hint: "Stop it, and try again.")
+        .failed(
+            "A signer is using the journal in \(place), so nothing was moved.",
+            hint: "Stop that signer, then try again.")
     }
 
     private func explainingFaults<Value>(

@@ -59,7 +59,7 @@ enum JournalSchema {
     @discardableResult
     static func requireOwn(_ database: SQLiteDatabase) throws(JournalFault) -> Int64 {
         guard try database.run("PRAGMA application_id").first?.column("application_id") == .integer(application)
-        else { throw .damaged("it is empty, or not a journal of renclave") }
+        else { throw .damaged("it is empty or not a renclave journal") }
         let found: Int64? = try database.run("PRAGMA user_version").first?["user_version"]
         guard let found, found >= 1 else { throw .damaged("it has no version") }
         guard found <= version else { throw .newer(version: found) }
@@ -70,7 +70,7 @@ enum JournalSchema {
     static func prepareToSend(_ database: SQLiteDatabase) throws(JournalFault) {
         try requireOwn(database)
         guard try database.run("PRAGMA integrity_check(1)").first?.column("integrity_check") == .text("ok") else {
-            throw .damaged("SQLite's integrity check fails")
+            throw .damaged("SQLite's integrity check failed")
         }
         // With a write-ahead log, a copy of the one file would lack the newest payments. Keeping the rollback
         // journal's size spares the file system two updates of its metadata in each commit.

@@ -88,7 +88,7 @@ extension Records {
         }
         throw SignerError(
             .unknownPayment, "The journal has no payment \(name.cut(toScalars: 128).quoted).",
-            hint: "give its id, or the hash of one of its transactions")
+            hint: "specify the payment ID, or the hash of one of its transactions")
     }
 
     func report(on name: String, caller: String?) throws -> PaymentReport {

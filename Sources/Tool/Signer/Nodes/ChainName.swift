@@ -10,7 +10,7 @@ import TextFormats
 /// A chain that the signer can pay on.
 package struct ChainName: Hashable, Sendable, CustomStringConvertible {
     /// For messages.
-    package static let examples = "base, ethereum, solana, tron, or an EVM chain's id"
+    package static let examples = "base, ethereum, solana, tron, or an EVM chain ID"
 
     private static let withoutIDs = ["solana", "solana-devnet", "solana-testnet", "tron", "tron-nile", "tron-shasta"]
 

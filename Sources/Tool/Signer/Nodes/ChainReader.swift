@@ -72,9 +72,9 @@ extension NodeAddress {
         let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 1 << 20)
         do {
             let status = try await http.send(request, to: server.origin, within: .seconds(15)).status
-            return (200...299).contains(status) ? nil : "the status \(status)"
+            return (200...299).contains(status) ? nil : "HTTP status \(status)"
         } catch {
-            return error is TimeLimitExceeded ? "no response in time" : server.cause(of: error)
+            return error is TimeLimitExceeded ? "the request timed out" : server.cause(of: error)
         }
     }
 }

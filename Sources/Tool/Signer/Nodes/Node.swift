@@ -62,7 +62,7 @@ struct Node: Sendable {
 
     func number(in result: JSONNode?, of method: String, bits: Int) throws(SignerError) -> Amount {
         guard let number = try? result?.amount(bits: bits) else {
-            throw unavailable("answered \(method) with something other than a number of up to \(bits) bits")
+            throw unavailable("returned something other than a number of up to \(bits) bits for \(method)")
         }
         return number
     }
@@ -83,7 +83,9 @@ struct Node: Sendable {
         let claim = AnswerBudget.Claim(on: budget, for: .signer)
         defer { withExtendedLifetime(claim) {} }
         let reply = try await send(address.request(posting: request.compact(), to: path), claim)
-        if reply.status == 404 { throw unavailable("does not serve \(path). Its URL must lead to that path too") }
+        if reply.status == 404 {
+            throw unavailable("does not serve \(path). Use a node URL that also serves that path")
+        }
         guard reply.status == 200 else { throw unavailable(Self.flaw(of: reply)) }
         return reply.body
     }
@@ -104,10 +106,11 @@ struct Node: Sendable {
                 request, to: address.server.origin, within: timeLimit, hasRoom: { claim.grow(to: $0) })
         } catch is NoRoomForAnswer {
             throw SignerError(
-                .failed, .busy, "The signer dropped the node's answer, because it holds too many long answers.",
-                hint: "try again, with fewer long calls at a time")
+                .failed, .busy,
+                "The signer dropped the node's response because it is already handling too many large responses.",
+                hint: "try again with fewer large calls at a time")
         } catch is TimeLimitExceeded {
-            throw unavailable("did not answer within \(timeLimit.components.seconds) s")
+            throw unavailable("did not respond within \(timeLimit.components.seconds) s")
         } catch HTTPClientError.tooLong {
             throw unavailable("sent more than \(Self.mostAnswerBytes) bytes")
         } catch {
@@ -143,21 +146,22 @@ struct Node: Sendable {
     private static func flaw(of reply: HTTPReply) -> String {
         let status = "(HTTP \(reply.status))"
         switch reply.status {
-        case 401, 403: return "denies access \(status). Check the key or password in its URL, and its headers"
-        case 429: return "limits the rate of calls \(status)"
-        case 301, 302, 303, 307, 308: return "redirects \(status), and the signer does not follow. Use the final URL"
-        case 500...: return "has failed \(status)"
+        case 401, 403: return "denied access \(status). Check its headers and the key or password in its URL"
+        case 429: return "is rate limiting requests \(status)"
+        case 301, 302, 303, 307, 308:
+            return "returned a redirect \(status), which the signer doesn't follow. Use the final URL"
+        case 500...: return "returned a server error \(status)"
         default: break
         }
         if reply.headers["Content-Encoding"].contains(where: { $0.lowercased() != "identity" }) {
-            return "sent a compressed answer, although the signer asked for none \(status)"
+            return "sent a compressed response, although the signer asked for an uncompressed one \(status)"
         }
         do throws(JSONFault) {
             _ = try JSONNode(parsing: reply.body)
         } catch {
-            if error.kind == .tooDeep { return "sent an answer that is nested too deeply, or is not JSON \(status)" }
+            if error.kind == .tooDeep { return "sent a response that is nested too deeply or is not JSON \(status)" }
         }
-        return "sent an answer that is not JSON-RPC \(status)"
+        return "sent a response that is not JSON-RPC \(status)"
     }
 
     func unavailable(_ what: String) -> SignerError {

@@ -11,8 +11,8 @@ import TextFormats
 /// The URL of a node, and the headers for it. All but the host may hold a key, so messages name only that.
 package struct NodeAddress: Sendable {
     package static let rule =
-        "must be http:// or https:// and a host, with an optional user:password@, port, path and query. "
-        + "Percent-encode special characters in a password"
+        "must be http:// or https:// followed by a host, with an optional user:password@, port, path and "
+        + "query. Percent-encode special characters in a password"
 
     /// They decide how the request and its response are framed.
     private static let ownHeaders: Set<String> = [
@@ -51,13 +51,14 @@ package struct NodeAddress: Sendable {
             if line.allSatisfy(\.isWhitespace) { continue }
             let place = "Line \(index + 1) of the node's headers"
             guard let (name, value) = Self.header(in: line) else {
-                throw .misuse("\(place) must be \"Name: value\" in ASCII.")
+                throw .misuse("\(place) must have the form \"Name: value\", in ASCII.")
             }
             guard !Self.ownHeaders.contains(name.lowercased()) else {
                 throw .misuse("\(place) sets \(name), which only the signer may set.")
             }
             guard !hasPassword || name.lowercased() != "authorization" else {
-                throw .misuse("\(place) sets Authorization, and its URL has a password. Remove one of them.")
+                throw .misuse(
+                    "\(place) sets Authorization, but the node's URL also contains a password. Remove one of them.")
             }
             headers.replaceOrAdd(name: name, value: value)
         }

@@ -15,16 +15,27 @@ enum SignerOpenAPI {
             "info": [
                 "title": "renclave signer", "version": .string(Version.product),
                 "license": ["name": "MIT", "identifier": "MIT"],
-                "description": "Pays and signs for one program. All paths are below the URL that the signer prints.",
+                "description": """
+                Makes payments and signs transactions for one program. All paths are relative to the URL that the \
+                signer prints.
+                """,
             ],
-            "servers": [["url": ".", "description": "The signer's URL, with its token."]],
+            "servers": [["url": ".", "description": "The signer's URL, including its token."]],
             "paths": .members(payments + wallets + others),
             "webhooks": [
                 "event": [
                     "post": [
-                        "summary": "An event for --webhook, signed as Standard Webhooks describes.",
+                        "summary": """
+                        An event sent to the --webhook URL, signed according to the Standard Webhooks \
+                        specification.
+                        """,
                         "requestBody": content(.schema("Event")).adding("required", true),
-                        "responses": ["2XX": ["description": "Acknowledges the event. Otherwise it is sent again."]],
+                        "responses": [
+                            "2XX": [
+                                "description":
+                                    "Acknowledges the event. With any other response, the event is sent again."
+                            ]
+                        ],
                     ]
                 ]
             ],
@@ -33,35 +44,47 @@ enum SignerOpenAPI {
     }
 
     private static var payments: [(String, JSONValue)] {
-        let id = parameter("id", in: "path", "The payment's id, or the ID of one of its transactions.", .text)
+        let id = parameter("id", in: "path", "The payment ID, or the ID of one of its transactions.", .text)
         let selection = [
-            parameter("state", in: "query", "Only the payments in this state.", SignerSchemas.state),
-            parameter("before", in: "query", "Only the payments with a lower number.", .count),
-            parameter("limit", in: "query", "By default 100.", .count(in: PaymentSelection.limits)),
+            parameter("state", in: "query", "Only return payments in this state.", SignerSchemas.state),
+            parameter("before", in: "query", "Only return payments with a number lower than this.", .count),
+            parameter(
+                "limit", in: "query", "The maximum number of payments to return. Defaults to 100.",
+                .count(in: PaymentSelection.limits)),
         ]
         let (payment, list) = (JSONValue.schema("Payment"), JSONValue.schema("PaymentList"))
-        let pay = operation("pay", "Pay once. A repeat gets the same payment.", .schema("Order"), payment)
-        let check = operation("check", "Check a list, and pay nothing.", .schema("List"), .schema("CheckedList"))
+        let pay = operation(
+            "pay", "Make a payment. Repeating the request returns the same payment.", .schema("Order"), payment)
+        let check = operation(
+            "check", "Check a list of payments without paying anything.", .schema("List"), .schema("CheckedList"))
         let confirm = operation(
-            "confirm", "Vouch that the journal has every paid id.", .schema("Confirmation"), .schema("Confirmed"))
+            "confirm", "Confirm that the journal contains every ID that has been paid.", .schema("Confirmation"),
+            .schema("Confirmed"))
         let recover = operation(
             "recover", "Import signatures for renclave payments recover.", .schema("Signatures"), .schema("Recovery"))
         let feed = [
-            parameter("after", in: "query", "The last event that you have handled.", .text),
-            parameter("limit", in: "query", "By default 100.", .count(in: EventSelection.limits)),
-            parameter("wait", in: "query", "The seconds to wait for a first event.", .count(in: EventSelection.waits)),
+            parameter(
+                "after", in: "query",
+                """
+                Only return events after this one. Pass the last event that you handled.
+                """, .text),
+            parameter(
+                "limit", in: "query", "The maximum number of events to return. Defaults to 100.",
+                .count(in: EventSelection.limits)),
+            parameter(
+                "wait", in: "query", "How many seconds to wait for the first event.", .count(in: EventSelection.waits)),
         ]
         return [
             ("/payments", ["post": pay, "get": operation("payments", "List payments.", nil, list, selection)]),
             ("/payments/{id}", ["get": operation("payment", "Show a payment.", nil, payment, [id])]),
             (
                 "/payments/{id}/cancel",
-                ["post": operation("cancel", "Cancel a payment, or begin to.", nil, payment, [id])]
+                ["post": operation("cancel", "Cancel a payment, or start cancelling it.", nil, payment, [id])]
             ),
             ("/payments/check", ["post": check]), ("/payments/confirm", ["post": confirm]),
             ("/payments/recover", ["post": recover]),
-            ("/balances", ["get": operation("balances", "Show what each wallet holds.", nil, .schema("Balances"))]),
-            ("/events", ["get": operation("events", "List changes of payments.", nil, .schema("EventList"), feed)]),
+            ("/balances", ["get": operation("balances", "Show each wallet's balances.", nil, .schema("Balances"))]),
+            ("/events", ["get": operation("events", "List payment events.", nil, .schema("EventList"), feed)]),
         ]
     }
 
@@ -86,20 +109,29 @@ enum SignerOpenAPI {
         let budgets = Fields((BudgetCalls.show.answer.outerFields?.all ?? []).filter { $0.name != "runs" }).schema(
             .answer)
         let (object, rpc): (JSONValue, JSONValue) = (["type": "object"], ["type": ["object", "array"]])
-        let key = parameter("key", in: "path", "One of the public keys.", .text)
-        let data = JSONValue.object(required: [("data", .text, "An unsigned transaction in hexadecimal digits.")])
+        let key = parameter("key", in: "path", "One of the signer's public keys.", .text)
+        let data = JSONValue.object(required: [("data", .text, "An unsigned transaction, in hexadecimal.")])
         return [
-            ("/", ["post": operation("json_rpc", "Call JSON-RPC, for the first EVM chain.", rpc, rpc)]),
+            ("/", ["post": operation("json_rpc", "Make a JSON-RPC call on the signer's first EVM chain.", rpc, rpc)]),
             ("/budgets", ["get": operation("budgets", "Show what the caller can still spend.", nil, budgets)]),
             (
                 "/api/v1/eth1/publicKeys",
-                ["get": operation("public_keys", "List keys, as Web3Signer.", nil, .list(of: .text))]
+                ["get": operation("public_keys", "List public keys (Web3Signer-compatible).", nil, .list(of: .text))]
             ),
-            ("/api/v1/eth1/sign/{key}", ["post": operation("sign_bytes", "Sign, as Web3Signer.", data, nil, [key])]),
-            ("/upcheck", ["get": operation("upcheck", "Succeed while the signer runs.", nil, nil)]),
+            (
+                "/api/v1/eth1/sign/{key}",
+                ["post": operation("sign_bytes", "Sign a transaction (Web3Signer-compatible).", data, nil, [key])]
+            ),
+            ("/upcheck", ["get": operation("upcheck", "Check that the signer is running.", nil, nil)]),
             ("/healthcheck", ["get": operation("healthcheck", "Check the enclave and the rules.", nil, object)]),
-            ("/ready", ["get": operation("ready", "Succeed unless it is a standby or has no journal.", nil, nil)]),
-            ("/metrics", ["get": operation("metrics", "Show the metrics, for Prometheus.", nil, nil)]),
+            (
+                "/ready",
+                [
+                    "get": operation(
+                        "ready", "Check readiness. Fails if the signer is a standby or has no journal.", nil, nil)
+                ]
+            ),
+            ("/metrics", ["get": operation("metrics", "Show Prometheus metrics.", nil, nil)]),
             ("/openapi.json", ["get": operation("openapi", "Show this document.", nil, object)]),
         ]
     }
@@ -111,7 +143,7 @@ enum SignerOpenAPI {
         let success = response.map(content) ?? ["content": ["text/plain": ["schema": .text]]]
         let responses: JSONValue = [
             "200": success.adding("description", "The result."),
-            "default": content(.schema("Error")).adding("description", "The call is refused."),
+            "default": content(.schema("Error")).adding("description", "The call was refused."),
         ]
         return (["operationId": .string(name), "summary": .string(summary)] as JSONValue)
             .adding("parameters", parameters.isEmpty ? nil : .array(parameters))

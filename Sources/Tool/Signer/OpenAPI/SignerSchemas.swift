@@ -12,11 +12,13 @@ enum SignerSchemas {
         [
             "Order": .object(required: order, optional: orderOptions + [sender, toWallet]),
             "Payment": payment, "Balances": balances,
-            "PaymentList": .object(required: [("payments", .list(of: .schema("Payment")), "The newest first.")]),
+            "PaymentList": .object(required: [
+                ("payments", .list(of: .schema("Payment")), "The payments, newest first.")
+            ]),
             "Event": event, "EventList": eventList, "List": list, "CheckedList": checkedList,
             "Confirmation": confirmation, "Confirmed": confirmed, "Signatures": signatures, "Recovery": recovery,
             "Warning": .object(optional: [
-                ("warning", .text, "The payment_id was signed for another transaction before.")
+                ("warning", .text, "Present if a different transaction was already signed with this payment_id.")
             ]),
             "Error": error,
         ]
@@ -25,55 +27,78 @@ enum SignerSchemas {
     // MARK: Payments
 
     private static let order: [JSONValue.Property] = [
-        ("id", .text, "Your name for the payment, in 1 to 128 bytes. An id is paid at most once."),
-        ("to", .text, "An address, or a name in the rules."),
-        ("amount", .text, "A number, a space and a symbol of the rules, such as \"25.5 USDC\"."),
+        ("id", .text, "Your own ID for the payment, 1 to 128 bytes long. Each ID is paid at most once."),
+        ("to", .text, "The recipient: an address, or a name defined in the rules."),
+        ("amount", .text, #"A number, a space and an asset symbol defined in the rules, such as "25.5 USDC"."#),
     ]
     private static let orderOptions: [JSONValue.Property] = [
-        ("note", .text, "Up to 256 bytes for approvers and the audit log."),
-        ("chain", .text, "Such as base, solana or tron. Required if the payment fits several of the signer's chains."),
+        ("note", .text, "A note of up to 256 bytes, shown to approvers and recorded in the audit log."),
+        (
+            "chain", .text,
+            """
+            The chain, such as base, solana or tron. Required if the payment matches more than one of the signer's \
+            chains.
+            """
+        ),
     ]
     private static let sender: JSONValue.Property = (
-        "from", .text, "The address that pays. By default the chain's first."
+        "from", .text, "The address to pay from. Defaults to the signer's first address on the chain."
     )
     private static let toWallet: JSONValue.Property = (
         "to_wallet",
         .object(optional: [
-            ("wallet_name", .text, "In the rules."), ("seed_type", .text, "Instead: the type of a derived wallet."),
-            ("seed_data", .text, "With seed_type."),
-        ]), "Your own wallet that has the address in to, for rules with to_wallets or to_seed_types."
+            ("wallet_name", .text, "The wallet's name in the rules."),
+            ("seed_type", .text, "The type of a derived wallet. Use instead of wallet_name."),
+            ("seed_data", .text, "The derived wallet's data. Use with seed_type."),
+        ]),
+        """
+        Identifies which of your own wallets has the recipient address, for rules that use to_wallets or \
+        to_seed_types.
+        """
     )
     private static let chain: [JSONValue.Property] = [
-        ("chain", .text, "The chain's name, or its id if it has none."),
-        ("chain_id", .text, "The id of an EVM chain, and otherwise the name."),
-        ("from", .text, "The address that pays."),
+        ("chain", .text, "The chain's name, or its ID if it has no name."),
+        ("chain_id", .text, "The chain ID for an EVM chain, or the name for any other chain."),
+        ("from", .text, "The sender's address."),
     ]
 
     private static var payment: JSONValue {
         let required: [JSONValue.Property] = [
-            ("number", .count, "Counts the journal's payments."), ("state", state, "What has become of it."),
-            ("final", .truth, "Whether its state can no longer change."),
-            ("confirmations", .count, "The blocks since its own, that included. On Solana, the slots."),
-            ("created", .time, "When the signer received it."),
+            ("number", .count, "The payment's sequence number in the journal."),
+            ("state", state, "The payment's current state."),
+            ("final", .truth, "True if the state can no longer change."),
+            (
+                "confirmations", .count,
+                """
+                The number of blocks since the payment was mined, including its own block. On Solana, the number of \
+                slots.
+                """
+            ),
+            ("created", .time, "When the signer received the payment."),
         ]
         return .object(
             required: required + chain,
             optional: [
-                ("id", .text, "Absent for an eth_sendTransaction without one."), ("note", .text, "The client's note."),
+                ("id", .text, "The payment ID. Absent for an eth_sendTransaction call without one."),
+                ("note", .text, "The client's note."),
                 ("to", .text, "The recipient's address."), ("name", .text, "The recipient's name in the rules."),
-                ("amount", .text, "With its symbol, except over JSON-RPC."), ("nonce", .count, "Only on EVM chains."),
-                ("transaction_id", .text, "Of the transaction that is mined, or else of the newest one that can be."),
-                ("cancelling", .truth, "Its cancellation has begun, but it can still be mined."),
-                ("goes_on", .truth, "It waits, and continues by itself."),
-                ("request", .text, "Its entry in the approvers' inbox."),
-                ("reason", .text, "Why it is not signed: the reason of an error, or expired."),
-                ("explanation", .text, "Its state in words."),
+                ("amount", .text, "The amount, with its symbol except for payments made over JSON-RPC."),
+                ("nonce", .count, "The transaction's nonce. EVM chains only."),
+                (
+                    "transaction_id", .text,
+                    "The ID of the mined transaction, or else of the newest one that can still be mined."
+                ),
+                ("cancelling", .truth, "True if cancellation has started, but the payment can still be mined."),
+                ("goes_on", .truth, "True if the payment is waiting and will continue automatically."),
+                ("request", .text, "The ID of the payment's request in the approvers' inbox."),
+                ("reason", .text, #"Why the payment hasn't been signed: an error reason, or "expired"."#),
+                ("explanation", .text, "A human-readable description of the state."),
             ])
     }
 
     private static var event: JSONValue {
         .object(required: [
-            ("id", .text, "Names the event, and is the cursor after it."),
+            ("id", .text, "The event ID. Also serves as the cursor for fetching later events."),
             ("type", .choice(StateName.allCases.map { "payment.\($0.rawValue)" }), "The payment's state."),
             ("timestamp", .time, "When the payment changed."),
             ("data", .schema("Payment"), "The payment at that time."),
@@ -82,87 +107,110 @@ enum SignerSchemas {
 
     private static var eventList: JSONValue {
         .object(
-            required: [("events", .list(of: .schema("Event")), "The oldest first.")],
-            optional: [("cursor", .text, "The value of after for the next call.")])
+            required: [("events", .list(of: .schema("Event")), "The events, oldest first.")],
+            optional: [("cursor", .text, "Pass this as the after parameter in the next call.")])
     }
 
     private static var balances: JSONValue {
         let balance = JSONValue.object(
-            required: [chain[0], ("address", .text, "One of the signer's."), ("asset", .text, "Its symbol, or coin.")],
+            required: [
+                chain[0], ("address", .text, "One of the signer's addresses."),
+                ("asset", .text, #"The asset's symbol, or "coin"."#),
+            ],
             optional: [
-                ("wallet", .text, "The wallet's name in the rules."), ("token", .text, "The contract or the mint."),
-                ("balance", .text, "In whole units, in the newest block."),
-                ("in_flight", .text, "What payments that are not mined yet will take of it, without their fees."),
-                ("error", .text, "Why it has no balance."),
+                ("wallet", .text, "The wallet's name in the rules."),
+                ("token", .text, "The token's contract or mint address."),
+                ("balance", .text, "The balance at the newest block, in whole units."),
+                ("in_flight", .text, "The amount committed to payments that haven't been mined yet, excluding fees."),
+                ("error", .text, "Why the balance couldn't be read."),
             ])
-        return .object(required: [("balances", .list(of: balance), "One for each address, chain and asset.")])
+        return .object(required: [("balances", .list(of: balance), "One entry for each address, chain and asset.")])
     }
 
     // MARK: Lists
 
     private static var list: JSONValue {
         let rows = JSONValue.list(of: .object(required: order, optional: orderOptions))
-        return .object(required: [("payments", rows, "Up to \(PaymentList.mostRows).")], optional: [sender])
+        return .object(
+            required: [("payments", rows, "The payments to check, up to \(PaymentList.mostRows).")], optional: [sender])
     }
 
     private static var checkedList: JSONValue {
         let comparison: [JSONValue.Property] = [
-            ("amount", .text, "What is needed."), ("balance", .text, "What is there."),
-            ("enough", .truth, "Whether that covers it."),
+            ("amount", .text, "The amount needed."), ("balance", .text, "The available balance."),
+            ("enough", .truth, "Whether the balance covers the amount."),
         ]
-        let fees: JSONValue.Property = ("fees", .object(required: comparison), "Absent if the node expects a failure.")
+        let fees: JSONValue.Property = (
+            "fees", .object(required: comparison), "The estimated fees. Absent if the node expects a payment to fail."
+        )
         let forecasts = ["permitted", "approval_required", "not_permitted", "over_budget", "no_grant"]
         let row = JSONValue.object(optional: [
-            ("error", .schema("Error"), "Of a bad row, which has no other field."), ("to", .text, "The address."),
-            ("name", .text, "Its name in the rules."), ("amount", .text, "With its symbol."), chain[0], chain[2],
-            ("token", .text, "The contract or the mint, if it is still to pay."),
-            ("forecast", .choice(forecasts), "What the rules would say, if it is still to pay."),
-            ("explanation", .text, "Why."), ("payment", .schema("Payment"), "What the journal has for its id."),
+            ("error", .schema("Error"), "Why the row is invalid. An invalid row has no other fields."),
+            ("to", .text, "The recipient's address."),
+            ("name", .text, "The recipient's name in the rules."), ("amount", .text, "The amount, with its symbol."),
+            chain[0], chain[2],
+            ("token", .text, "The token's contract or mint address, if the row still has to be paid."),
+            ("forecast", .choice(forecasts), "What the rules would decide, if the row still has to be paid."),
+            ("explanation", .text, "The reason for the forecast."),
+            ("payment", .schema("Payment"), "The payment that the journal already has under this ID."),
         ])
         let budget = JSONValue.object(
             required: [
-                ("name", .text, "In the rules."), ("limit", .text, "In words."), ("needed", .text, "By the list."),
+                ("name", .text, "The budget's name in the rules."),
+                ("limit", .text, "A human-readable description of the limit."),
+                ("needed", .text, "How much of the budget the list needs."),
             ],
-            optional: [("left", .text, "Absent without a grant.")])
+            optional: [("left", .text, "How much of the budget is left. Absent if there is no grant.")])
         return .object(
             required: chain + [
-                ("rules_version", .count, "Of the rules that were used."),
-                ("payments", .list(of: row), "In the list's order."),
-                ("totals", .list(of: .object(required: comparison + [chain[0], chain[2]])), "One for each asset."),
-                ("chains", .list(of: .object(required: chain, optional: [fees])), "The first is repeated at the top."),
-                ("budgets", .list(of: budget), "Those that the list counts against."),
-            ], optional: [fees, ("obstacle", .schema("Error"), "The error that a new id would get.")])
+                ("rules_version", .count, "The version of the rules used for the check."),
+                ("payments", .list(of: row), "One result for each row, in the same order as the list."),
+                (
+                    "totals", .list(of: .object(required: comparison + [chain[0], chain[2]])),
+                    "One total for each asset."
+                ),
+                (
+                    "chains", .list(of: .object(required: chain, optional: [fees])),
+                    "One entry for each chain. The first entry's fields are repeated at the top level."
+                ),
+                ("budgets", .list(of: budget), "The budgets that the list counts against."),
+            ], optional: [fees, ("obstacle", .schema("Error"), "The error that a payment with a new ID would get.")])
     }
 
     // MARK: The journal
 
     private static var confirmation: JSONValue {
         let choices = JSONValue.choice(LackingTransactions.allCases.map(\.rawValue))
-        return .object(optional: [(LackingTransactions.field, choices, "For transactions that the node doesn't have.")])
+        return .object(optional: [
+            (LackingTransactions.field, choices, "What to do with transactions that the node doesn't have.")
+        ])
     }
 
     private static var confirmed: JSONValue {
         let entry = JSONValue.object(required: [
-            ("address", .text, "It takes ids again."), ("doubt", .text, "The cause."),
+            ("address", .text, "An address that accepts payment IDs again."),
+            ("doubt", .text, "Why the address needed confirmation."),
         ])
-        return .object(required: [("confirmed", .list(of: entry), "Empty if nothing needed it.")])
+        return .object(required: [
+            ("confirmed", .list(of: entry), "The confirmed addresses. Empty if none needed confirmation.")
+        ])
     }
 
     private static var signatures: JSONValue {
         .object(optional: [
-            ("signatures", .list(of: ["type": "object"]), "From the verified audit log."),
-            ("complete", .truth, "Whether all signatures are imported now."),
+            ("signatures", .list(of: ["type": "object"]), "Signatures from the verified audit log."),
+            ("complete", .truth, "Whether all signatures have now been imported."),
         ])
     }
 
     private static var recovery: JSONValue {
-        let account = JSONValue.object(required: [chain[1], ("address", .text, "One of the signer's.")])
+        let account = JSONValue.object(required: [chain[1], ("address", .text, "One of the signer's addresses.")])
         return .object(required: [
-            ("accounts", .list(of: account), "Each address on each chain."),
+            ("accounts", .list(of: account), "One entry for each address on each chain."),
             ("awaits_expiry", .truth, "Whether transactions from before the restore can still be mined."),
             ("up_to_date", .truth, "False while the signer is still looking up transactions."),
-            ("conflicts", .list(of: .text), "The ids that the journal has for different payments."),
-            ("obstacles", .list(of: .schema("Error")), "Why an address stays stopped."),
+            ("conflicts", .list(of: .text), "The IDs that the journal already uses for different payments."),
+            ("obstacles", .list(of: .schema("Error")), "Errors that explain why an address is still blocked."),
         ])
     }
 
@@ -171,12 +219,12 @@ enum SignerSchemas {
         return .object(
             required: [
                 ("error", .text, "What happened."), ("code", .count, "The HTTP status."),
-                ("reason", .choice(reasons), "For programs. A later release can add reasons."),
+                ("reason", .choice(reasons), "A machine-readable error code. Later releases may add new values."),
             ],
             optional: [
-                ("hint", .text, "What to do next."), ("field", .text, "The field that is wrong."),
-                ("request", .text, "The entry in the approvers' inbox."),
-                ("transaction_id", .text, "Of a payment whose outcome is unknown."),
+                ("hint", .text, "What to do next."), ("field", .text, "The invalid field."),
+                ("request", .text, "The ID of the request in the approvers' inbox."),
+                ("transaction_id", .text, "The transaction ID of a payment whose outcome is unknown."),
             ])
     }
 }

@@ -43,7 +43,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
     }
 
     private static var stopping: SignerError {
-        SignerError(.failed, .busy, "The signer is stopping.", hint: "try again")
+        SignerError(.failed, .busy, "The signer is shutting down.", hint: "try again")
     }
 
     private let payer: Payer
@@ -128,7 +128,12 @@ final class AccountRunner<Service: ChainService>: Sendable {
         } catch {
             // The engine is now ahead of the journal. The next one continues from the journal, as after a crash.
             let isOfID = error is IDTaken
-            let taken = SignerError(.failed, .busy, "Another address has just taken an id.", hint: "try again")
+            let taken = SignerError(
+                .failed, .busy,
+                """
+                This call was interrupted because another address claimed one of the pending payment IDs at the \
+                same time.
+                """, hint: "try again")
             discardEngine(&state, after: isOfID ? taken : SignerError(error))
             return []
         }
@@ -229,8 +234,8 @@ final class AccountRunner<Service: ChainService>: Sendable {
 
 extension SignerError {
     fileprivate static let interrupted = SignerError(
-        .journalUnavailable, "The signer has lost its connection to the journal during this call.",
-        hint: "try again with the same id")
+        .journalUnavailable, "The signer lost its connection to the journal during this call.",
+        hint: "try again with the same ID")
 }
 
 /// The wall clock, except that it keeps running if that is set back.

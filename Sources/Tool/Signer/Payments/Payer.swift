@@ -93,7 +93,7 @@ extension WalletClient {
         }
         let (answer, keys) = (try await granted(.sign, request), WalletCalls.answer)
         let decision = try answer[keys.decision]
-        let explanation = try answer[keys.explanation] ?? "It would be refused."
+        let explanation = try answer[keys.explanation] ?? "The request would be refused."
         if decision == "sign" { return .wouldSign }
         // A later release can have other reasons, and the real request then tells them.
         guard let reason = decision.flatMap(Reason.init(rawValue:)) else { return .needsApprovals(entry: nil) }
@@ -102,7 +102,7 @@ extension WalletClient {
             return .needsApprovals(entry: nil)
         }
         let cause = try answer[WaitingCause.field].map { try WaitingCause($0).text }
-        let sentences = [try answer[keys.progress] ?? explanation, "It waits in the inbox as \(entry).", cause]
+        let sentences = [try answer[keys.progress] ?? explanation, "It is waiting in the inbox as \(entry).", cause]
         return .needsApprovals(
             entry: Refusal(
                 reason: reason.rawValue, explanation: sentences.compactMap(\.self).joined(separator: " "),

@@ -25,7 +25,7 @@ package struct PaymentID: Sendable {
         let hasControls = given.unicodeScalars.contains { $0.properties.generalCategory == .control }
         guard Self.byteCounts.contains(text.utf8.count), !hasControls else {
             throw node.refusal(
-                .outOfRange, "must have 1 to \(Self.byteCounts.upperBound) bytes, and no control characters")
+                .outOfRange, "must be 1 to \(Self.byteCounts.upperBound) bytes long, with no control characters")
         }
     }
 

@@ -47,7 +47,7 @@ final class PaymentMonitor: Sendable {
         metadata["id"] = payment.id.map { "\($0)" }
         metadata["transaction_id"] = transaction.map { "\(chain.text(of: $0))" }
         metadata["cause"] = state.explanation.map { "\($0.cut(toScalars: 300))" }
-        logger.log(level: level, "a payment is \(state.name.rawValue)", metadata: metadata)
+        logger.log(level: level, "payment state: \(state.name.rawValue)", metadata: metadata)
     }
 
     func log(_ notice: Notice, of account: AccountRow) {
@@ -56,15 +56,18 @@ final class PaymentMonitor: Sendable {
         case .replacementSigned(let id, let nonce, let transaction, let isCancellation):
             var metadata: Logger.Metadata = ["nonce": "\(nonce)", "transaction_id": "0x\(Hex.encode(transaction))"]
             metadata["id"] = id.map { "\($0)" }
-            logger.info(isCancellation ? "sends a cancellation" : "sends a bump", metadata: metadata)
+            logger.info(isCancellation ? "sending a cancellation" : "sending a fee bump", metadata: metadata)
         case .frozen(let outstanding):
             let hashes = outstanding.map(account.chain.text(of:)).joined(separator: " ")
             logger.warning(
-                "signing is frozen, so nothing is broadcast; transactions that are already signed can still be mined",
+                """
+                signing is frozen, so nothing is being broadcast; transactions that are already signed can still \
+                be mined
+                """,
                 metadata: ["address": "\(address)", "count": "\(outstanding.count)", "transaction_ids": "\(hashes)"])
         case .unfrozen: logger.info("signing is no longer frozen", metadata: ["address": "\(address)"])
         case .surveyFailed(let sentence):
-            logger.warning("payments cannot be watched", metadata: ["error": "\(sentence)"])
+            logger.warning("cannot check the status of payments", metadata: ["error": "\(sentence)"])
         }
     }
 
@@ -74,7 +77,8 @@ final class PaymentMonitor: Sendable {
             logger.warning(
                 "an operator has confirmed the journal",
                 metadata: ["reset": "\(lacking == .reset)", "cause": "\(cause)"])
-        case .byAuditLog: logger.warning("the journal is recovered from the audit log", metadata: ["cause": "\(cause)"])
+        case .byAuditLog:
+            logger.warning("the journal has been recovered from the audit log", metadata: ["cause": "\(cause)"])
         }
     }
 
@@ -95,29 +99,31 @@ final class PaymentMonitor: Sendable {
         }
         monitor.set(
             "renclave_signer_journal_usable", to: payments.journal.isUsable ? 1 : 0,
-            help: "0 while sending has stopped, because the journal is damaged, newer, full or unreachable.")
+            help:
+                "0 while sending is stopped because the journal is damaged, from a newer release, full or unreachable.")
         monitor.set(
             "renclave_signer_standby", to: payments.journal.isUsable && payments.journal.term == nil ? 1 : 0,
-            help: "1 while another signer sends from the journal in PostgreSQL.")
+            help: "1 while another signer is sending from the PostgreSQL journal.")
         for (state, count) in zip(Self.countedStates, found?.counts ?? []) {
             monitor.set(
                 "renclave_signer_payments", ("state", state.rawValue), to: count,
-                help: "The payments in the journal that are open, or whose outcome is unknown.")
+                help: "The number of payments in the journal that are open or have an unknown outcome.")
         }
         if let backlog = await webhook?.backlog() {
             monitor.set(
-                "renclave_signer_undelivered_events", to: backlog, help: "The events that the webhook has yet to take.")
+                "renclave_signer_undelivered_events", to: backlog,
+                help: "The number of events that the webhook hasn't acknowledged yet.")
         }
         let short = payments.chains.flatMap(\.shortPayers)
         for address in Set(payments.accounts.map(\.payer.address)) {
             let label = ("address", address.description)
             monitor.set(
                 "renclave_signer_lacks_fees", label, to: short.contains(address) ? 1 : 0,
-                help: "1 while the wallet cannot pay the fee of a transaction.")
+                help: "1 while the wallet cannot pay a transaction fee.")
             guard let blocked = found?.blocked else { continue }
             monitor.set(
                 "renclave_signer_needs_confirmation", label, to: blocked.contains(address) ? 1 : 0,
-                help: "1 while ids are refused, because the journal does not fit the chain.")
+                help: "1 while payments with an ID are refused because the journal is out of sync with the chain.")
         }
     }
 }

@@ -60,8 +60,8 @@ struct Payments: Sendable {
         let account = try await report(on: name).account
         guard let chain = try await chain(named: account.chain) else {
             throw SignerError(
-                .unknownPayment, "That payment is on \(account.chain), and this signer has no node for it.",
-                hint: "ask the signer of that chain")
+                .unknownPayment, "That payment is on \(account.chain), but this signer has no node for that chain.",
+                hint: "use the signer that serves that chain")
         }
         try await chain.cancel(name, of: chain.context.payer(account.sender))
         return try await report(on: name)
@@ -135,8 +135,8 @@ extension SignerError {
     static func noKey(for address: String) -> SignerError {
         SignerError(
             .unknownAccount, "The signer has no key for \(address).",
-            hint: "its log lists its addresses at the start, and so does eth_accounts for EVM chains; --count gives it "
-                + "more of each wallet")
+            hint: "the signer logs its addresses at startup, and eth_accounts lists those on EVM chains; start it "
+                + "with --count to use more addresses from each wallet")
     }
 }
 

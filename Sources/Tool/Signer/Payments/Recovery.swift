@@ -28,9 +28,11 @@ struct ImportedSignature: Sendable {
     init(_ node: JSONNode) throws {
         let fields = try node.object(Self.fields)
         let (chainID, hash) = (try fields.required("chain_id"), try fields.required("transaction_id"))
-        guard let chain = ChainName(try chainID.string()) else { throw chainID.refusal(.outOfRange, "is no chain") }
+        guard let chain = ChainName(try chainID.string()) else {
+            throw chainID.refusal(.outOfRange, "is not a valid chain")
+        }
         guard let transaction = ChainName.transactionID(in: try hash.string()) else {
-            throw hash.refusal(.badEncoding, "is not the ID of a transaction")
+            throw hash.refusal(.badEncoding, "is not a valid transaction ID")
         }
         self.chain = chain
         self.transaction = transaction
@@ -66,7 +68,8 @@ struct Recovery: Sendable {
         let isComplete = try object["complete"]?.truth() == true
         for signature in signatures {
             guard let chain = try await payments.chain(named: signature.chain) else {
-                throw RequestError(.outOfRange, "signatures", "has one for a chain that the signer has no node for")
+                throw RequestError(
+                    .outOfRange, "signatures", "contains a signature for a chain that the signer has no node for")
             }
             _ = try chain.context.payer(signature.sender)
         }

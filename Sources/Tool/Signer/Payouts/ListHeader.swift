@@ -48,7 +48,7 @@ struct ListHeader {
     /// The header, the table after it, and the rows above it. The separator is the one with which a header is found.
     static func find(in text: [UInt8]) throws(CommandFailure) -> (ListHeader, SavedTable, above: [SavedTable.Row]) {
         guard !text.starts(with: [0x50, 0x4B, 3, 4]), !text.starts(with: [0xD0, 0xCF, 0x11, 0xE0]) else {
-            throw .failed("The list is a spreadsheet's own file.", hint: "Save it as \"CSV UTF-8\".")
+            throw .failed("The list is a spreadsheet file, not a CSV file.", hint: "Save it as \"CSV UTF-8\".")
         }
         var nearest: ListHeader?
         for separator in ",;\t|".utf8 {
@@ -65,8 +65,8 @@ struct ListHeader {
         }
         throw nearest?.failureForMissingColumns
             ?? .failed(
-                "The list has no header with the columns id, to and amount.",
-                hint: "Begin it with the row id,to,amount,note. Commas, semicolons or tabs separate the cells.")
+                "The list has no header row with the columns id, to and amount.",
+                hint: "Add id,to,amount,note as the first row. Separate cells with commas, semicolons or tabs.")
     }
 
     private init(_ cells: [String], separator: UInt8) {
@@ -95,11 +95,11 @@ struct ListHeader {
         let names = missing.map(\.rawValue).joined(separator: " and ")
         let hint =
             missing.contains(.id)
-            ? "Add a column payment_id, with an id such as INV-0007 in each row. "
-                + "An id is what keeps a row from being paid twice."
-            : "Add it, or rename the column that has it."
+            ? "Add a payment_id column with an ID such as INV-0007 in each row. The ID prevents a row from being "
+                + "paid twice."
+            : "Add the missing column, or rename the column that contains those values."
         let hasTokenID = missing.contains(.id) && headings.contains { Self.plain($0) == "id" }
-        let aside = hasTokenID ? " Beside token_type, \"id\" is the number of an NFT." : ""
+        let aside = hasTokenID ? #" In a list with a token_type column, "id" means an NFT's token ID."# : ""
         return .failed("The list has no column for \(names). Its headings are \(found).\(aside)", hint: hint)
     }
 
@@ -108,14 +108,15 @@ struct ListHeader {
         let plain = headings.map(Self.plain)
         for (column, place) in places {
             guard plain.count(where: { $0 == plain[place] }) == 1 else {
-                throw .failed("The header in row \(row.number) has a column twice.")
+                throw .failed(
+                    "The header in row \(row.number) has a duplicate column. Remove or rename one of the two.")
             }
             // Beside our own heading, `address` or `reference` is only further information, as in released lists.
             let rivals = plain.indices.filter { $0 != place && column.headings.contains(plain[$0]) }
             let isOwn = plain[place] == column.rawValue && Column.required.contains(column)
             guard let rival = rivals.first, !isOwn, column != .note else { continue }
             throw .failed(
-                "Both \(headings[place].shown) and \(headings[rival].shown) could be the column \(column.rawValue).",
+                "Both \(headings[place].shown) and \(headings[rival].shown) could be the \(column.rawValue) column.",
                 hint: "Remove or rename one of them.")
         }
     }
@@ -156,7 +157,7 @@ struct ListHeader {
         }
         if let flaw = row.flaw ?? flaw(inLayoutOf: row) ?? flaw(inOtherColumnsOf: row) { throw fault(flaw) }
         for column in Column.required where optional(column) == nil {
-            throw fault("The column \(column.rawValue) is empty.")
+            throw fault("The \(column.rawValue) column is empty.")
         }
         let identifier = cell(.id, in: row.cells)
         if let flaw = PaymentList.flaw(ofID: identifier) { throw fault(flaw) }
@@ -166,13 +167,13 @@ struct ListHeader {
         } catch {
             let advice =
                 error == .malformed && places[.token] != nil && optional(.currency) == nil
-                ? " Add a column currency." : ""
+                ? " Add a currency column." : ""
             throw fault("The amount \(self.amount(in: row.cells).shown) \(error.words).\(advice)")
         }
         if let currency = optional(.currency),
             amount.text.split(separator: " ").last?.lowercased() != currency.lowercased()
         {
-            throw fault("The amount \(amount.text.shown) contradicts the currency \(currency.shown).")
+            throw fault("The amount \(amount.text.shown) doesn't match the currency \(currency.shown).")
         }
         let note = cell(.note, in: row.cells).split { $0.isNewline || $0 == "\t" }.joined(separator: " ")
         var read = PaymentList.Row(
@@ -189,11 +190,14 @@ struct ListHeader {
         for (heading, cell) in zip(headings, row.cells) where !cell.isEmpty {
             let plain = Self.plain(heading)
             if plain == "tokentype", !Self.payableTypes.contains(cell.lowercased()) {
-                return "The signer pays coins and ERC-20 tokens, but not \(cell.shown)."
+                return "The signer can pay coins and ERC-20 tokens, but not \(cell.shown)."
             }
             if Self.unsupported.contains(plain) {
                 return
-                    "The signer can't obey the column \(heading.shown). Remove it, or rename it if it decides nothing."
+                    """
+                    The signer doesn't support the \(heading.shown) column. Remove it, or rename it if it doesn't \
+                    affect the payment.
+                    """
             }
         }
         return nil
@@ -202,11 +206,14 @@ struct ListHeader {
     private func flaw(inLayoutOf row: SavedTable.Row) -> String? {
         let width = headings.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0
         guard row.cells.dropFirst(width).allSatisfy(\.isEmpty) else {
-            return "It has more cells than the header. Put a cell with \(String(separator).quoted) in quotation marks."
+            return """
+                This row has more cells than the header. If a cell contains \(String(separator).quoted), put it in \
+                quotation marks.
+                """
         }
         let hidesRow = row.innerLines.contains { line in
             holdsPayment(line.split(separator: separator, omittingEmptySubsequences: false).map(String.init))
         }
-        return hidesRow ? "A quotation mark joins it with the next rows. Remove the mark." : nil
+        return hidesRow ? "A quotation mark merges this row with the rows below it. Remove the quotation mark." : nil
     }
 }

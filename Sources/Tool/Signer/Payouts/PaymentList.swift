@@ -61,7 +61,9 @@ package struct PaymentList: Sendable {
         for place in rows.indices {
             if let own = rows[place].network, ChainName(own) != ChainName(chain) {
                 faults.append(
-                    Fault(row: rows[place].number, "It names the chain \(own.shown), but --chain is another."))
+                    Fault(
+                        row: rows[place].number,
+                        "This row is for the chain \(own.shown), but --chain specifies a different one."))
             }
             rows[place].network = chain
         }
@@ -74,7 +76,7 @@ package struct PaymentList: Sendable {
         var (header, table, above) = try ListHeader.find(in: SavedTable.utf8(of: file))
         otherColumns = header.others
         for row in above where header.holdsPayment(row.cells) {
-            faults.append(Fault(row: row.number, "It looks like a payment, but stands above the header."))
+            faults.append(Fault(row: row.number, "This row looks like a payment, but it is above the header."))
         }
         var written: [SavedTable.Row] = []
         while let row = table.next() {
@@ -93,7 +95,7 @@ package struct PaymentList: Sendable {
             let identifier = header.cell(.id, in: row.cells)
             do throws(Fault) {
                 if let first = firstRows[identifier], !identifier.isEmpty {
-                    throw Fault(row: row.number, "The id \(identifier.shown) is also in row \(first).")
+                    throw Fault(row: row.number, "The ID \(identifier.shown) is already used in row \(first).")
                 }
                 firstRows[identifier] = row.number
                 rows.append(try header.read(row, pointIsDecimal: pointIsDecimal))
@@ -106,13 +108,13 @@ package struct PaymentList: Sendable {
     /// Why an id may not be the one that a person means.
     static func flaw(ofID id: String) -> String? {
         if id.isInScientificNotation {
-            return "The id \(id.shown) is a number that a spreadsheet has shortened. Format ids as text."
+            return "The ID \(id.shown) is a number that a spreadsheet has shortened. Format the ID column as text."
         }
         // With an invisible character or an unusual space, an id looks like one that was paid, but is a new one.
         guard id.unicodeScalars.contains(where: { !$0.isVisible || $0.properties.isWhitespace && $0 != " " }) else {
             return nil
         }
-        return "The id \(id.shown) has a character that cannot be seen. Type the id again."
+        return "The ID \(id.shown) contains an invisible character. Retype the ID."
     }
 }
 

@@ -66,25 +66,27 @@ struct SavedTable {
         let isQuoted = rest.first == Self.quote
         if isQuoted {
             if !readQuoted(into: &bytes) {
-                row.flaw = "A quotation mark is never closed."
+                row.flaw = "A closing quotation mark is missing."
                 rest = []
             }
             skipSpaces()
         }
         let plain = rest.prefix { $0 != separator && $0 != 0x0A && $0 != 0x0D }
         rest = rest[plain.endIndex...]
-        if isQuoted, !plain.isEmpty { row.flaw = "A cell goes on after its closing quotation mark." }
+        if isQuoted, !plain.isEmpty { row.flaw = "A cell has extra text after its closing quotation mark." }
         let text = String(decoding: bytes + plain.prefix(Self.mostCellBytes), as: UTF8.self)
         // In a guessed encoding, an id could differ from the one that was paid.
         if text.unicodeScalars.contains("\u{FFFD}") {
-            row.flaw = "It has a character that is not UTF-8. Save the list as \"CSV UTF-8\"."
+            row.flaw = #"This row contains a character that is not valid UTF-8. Save the list as "CSV UTF-8"."#
         }
-        if plain.count > Self.mostCellBytes { row.flaw = "It has a cell of more than \(Self.mostCellBytes) bytes." }
+        if plain.count > Self.mostCellBytes {
+            row.flaw = "This row has a cell longer than \(Self.mostCellBytes) bytes."
+        }
         if row.cells.count < Self.mostCells {
             row.innerLines += text.drop { !$0.isNewline }.split(maxSplits: Self.mostCells, whereSeparator: \.isNewline)
             row.cells.append(text.trimmed)
         } else if !text.isEmpty {
-            row.flaw = "It has more than \(Self.mostCells) cells."
+            row.flaw = "This row has more than \(Self.mostCells) cells."
         }
         let end = rest.popFirst()
         if end == 0x0D, rest.first == 0x0A { rest.removeFirst() }

@@ -162,7 +162,10 @@ extension JSONValue {
 extension CommandFailure {
     static var unexpectedAnswer: Self {
         .failed(
-            "The signer sent an unexpected answer, which is not shown.",
-            hint: "Is this the whole URL that renclave signer printed, and is the signer of this release?")
+            "The signer sent an unexpected response, which is not shown.",
+            hint: """
+                Check that you used the full URL that renclave signer printed, and that the signer is running the same \
+                release.
+                """)
     }
 }

@@ -136,7 +136,7 @@ package struct SignerClient: Sendable {
             let request = JSONRequest(address.path + path, posting: body?.compact())
             reply = try await http.send(request, to: address.origin, within: Self.timeLimit)
         } catch {
-            let cause = error is TimeLimitExceeded ? "it does not answer" : address.cause(of: error)
+            let cause = error is TimeLimitExceeded ? "the request timed out" : address.cause(of: error)
             throw CommandFailure.failed(
                 "The signer at \(address.text.dropLast(address.path.count)) cannot be reached: \(cause).",
                 hint: "Is renclave signer running there?")

@@ -15,8 +15,8 @@ package struct TypedAmount: Equatable, Sendable {
         package var words: String {
             switch self {
             case .malformed: "must be a number, a space and a symbol, such as 25.5 USDC"
-            case .scientific: "is in scientific notation, which may have lost digits; write all digits"
-            case .ambiguous(let thousands, let decimal): "can be read in two ways; write \(thousands) or \(decimal)"
+            case .scientific: "is in scientific notation, so digits may have been lost; write the number in full"
+            case .ambiguous(let thousands, let decimal): "is ambiguous; write \(thousands) or \(decimal)"
             }
         }
     }

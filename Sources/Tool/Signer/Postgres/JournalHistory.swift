@@ -84,5 +84,5 @@ struct JournalHistory {
 
 extension JournalFault {
     static let changedByOthers = JournalFault.disconnected(
-        "it was changed without this signer, or a connection pooler shares the signer's session")
+        "it was modified outside this signer, or a connection pooler is sharing the signer's session")
 }

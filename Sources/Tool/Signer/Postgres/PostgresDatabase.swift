@@ -98,7 +98,7 @@ import Session
         let cause: String
         switch status {
         case RENCLAVE_POSTGRES_OK: return
-        case RENCLAVE_POSTGRES_NO_LIBRARY: cause = "libpq.so.5 cannot be loaded; install the package libpq5"
+        case RENCLAVE_POSTGRES_NO_LIBRARY: cause = "libpq.so.5 cannot be loaded; install the libpq5 package"
         case RENCLAVE_POSTGRES_BAD_URL: cause = "its URL is not valid; percent-encode any special characters in it"
         case RENCLAVE_POSTGRES_TIMED_OUT: cause = "the server has not responded for \(Self.timeLimitSeconds) seconds"
         default:

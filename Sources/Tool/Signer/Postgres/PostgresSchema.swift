@@ -75,7 +75,7 @@ enum PostgresSchema {
     static func requireOwn(_ database: PostgresDatabase) throws(JournalFault) {
         let sql = "SELECT version FROM journal ORDER BY version DESC"
         guard try database.hasTable("journal"), let row = try database.run(sql).first else {
-            throw .disconnected("the database has no journal of renclave")
+            throw .disconnected("the database doesn't contain a renclave journal")
         }
         let version: Int64 = try row["version"]
         guard version <= JournalSchema.version else { throw .newer(version: version) }

@@ -89,9 +89,9 @@ final class PostgresStore: JournalStore {
         try PostgresSchema.requireOwn(database)
         let (mark, wasOutdated) = try history.beginTerm()
         becomeSender(with: database, at: mark)
-        logger.info("this signer has the journal's lock, and sends")
+        logger.info("this signer has acquired the journal lock and is now the sender")
         guard wasOutdated else { return }
-        logger.warning("the database was restored or has failed over, so run renclave payments recover")
+        logger.warning("the database was restored or has failed over; run renclave payments recover")
     }
 
     private func becomeSender(with database: PostgresDatabase, at mark: JournalHistory.Mark) {

@@ -126,7 +126,7 @@ extension Substring {
     /// A step of a path, as RFC 3986 encodes it.
     fileprivate func withoutPercents() throws(RequestError) -> String {
         guard let text = percentDecoded.flatMap({ String(validating: $0, as: UTF8.self) }) else {
-            throw RequestError(.badEncoding, message: "The id in the path is not percent-encoded UTF-8.")
+            throw RequestError(.badEncoding, message: "The ID in the path is not valid percent-encoded UTF-8.")
         }
         return text
     }

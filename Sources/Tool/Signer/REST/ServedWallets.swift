@@ -69,7 +69,7 @@ struct ServedWallets: Sendable {
         }
         throw RequestError(
             .badWallet, field, "is not the name of a wallet that the signer was started with",
-            hint: "renclave wallet list shows the names; add the wallet to the command line of renclave signer")
+            hint: "run renclave wallet list to see the names; add the wallet to the renclave signer command line")
     }
 }
 

@@ -37,7 +37,10 @@ struct SignedIDs: Sendable {
     }
 
     private static let sentence =
-        "This payment_id was signed before, for another transaction. Both can be mined, which would pay it twice."
+        """
+        A different transaction has already been signed with this payment_id. Both can be mined, so it could be paid \
+        twice.
+        """
 
     /// A signer without a node opens its journal only for these.
     let journal: @Sendable () async -> Journal
@@ -73,7 +76,7 @@ struct SignedIDs: Sendable {
     private static var refusal: SignerError {
         SignerError(
             .idConflict, sentence,
-            hint: "send the first transaction again; POST payments rebuilds an expired one safely")
+            hint: "resend the first transaction; POST payments can safely rebuild an expired one")
     }
 }
 
@@ -88,7 +91,11 @@ extension Records {
     func requireUnsigned(_ id: PaymentID) throws {
         guard try !database.run("SELECT 1 FROM signed_ids WHERE id = ? LIMIT 1", [id.text]).isEmpty else { return }
         throw SignerError(
-            .idConflict, "The signer's sign call has signed a transaction with this id, so it may be paid.",
-            hint: "look that transaction up; if it can never be mined, pay under a new id")
+            .idConflict,
+            """
+            A transaction with this ID has already been signed through the signer's sign call, so it may have been \
+            paid.
+            """,
+            hint: "look up that transaction; if it can never be mined, pay with a new ID")
     }
 }

@@ -26,7 +26,7 @@ struct WalletProxy: Sendable {
     func answer(_ call: WalletRequest.Call, _ given: [UInt8]) async throws -> SignerResponse {
         guard call != .export else {
             throw RequestError(
-                .notPermitted, message: "The signer exports no phrases.", hint: "use renclave wallet export")
+                .notPermitted, message: "The signer doesn't export wallet phrases.", hint: "use renclave wallet export")
         }
         let fields = try JSONBody(given.isEmpty ? Array("{}".utf8) : given, call.declaration.request)
         let completed = try await complete(fields, for: call)
@@ -112,7 +112,7 @@ struct WalletProxy: Sendable {
     ) async throws -> [Result<BatchRequest, RequestError>] {
         let (list, limits) = (try batch.required(SignBatch.requests.name), Limits.batchRequests)
         guard let nodes = try? list.elements(atMost: limits.upperBound), limits.contains(nodes.count) else {
-            throw list.refusal(.outOfRange, "must be a list of \(limits.lowerBound) to \(limits.upperBound)")
+            throw list.refusal(.outOfRange, "must be a list of \(limits.lowerBound) to \(limits.upperBound) requests")
         }
         var requests: [Result<BatchRequest, RequestError>] = []
         for node in nodes {

@@ -48,12 +48,12 @@ struct Web3SignerCalls: Sendable {
         guard let key = Hex.decode(text).flatMap(EthereumKey.init) else {
             throw RequestError(
                 .badPublicKey, message: "The path does not end with a public key.",
-                hint: "GET /api/v1/eth1/publicKeys lists them")
+                hint: "GET /api/v1/eth1/publicKeys lists the available keys")
         }
         let account = try accounts.account(key.address)
         let data = try JSONNode(body: body).members(["data"]).required("data")
         let bytes = try data.hex()
-        let hint = "only unsigned transactions with a chain id are signed here; use eth_sign for messages"
+        let hint = "this endpoint only signs unsigned transactions that have a chain ID; use eth_sign for messages"
         let transaction: EthereumTransaction
         do {
             transaction = try EthereumTransaction(bytes: bytes)
@@ -61,7 +61,7 @@ struct Web3SignerCalls: Sendable {
             throw RequestError(error.reason, field: data.path, message: error.message, hint: hint)
         }
         guard transaction.encoded() == bytes else {
-            throw data.refusal(.badTransaction, "is not what a signature of this transaction covers", hint: hint)
+            throw data.refusal(.badTransaction, "is not the exact signing payload of this transaction", hint: hint)
         }
         try await chain.require(transaction.chainID)
         var signature = try await accounts.sign(transaction, as: account).signature

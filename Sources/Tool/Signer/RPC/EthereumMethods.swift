@@ -110,8 +110,9 @@ struct EthereumMethods: Sendable {
         var name: String { method.cut(toScalars: 64).quoted }
         guard NodeMethod.isPassed(method) else {
             throw SignerError(
-                .unknownMethod, .notSupported, "The signer does not have the method \(name), and does not pass it on.",
-                hint: "it signs transactions, messages and typed data of version 4, and never asks a node to sign")
+                .unknownMethod, .notSupported,
+                "The signer doesn't support the method \(name) and doesn't forward it to the node.",
+                hint: "the signer signs transactions, messages and version 4 typed data, and never asks a node to sign")
         }
         guard let nodes = chain.nodes else { throw Self.needsNode(name) }
         let result = try await nodes.pass(method, Self.forNode(parameters, of: method), keptIn: reservation)
@@ -163,7 +164,8 @@ struct EthereumMethods: Sendable {
             let content = (try? JSONNode(parsing: data.hex(), name: data.path)) ?? data
             return try accounts.request(.typedData, content, as: accounts.account(address))
         default:
-            throw type.refusal(.notSupported, "must be text/plain or data/typed, because rules cannot judge other data")
+            throw type.refusal(
+                .notSupported, "must be text/plain or data/typed, because the rules can't evaluate other data")
         }
     }
 }

@@ -15,11 +15,11 @@ struct RPCEndpoint: Sendable {
     /// Once the answers of a batch are this long, its other calls are not made.
     private static let mostAnswerBytes = 32 << 20
     private static let tooLong = SignerError(
-        .failed, .bodyTooLarge, "This call was not made, because the answers before it are too long.",
+        .failed, .bodyTooLarge, "This call was not made because the earlier responses in the batch are too large.",
         hint: "send smaller batches")
     private static let skipped = SignerError(
-        .nodeUnavailable, "This call was not made, because the node limits the rate of calls.",
-        hint: "wait, then ask again")
+        .nodeUnavailable, "This call was not made because the node is rate limiting requests.",
+        hint: "wait, then try again")
 
     /// Errors have the status 200 too, because libraries do not read the body of another. Only a node's 429 is passed
     /// on, if the client may repeat its whole request.

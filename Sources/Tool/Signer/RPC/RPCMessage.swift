@@ -22,13 +22,14 @@ struct RPCMessage: Sendable {
         }
         isBatch = node.kind == .array
         guard let nodes = isBatch ? try? node.elements(atMost: Self.mostCalls) : [node], !nodes.isEmpty else {
-            throw SignerError(.badRequest, .outOfRange, "A batch must have 1 to \(Self.mostCalls) calls.")
+            throw SignerError(.badRequest, .outOfRange, "A batch must contain 1 to \(Self.mostCalls) calls.")
         }
         calls = nodes.map { RPCCall($0, key: key) }
         let payments = calls.count { $0.method == EthereumMethods.Method.sendTransaction.rawValue }
         guard key == nil || payments <= 1 else {
             throw SignerError(
-                .badRequest, .badRequest, "Idempotency-Key names one payment, but this batch has \(payments).",
+                .badRequest, .badRequest,
+                "An Idempotency-Key identifies one payment, but this batch contains \(payments).",
                 hint: "give each transaction a payment_id")
         }
     }
@@ -68,7 +69,7 @@ struct RPCCall: Sendable {
 
     static var invalid: SignerError {
         SignerError(
-            .badRequest, .badRequest, "This is not a request of JSON-RPC 2.0.",
+            .badRequest, .badRequest, "This is not a valid JSON-RPC 2.0 request.",
             hint: #"send {"jsonrpc":"2.0","id":1,"method":"eth_accounts","params":[]}"#)
     }
 

@@ -140,9 +140,9 @@ struct SignerError: Error, Sendable {
         let fields = try? error.members(["message", "code"])
         let message = try? fields?["message"]?.string().cut(toScalars: 200)
         let code = fields?["code"].flatMap { Int(String(decoding: $0.written, as: UTF8.self)) }
-        let words = message.map { " It says \($0.quoted)." } ?? ""
+        let words = message.map { " It responded with \($0.quoted)." } ?? ""
         if isLimited || NodeReply.isOverload(code: code, message: message ?? "") {
-            self.init(.nodeUnavailable, "The node is overloaded, or limits the rate of calls.\(words)")
+            self.init(.nodeUnavailable, "The node is overloaded or is rate limiting requests.\(words)")
         } else {
             self.init(.nodeRefused, "The node refused the call.\(words)")
         }
@@ -154,7 +154,7 @@ struct SignerError: Error, Sendable {
     /// A node's refusal that has no error object.
     init(nodeMessage message: String) {
         let text = message.cut(toScalars: 200)
-        self.init(.nodeRefused, "The node refused the call. It says \(text.quoted).")
+        self.init(.nodeRefused, "The node refused the call. It responded with \(text.quoted).")
         nodeMessage = text
         original = .object([("code", WrittenJSON(.number(Code.failed.rawValue))), ("message", .text(text))])
     }
@@ -168,14 +168,14 @@ struct SignerError: Error, Sendable {
         case let error as RequestError: self.init(error, as: .badParameters)
         case let failure as CommandFailure where failure == .forged: self.init(.forgedAnswer, failure.sentence)
         case let failure as CommandFailure: self.init(.gatewayUnavailable, failure.sentence)
-        default: self.init(.failed, .internal, "The signer failed.")
+        default: self.init(.failed, .internal, "The signer encountered an internal error.")
         }
     }
 
     mutating func askToSlowDown(_ slowDown: SlowDown) {
         self.slowDown = slowDown
         status = SlowDown.status
-        body = Self(code, status: status, reason: reason, sentence, [("hint", .text("wait, then ask again"))]).body
+        body = Self(code, status: status, reason: reason, sentence, [("hint", .text("wait, then try again"))]).body
     }
 
     static var forged: Self { Self(CommandFailure.forged) }

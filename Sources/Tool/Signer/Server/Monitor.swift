@@ -17,8 +17,8 @@ struct Monitor: Sendable {
 
     init(logger: Logger) {
         self.logger = logger
-        registry.describe(Self.calls, help: "Calls of the signer, by their outcome.")
-        registry.describe(Self.duration, help: "The time until the signer has the answer to a call.")
+        registry.describe(Self.calls, help: "The number of calls to the signer, by outcome.")
+        registry.describe(Self.duration, help: "The time that the signer takes to respond to a call.")
     }
 
     var exposition: String { registry.exposition() }

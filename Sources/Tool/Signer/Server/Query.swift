@@ -13,7 +13,7 @@ struct Query {
             let name = pair.prefix { $0 != "=" }
             guard names.contains(String(name)) else {
                 let list = names.dropLast().joined(separator: ", ") + " and \(names.last ?? "")"
-                throw RequestError(.unknownField, message: "The query takes only \(list).")
+                throw RequestError(.unknownField, message: "The only query parameters allowed are \(list).")
             }
             values[String(name)] = String(pair[name.endIndex...].dropFirst())
         }

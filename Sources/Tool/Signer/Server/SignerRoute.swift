@@ -33,7 +33,7 @@ enum SignerRoute: Route {
     /// - Parameter token: nil if none is needed.
     init(_ head: HTTPRequestHead, token: String?) throws(RequestError) {
         guard !head.headers.contains(name: "Origin") else {
-            throw RequestError(.badOrigin, message: "Web pages may not call the signer.")
+            throw RequestError(.badOrigin, message: "Web pages are not allowed to call the signer.")
         }
         var path = head.uri.prefix { $0 != "?" }
         // Probes know no token, and these responses tell nothing about wallets.
@@ -44,10 +44,11 @@ enum SignerRoute: Route {
         let payments = try PaymentRoute(path, query: query, method: head.method).map(SignerRoute.payments)
         let events = path == "/events" ? SignerRoute.events(try EventSelection(query: query)) : nil
         guard var route = payments ?? events ?? Self.named(path) else {
-            throw RequestError(.notFound, message: "There is no such path.", hint: "send JSON-RPC to the signer's URL")
+            throw RequestError(
+                .notFound, message: "There is no such path.", hint: "send JSON-RPC requests to the signer's URL")
         }
         guard head.method == route.method || head.method == .HEAD && route.isOpen else {
-            throw RequestError(.methodNotAllowed, message: "This path takes only \(route.method.rawValue).")
+            throw RequestError(.methodNotAllowed, message: "This path only accepts \(route.method.rawValue) requests.")
         }
         if case .rpc = route { route = .rpc(key: try Self.idempotencyKey(in: head)) }
         self = route
@@ -105,7 +106,7 @@ enum SignerRoute: Route {
         guard given.count == own.count, ConstantTime.equal(given.span, own.span) else {
             throw RequestError(
                 .badToken, message: "The path does not begin with the signer's token.",
-                hint: "use the whole URL that renclave signer printed")
+                hint: "use the full URL that renclave signer printed")
         }
         let rest = path[step.endIndex...]
         return rest.hasPrefix("//") ? rest.dropFirst() : rest
@@ -116,6 +117,9 @@ enum SignerRoute: Route {
         guard let host = head.headers.first(name: "Host"), GatewayAddress("http://\(host)")?.isLoopback != true else {
             return
         }
-        throw RequestError(.badOrigin, message: "Without a token, the signer answers only to names of loopback.")
+        throw RequestError(
+            .badOrigin,
+            message:
+                "Without a token, the signer only accepts requests addressed to a loopback host, such as localhost.")
     }
 }

@@ -64,7 +64,7 @@ extension Node: SolanaCalls {
         let fields = try node.members(["lamports", "owner", "executable", "data"])
         let text = try fields.required("data").elements(count: 2)[0].utf8()
         guard let data = text.isEmpty ? [] : Base64.decode(text.span) else {
-            throw node.refusal(.badEncoding, "is bad")
+            throw node.refusal(.badEncoding, "is invalid")
         }
         return try SolanaAccountState(
             lamports: fields.required("lamports").amount(bits: 64).low,
@@ -162,7 +162,7 @@ extension Node: SolanaCalls {
     static func block(_ node: JSONNode, inSlot slot: Int64) throws -> SolanaBlock {
         let fields = try node.members(["parentSlot", "blockHeight", "signatures"])
         let parent = try fields.count("parentSlot")
-        guard parent < slot else { throw node.refusal(.outOfRange, "is another block") }
+        guard parent < slot else { throw node.refusal(.outOfRange, "is not the requested block") }
         return try SolanaBlock(
             slot: slot, parent: parent, height: fields.count("blockHeight"),
             signatures: Set(fields.required("signatures").elements(atMost: 1 << 18).map { try $0.string() }))

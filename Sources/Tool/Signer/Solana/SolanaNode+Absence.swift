@@ -50,8 +50,8 @@ extension SolanaNode {
             guard let block = successors[last] ?? nil, block.parent == last else { return progress ?? .missingBlocks }
             guard !block.signatures.contains(signature) else {
                 let reason =
-                    "Its transaction is in slot \(block.slot), but the node doesn't say whether it has succeeded. "
-                    + "Add a node that keeps its transaction history."
+                    "The transaction is in slot \(block.slot), but the node doesn't report whether it "
+                    + "succeeded. Add a node that keeps its transaction history."
                 return progress ?? .unprovable(reason: reason)
             }
             if block.height >= SolanaChain.expiry(of: transaction) { return .absent }
@@ -84,7 +84,11 @@ extension SolanaNode {
             guard hadHistory, try await hasHistory(for: lookup, at: finality) else { return .missingBlocks }
             return .absent
         }
-        return .unprovable(reason: "Its transaction has expired, but its reference account has too long a history.")
+        return .unprovable(
+            reason: """
+                The transaction has expired, but its reference account's history is too long to check whether it was \
+                mined.
+                """)
     }
 
     /// A transaction's ID is its payer's signature, so that shows whether it has the attempt's message.

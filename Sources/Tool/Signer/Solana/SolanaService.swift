@@ -78,14 +78,17 @@ struct SolanaService: ExpiringService {
         if let kind, named.name == nil {
             throw RequestError(
                 .outOfRange, "to", "is \(kind.rawValue), not a wallet",
-                hint: "pay the wallet that owns it; if you mean this address, members give it a name in the rules")
+                hint: """
+                    pay the wallet that owns it; if you do mean this address, ask the members to give it a name in the \
+                    rules
+                    """)
         }
         guard let mint = named.asset.contract?.bytes else {
             return SolanaTransfer(recipient: recipient, amount: named.amount.low, token: nil)
         }
         let program = try program(of: named.asset, accounts[mint])
         if kind == .tokenAccount, accounts[recipient]?.data.starts(with: mint) != true {
-            throw RequestError(.outOfRange, "to", "is an account of another token than \(named.asset.symbol)")
+            throw RequestError(.outOfRange, "to", "is a token account for a token other than \(named.asset.symbol)")
         }
         guard let source = program.associatedAccount(of: payer, mint: mint),
             let destination = kind == .tokenAccount ? recipient : program.associatedAccount(of: recipient, mint: mint)
@@ -98,7 +101,7 @@ struct SolanaService: ExpiringService {
 
     /// What an account is that can't be a wallet.
     private enum Kind: String {
-        case mint = "a token's mint"
+        case mint = "a token mint"
         case tokenAccount = "a token account"
         case program = "a program"
     }
@@ -113,8 +116,9 @@ struct SolanaService: ExpiringService {
     static func program(of asset: Currency, _ account: SolanaAccountState?) throws(SignerError) -> SolanaProgram {
         guard let account, kind(of: account) == .mint else {
             throw SignerError(
-                .nodeRefused, "The node's cluster has no mint at the address that the rules give \(asset.symbol).",
-                hint: "compare its \"contract\" in the rules with the node's cluster")
+                .nodeRefused,
+                "The node's cluster has no mint at the address that the rules specify for \(asset.symbol).",
+                hint: #"check that the asset's "contract" in the rules is correct for the node's cluster"#)
         }
         return account.owner == SolanaProgram.token.key ? .token : .token2022
     }

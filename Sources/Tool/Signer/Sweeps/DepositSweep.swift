@@ -80,7 +80,10 @@ struct DepositSweep: Sendable {
         result.move = try await route.mover.find(moveID)
         if let to = result.move?.json.text("to"), route.names.chain.address(written: to) != route.destination {
             throw CommandFailure.failed(
-                "An earlier sweep of it, to \(to.quoted), isn't final. Repeat that one.\(wayToCancel)")
+                """
+                An earlier sweep of this deposit, to \(to.quoted), isn't final yet. Run that sweep \
+                again.\(wayToCancel)
+                """)
         }
         plan.move = try result.move.map { try Self.recorded($0, in: route.asset) }
         guard !plan.isCoin, plan.move.map({ [.needsRequest, .lacksCoins].contains($0.stage) }) ?? true else { return }
@@ -112,7 +115,7 @@ struct DepositSweep: Sendable {
         let words = payment.json.text("amount")?.split(separator: " ") ?? []
         guard words.count == 2, words[1] == asset.symbol,
             let amount = Amount(String(words[0]), decimals: asset.decimals)
-        else { throw CommandFailure.failed("The journal has another payment with the id of this sweep.") }
+        else { throw CommandFailure.failed("The journal already has a different payment with this sweep's ID.") }
         let lacksFunds = payment.json.text("explanation").flatMap(NodeRejection.init(message:)) == .insufficientFunds
         let stage: SweepPlan.Recorded.Stage =
             switch payment.state {
@@ -153,7 +156,11 @@ struct DepositSweep: Sendable {
 
     private mutating func topUp(_ amount: Amount, isNew: Bool) async throws {
         guard let source = route.order.gasAddress else {
-            throw CommandFailure.failed("It has too few coins for the fee. Name a wallet that pays them in --gas-from.")
+            throw CommandFailure.failed(
+                """
+                The deposit wallet doesn't have enough coins for the fee. Use --gas-from to specify a wallet that pays \
+                it.
+                """)
         }
         plan.hasRequestedTopUp = true
         plan.hasToppedUpForMove = plan.move != nil
@@ -178,11 +185,11 @@ struct DepositSweep: Sendable {
             case .nothingToSweep: .empty
             case .moveNotPaid, .topUpNotPaid, .feeRose: .failed
             }
-        if outcome == .feeRose { result.problem = "The fee has risen above the top-up. Run the command again." }
+        if outcome == .feeRose { result.problem = "The fee is now higher than the top-up. Run the command again." }
         if outcome == .moveNotPaid, plan.move?.stage == .lacksCoins {
             result.problem =
-                "It has too little for the recorded amount and the fee. Run the command again when fees "
-                + "are lower.\(wayToCancel)"
+                "The deposit wallet doesn't have enough to cover the recorded amount and the fee. Run the "
+                + "command again when fees are lower.\(wayToCancel)"
         }
     }
 
@@ -196,13 +203,14 @@ struct DepositSweep: Sendable {
     private func hint(for refusal: SignerRefusal) -> String? {
         let neverFits = refusal.reason == "over_budget" && refusal.json.integer("retry_after_ms") == nil
         return neverFits
-            ? "a deposit moves in full, so members must raise the limit with renclave rules budget" : refusal.hint
+            ? "a deposit is always swept in full, so the members must raise the limit with renclave rules budget"
+            : refusal.hint
     }
 
     private mutating func fail(_ sentence: String, hint: String?, needsConfirmation: Bool) {
         isOver = true
         result.state = .failed
-        let confirmation = "If no payment from this wallet will be repeated under its old id, add --confirm"
+        let confirmation = "If no payment from this wallet will be repeated with a previously used ID, add --confirm"
         let advice = needsConfirmation ? confirmation : hint
         result.problem = sentence + (advice.map { " Hint: \($0)" } ?? "")
     }

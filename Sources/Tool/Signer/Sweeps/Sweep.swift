@@ -72,7 +72,9 @@ extension Signer {
         var options = options
         options.wallets = wallets + options.wallets
         return try await withSigner(options, client: client, logger: logger) { signer, url in
-            guard let terms = signer.paymentCalls?.terms else { throw CommandFailure.misuse("A sweep needs --node.") }
+            guard let terms = signer.paymentCalls?.terms else {
+                throw CommandFailure.misuse("A sweep requires --node.")
+            }
             let route = try await route(of: order, terms, through: SignerClient(url: url, from: "The signer's URL"))
             var sweeps = route.chain.context.payers.prefix(deposits.count).map { DepositSweep(of: $0, on: route) }
             var pause = sweepPauses.lowerBound
@@ -100,10 +102,10 @@ extension Signer {
         guard assets.count == 1 else {
             throw CommandFailure.failed(
                 "The rules have no asset \(order.symbol.quoted) on \(names.chain).",
-                hint: "Members add it with: renclave rules add deposits")
+                hint: "Members can add it with: renclave rules add deposits")
         }
         guard let minimum = Amount(order.minimum, decimals: assets[0].decimals) else {
-            throw CommandFailure.misuse("--min must be a number with at most \(assets[0].decimals) decimals.")
+            throw CommandFailure.misuse("--min must be a number with at most \(assets[0].decimals) decimal places.")
         }
         guard let destination = names.chain.address(written: order.destination.address) else {
             throw CommandFailure.forged

@@ -61,14 +61,14 @@ struct ChainChoice: Sendable {
         let text = try node.string()
         guard let chain = ChainName(text) else {
             if let network = Network(named: text.lowercased()) { throw Self.signOnly(network, field: node.path) }
-            throw node.refusal(.outOfRange, "is not a chain", hint: "the signer has nodes for \(served)")
+            throw node.refusal(.outOfRange, "is not a known chain", hint: "the signer has nodes for \(served)")
         }
         for (place, option) in options.enumerated() where option.network == chain.network {
             if try option.names.get().chain == chain { return place }
         }
         throw node.refusal(
             .outOfRange, "is \(chain), but the signer has no node for it",
-            hint: "it has nodes for \(served); add one with --node \(chain.word)=URL")
+            hint: "the signer has nodes for \(served); add one with --node \(chain.word)=URL")
     }
 
     private func payer(_ sender: JSONNode?, of option: Option) throws -> Payer {
@@ -103,8 +103,8 @@ struct ChainChoice: Sendable {
         return RequestError(
             .missingField, field: "chain",
             message:
-                "This payment fits \(chains.map(\.description).joined(separator: " and ")). Which chain is it for?",
-            hint: "name it in chain, such as with --chain \(chains[0].word)")
+                "This payment matches more than one chain: \(chains.map(\.description).joined(separator: " and ")).",
+            hint: "specify the chain in the chain field, or with an option such as --chain \(chains[0].word)")
     }
 
     private func otherNetwork(_ network: Network, of payment: WrittenPayment, instead places: [Int]) -> RequestError {
@@ -112,8 +112,8 @@ struct ChainChoice: Sendable {
         let place = network == .ethereum ? "an EVM chain" : ChainName(network.name)?.description ?? network.name
         guard options.contains(where: { $0.network == network }) else {
             return payment.to.refusal(
-                .outOfRange, "is on \(place), but the signer has no node for that",
-                hint: "start it with --node \(network == .ethereum ? "CHAIN" : network.name)=URL")
+                .outOfRange, "is on \(place), but the signer has no node for that chain",
+                hint: "start the signer with --node \(network == .ethereum ? "CHAIN" : network.name)=URL")
         }
         let chosen = (try? options[places[0]].names.get().chain.description) ?? "an EVM chain"
         return payment.to.refusal(.outOfRange, "is on \(place), but the payment is for \(chosen)")
@@ -122,7 +122,8 @@ struct ChainChoice: Sendable {
     private static func signOnly(_ network: Network, field: String) -> RequestError {
         RequestError(
             .notSupported, field: field,
-            message: "The signer pays on EVM chains, Solana and Tron. For \(network.name), it only signs.",
+            message:
+                "The signer can make payments on EVM chains, Solana and Tron. For \(network.name), it can only sign.",
             hint: "build the transaction yourself, and sign it with renclave wallet sign --chain \(network.name)")
     }
 }

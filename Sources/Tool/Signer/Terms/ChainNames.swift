@@ -32,7 +32,7 @@ struct NamedTransfer: Sendable {
 
     func requireAmount(fitsBits bits: Int) throws(RequestError) {
         guard amount.bitCount > bits else { return }
-        throw RequestError(.outOfRange, "amount", "is more than one transaction on \(chain) can pay")
+        throw RequestError(.outOfRange, "amount", "is more than a single transaction can transfer on \(chain)")
     }
 }
 
@@ -74,7 +74,7 @@ struct ChainNames: Sendable {
         let isToken = currencies.contains { $0.contract == recipient }
         guard !isToken, recipient.bytes.contains(where: { $0 != 0 }) else {
             throw written.refusal(
-                .outOfRange, "is \(isToken ? "a token's contract" : "the zero address"), where the money would be lost")
+                .outOfRange, "is \(isToken ? "a token's contract" : "the zero address"), so the money would be lost")
         }
         let (units, asset) = try money(amount)
         return NamedTransfer(chain: chain, recipient: recipient, name: name, amount: units, asset: asset)
@@ -91,15 +91,16 @@ struct ChainNames: Sendable {
         let hasOtherAsset = asset.map { $0.contract?.bytes != token } ?? false
         guard hasOtherRecipient || hasOtherAsset else { return }
         throw SignerError(
-            .failed, .notPermitted, "While the payment waited, the rules gave its name or its symbol another meaning.",
-            hint: "check the recipient and the asset, and send it with a new id")
+            .failed, .notPermitted,
+            "While the payment was waiting, the rules changed what its recipient name or asset symbol refers to.",
+            hint: "check the recipient and the asset, then send the payment with a new ID")
     }
 
     private func recipient(_ node: JSONNode) throws -> (address: Address, name: String?) {
         let text = try node.string()
         if let known = addresses[text] {
             guard known.memo == nil else {
-                throw node.refusal(.notSupported, "names an address with a memo, which this payment cannot carry")
+                throw node.refusal(.notSupported, "refers to an address with a memo, which this payment cannot include")
             }
             return (chain.address(known.address.bytes), known.name)
         }
@@ -122,16 +123,17 @@ struct ChainNames: Sendable {
         guard matches.count == 1 else {
             let known = currencies.prefix(20).map(\.symbol).joined(separator: ", ")
             throw node.refusal(
-                .outOfRange, "has a symbol that the rules do not give to one asset of \(chain)",
-                hint: known.isEmpty ? "members add it to \"assets\" in the rules" : "the rules have \(known)")
+                .outOfRange, "has a symbol that doesn't match exactly one asset on \(chain) in the rules",
+                hint: known.isEmpty
+                    ? #"ask the members to add it to "assets" in the rules"# : "the rules define \(known)")
         }
         let asset = matches[0]
         guard let amount = Amount(String(words[0]), decimals: asset.decimals), amount.bitCount <= 256 else {
             throw node.refusal(
                 .outOfRange,
-                "must be a number with at most \(asset.decimals) digits after its point, as \(asset.symbol) has")
+                "must be a number with at most \(asset.decimals) decimal places for \(asset.symbol)")
         }
-        guard amount != .zero else { throw node.refusal(.outOfRange, "must be more than zero") }
+        guard amount != .zero else { throw node.refusal(.outOfRange, "must be greater than zero") }
         return (amount, asset)
     }
 }

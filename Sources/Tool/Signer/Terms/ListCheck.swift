@@ -109,7 +109,7 @@ struct ListCheck: Sendable {
             return try zip(written, resolved).map { written, resolved in
                 do {
                     guard try seen.insert(written.get().id.text).inserted else {
-                        throw RequestError(.duplicateKey, "id", "is that of an earlier payment in the list")
+                        throw RequestError(.duplicateKey, "id", "is already used by an earlier payment in the list")
                     }
                     return try row(written.get(), resolved, in: records) { effect in
                         if let known = similar[effect] { return known }
@@ -141,10 +141,10 @@ struct ListCheck: Sendable {
             }
             throw SignerError(
                 .idConflict,
-                "The journal has the same payment with the similar id \(earlier.quoted). "
-                    + "A spreadsheet changes ids like that.",
-                hint: "restore the id, and format its column as text; if this is another payment, give it a clearly "
-                    + "different id")
+                "The journal already has the same payment under the similar ID \(earlier.quoted). A "
+                    + "spreadsheet may have changed the ID.",
+                hint: "restore the original ID and format its column as text; if this is a different payment, give "
+                    + "it a clearly different ID")
         }
         do {
             let (payable, payer) = (try resolved.get(), try choice.choose(for: written, from: sender).payer)
@@ -275,8 +275,8 @@ private struct ChainPart {
     private func balance(of asset: Currency) async throws -> Amount {
         guard let balance = try await chain.context.nodes.balance(of: asset, heldBy: payer.address) else {
             throw SignerError(
-                .nodeUnavailable, "The contract of \(asset.symbol) tells no balance on \(names.chain).",
-                hint: "compare its \"contract\" and \"chain_id\" in the rules with the node's chain")
+                .nodeUnavailable, "The \(asset.symbol) contract doesn't report a balance on \(names.chain).",
+                hint: #"check that the asset's "contract" and "chain_id" in the rules match the node's chain"#)
         }
         return balance
     }

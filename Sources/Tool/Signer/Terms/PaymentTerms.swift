@@ -78,7 +78,7 @@ struct PaymentTerms: Sendable {
             else { throw error }
         }
         guard let report = try await payments.report(withID: written.id) else {
-            throw SignerError(.failed, .internal, "The journal has lost the payment.")
+            throw SignerError(.failed, .internal, "The payment is missing from the journal.")
         }
         return await payments.withConfirmations(report)
     }
@@ -94,7 +94,9 @@ struct PaymentTerms: Sendable {
             try await resolved.pay(written.id, written.note, summary)
         } catch let error as SignerError where error.isOfNode && error.lacksFunds {
             // People get the way out. Programs get the node's own error, which their libraries know.
-            throw SignerError(.insufficientFunds, error.sentence, hint: "fund \(payer.address), also for the fee")
+            throw SignerError(
+                .insufficientFunds, error.sentence,
+                hint: "fund \(payer.address) with enough to cover the amount and the fee")
         }
     }
 
@@ -122,7 +124,7 @@ struct PaymentTerms: Sendable {
                 return !Network.all.contains { $0 != nodes.network && $0.mayHaveAddress(text) }
             }
             var result = Result<ChainNames, SignerError>.failure(
-                SignerError(.nodeUnavailable, "The EVM node has not told its chain yet."))
+                SignerError(.nodeUnavailable, "The EVM node hasn't reported its chain yet."))
             if nodes.expectedChain != nil || written.isEmpty || payments.chains.count == 1
                 || written.contains(where: isNeeded)
             {
@@ -142,7 +144,7 @@ extension JSONNode {
     /// The note of a payment.
     func note() throws(RequestError) -> String {
         let (text, limit) = (try string(), SignatureOrder<UnreadChain>.mostNoteBytes)
-        guard text.utf8.count <= limit else { throw refusal(.outOfRange, "must have at most \(limit) bytes") }
+        guard text.utf8.count <= limit else { throw refusal(.outOfRange, "must be at most \(limit) bytes long") }
         return text
     }
 }

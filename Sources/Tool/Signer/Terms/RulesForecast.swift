@@ -79,12 +79,12 @@ struct RulesForecast {
             return Outcome(reason: .noGrant, explanation: "No enclave holds the grant for the budget \(name).")
         }
         guard taken[budget.name, default: .zero] + cost > left else { return nil }
-        return Outcome(reason: .overBudget, explanation: "The budget \(name) has too little left.")
+        return Outcome(reason: .overBudget, explanation: "The budget \(name) doesn't have enough left.")
     }
 
     private static func approvals(under rule: Rule, after shortage: Outcome?) -> Outcome {
         let count = ApprovalText.words(forApprovals: rule.approvals)
-        let sentences = [shortage?.explanation, "The rule \(ForeignText.quoted(rule.name)) demands \(count)."]
+        let sentences = [shortage?.explanation, "The rule \(ForeignText.quoted(rule.name)) requires \(count)."]
         return Outcome(reason: .approvalRequired, explanation: sentences.compactMap(\.self).joined(separator: " "))
     }
 
@@ -94,7 +94,7 @@ struct RulesForecast {
         }
         return Outcome(
             reason: .notPermitted,
-            explanation: "No rule permits this. The nearest is \(ForeignText.quoted(rule.name)): "
+            explanation: "No rule permits this payment. The closest rule is \(ForeignText.quoted(rule.name)): "
                 + "\(rules.text(failure.objection, to: use)).")
     }
 }

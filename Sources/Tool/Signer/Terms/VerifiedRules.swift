@@ -93,7 +93,8 @@ final class VerifiedRules: Sendable {
             if let objection = RulesActivity(of: rules.mark, runs: try await runs(), seen: 0).objection {
                 throw SignerError(
                     .failed, .olderRules, "The gateway has version \(rules.version) of the rules, but \(objection).",
-                    hint: "members run renclave rules load; if other rules are active, do not trust this gateway")
+                    hint:
+                        "ask a member to run renclave rules load; if other rules are active, do not trust this gateway")
             }
         }
         try rules.requireValid(at: Moment.now.milliseconds)
@@ -113,8 +114,12 @@ final class VerifiedRules: Sendable {
     private func trust() throws(SignerError) -> FollowedTrust {
         guard let trust = client.trust else {
             throw SignerError(
-                .failed, .rulesRequired, "Names and symbols need verified rules, but the signer verifies nothing.",
-                hint: "start it with --quorum FILE, and without --insecure-development")
+                .failed, .rulesRequired,
+                """
+                Recipient names and asset symbols require verified rules, but this signer is running without \
+                verification.
+                """,
+                hint: "start the signer with --quorum FILE and without --insecure-development")
         }
         return trust
     }
@@ -131,8 +136,8 @@ final class VerifiedRules: Sendable {
         guard rules.version < seen else { return }
         throw SignerError(
             .failed, .olderRules,
-            "The gateway has version \(rules.version) of the rules, but the signer has seen version \(seen).",
-            hint: "members run renclave rules load; if that version is in force, do not trust this gateway")
+            "The gateway has version \(rules.version) of the rules, but the signer has already seen version \(seen).",
+            hint: "ask a member to run renclave rules load; if that version is active, do not trust this gateway")
     }
 
     /// Each version is an empty file, `rules-FINGERPRINT/VERSION`, so signers that share the folder lose nothing.
@@ -157,14 +162,22 @@ extension SignerError {
         switch flaw {
         case .missing:
             self.init(
-                .failed, .rulesRequired, "The enclave holds no rules, so no name or symbol is known.",
-                hint: "members run renclave unlock if it is locked, and otherwise renclave rules load")
+                .failed, .rulesRequired,
+                "The enclave has no rules loaded, so recipient names and asset symbols can't be resolved.",
+                hint: """
+                    ask the members to run renclave unlock if the enclave is locked, or renclave rules load if it \
+                    isn't
+                    """)
         case .unapproved:
             self.init(
-                .forgedAnswer, "The gateway's rules lack the approvals of the members in the signer's quorum file.",
-                hint: "after a change of members, one of them runs renclave status; otherwise do not trust this gateway"
+                .forgedAnswer,
+                "The gateway's rules are missing the required approvals from the members in the signer's quorum file.",
+                hint: """
+                    if the members have changed, ask one of them to run renclave status; otherwise do not trust this \
+                    gateway
+                    """
             )
-        case .ofAnotherQuorum: self.init(.forgedAnswer, "The gateway's rules are those of another quorum.")
+        case .ofAnotherQuorum: self.init(.forgedAnswer, "The gateway's rules belong to a different quorum.")
         }
     }
 }

@@ -35,7 +35,9 @@ extension Node: TronCalls {
             // Only an empty block has a root of zeros, or none.
             let root = try result.header.members(["txTrieRoot"])["txTrieRoot"]?.hex() ?? []
             let lacksBody = withTransactions && block.transactions.isEmpty && root.contains { $0 != 0 }
-            guard block.number == number, !lacksBody else { throw result.refusal(.outOfRange, "is another block") }
+            guard block.number == number, !lacksBody else {
+                throw result.refusal(.outOfRange, "is not the requested block")
+            }
             return block
         }
     }
@@ -97,7 +99,7 @@ extension Node: TronCalls {
         ]
         let result = try await read("wallet/triggerconstantcontract", request, Self.callResult)
         guard result.failure?.contains("does not support constant") != true else {
-            throw unavailable("can't try calls of contracts. Set vm.supportConstant in its configuration")
+            throw unavailable("can't simulate contract calls. Set vm.supportConstant in its configuration")
         }
         return result
     }
@@ -124,7 +126,9 @@ extension Node: TronCalls {
     static func receipt(_ node: JSONNode, of id: TransactionID) throws -> TronReceipt? {
         guard try !node.object().names.isEmpty else { return nil }
         let fields = try node.members(["id", "blockNumber", "result", "receipt", "log"])
-        guard try fields.required("id").hex() == id else { throw node.refusal(.outOfRange, "is another transaction's") }
+        guard try fields.required("id").hex() == id else {
+            throw node.refusal(.outOfRange, "belongs to a different transaction")
+        }
         // A transfer of TRX has neither result.
         let results = try [fields["result"], fields["receipt"]?.members(["result"])["result"]].map { try $0?.string() }
         return try TronReceipt(

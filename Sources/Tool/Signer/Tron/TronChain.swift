@@ -61,13 +61,14 @@ struct TronChain: ExpiringChain {
     func transaction(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> TronTransaction {
         let (transfer, expiration) = (draft.transfer, terms.head.time + Self.lifetime)
         guard expiration - terms.solid.time <= Self.longestLifetime else {
-            throw SignerError(.nodeUnavailable, "The node's solidified block is minutes behind its newest one.")
+            throw SignerError(
+                .nodeUnavailable, "The node's latest solidified block is several minutes behind its newest block.")
         }
         guard terms.recipient?.isContract != true || transfer.isNamed else {
             throw SignerError(
                 RequestError(
                     .outOfRange, "to", "is a contract, not a wallet",
-                    hint: "if you mean this address, members give it a name in the rules"))
+                    hint: "if you do mean this address, ask the members to give it a name in the rules"))
         }
         let feeLimit = Self.feeLimit(on: terms)
         let transaction = TronTransaction(

@@ -93,8 +93,8 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
         guard let token = transfer.token else { return terms }
         guard let balance = try await balance(of: address, in: token) else {
             throw SignerError(
-                .nodeRefused, "The token's contract tells no balance on the node's network.",
-                hint: "compare its \"contract\" in the rules with that network")
+                .nodeRefused, "The token contract doesn't report a balance on the node's network.",
+                hint: #"check that the asset's "contract" in the rules is correct for that network"#)
         }
         // USDT's `transfer` returns false when it succeeds, so the call's output says nothing.
         terms.token = try await TronChain.TokenTerms(
@@ -198,8 +198,8 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
     private func sighting(_ id: TransactionID, in block: TronBlock, succeeded: Bool, _ lookup: Lookup) -> Sighting {
         guard !succeeded || (lookup.transaction?.transfer ?? lookup.transfer)?.token == nil else {
             return .unprovable(
-                reason: "Its transaction is in block \(block.number), but the node has no receipt that shows whether "
-                    + "the token has moved. Add a node that keeps its transaction history.")
+                reason: "The transaction is in block \(block.number), but the node has no receipt showing whether the "
+                    + "tokens were transferred. Add a node that keeps its transaction history.")
         }
         return .final(receipt(TronReceipt(block: block.number, succeeded: succeeded), of: id, lookup))
     }

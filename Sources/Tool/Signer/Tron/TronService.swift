@@ -52,7 +52,7 @@ struct TronService: ExpiringService {
             Result {
                 try named.requireAmount(fitsBits: named.asset.contract == nil ? 63 : 256)
                 guard named.recipient != payer.address else {
-                    throw RequestError(.outOfRange, "to", "is the address that pays, which Tron refuses")
+                    throw RequestError(.outOfRange, "to", "is the sender's own address, which Tron doesn't allow")
                 }
                 return TronTransfer(
                     recipient: named.recipient.bytes, amount: named.amount, token: named.asset.contract?.bytes,
