@@ -8,7 +8,7 @@ import TextFormats
 package struct ConsoleInvitation {
     private static let tokenEnding = ".console"
     /// What ``init(for:to:)`` demands, for errors.
-    package static let nameRule = "1 to 56 letters, digits, points, hyphens or underscores"
+    package static let nameRule = "1 to 56 letters, digits, dots, hyphens or underscores"
 
     /// Where the link leads.
     package let console: ConsoleAddress

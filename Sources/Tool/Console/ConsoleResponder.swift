@@ -46,18 +46,19 @@ struct ConsoleResponder: Responder {
     func route(for head: HTTPRequestHead) throws(RequestError) -> Route {
         // Another site can reach loopback under a name of its own, and its `GET` has no `Origin`.
         guard head.headers["Host"] == [host], head.headers["Origin"].allSatisfy({ $0 == origin }) else {
-            throw RequestError(.badOrigin, message: "The console answers only its own page.", hint: "open \(origin)")
+            throw RequestError(
+                .badOrigin, message: "The console accepts requests only from its own page.", hint: "open \(origin)")
         }
         if head.method == .GET, head.uri == "/" { return .page }
         let given = Array((head.headers.first(name: "Authorization") ?? "").utf8)
         guard given.count == authorization.count, ConstantTime.equal(given.span, authorization.span) else {
             throw RequestError(
                 .badToken, message: "This page does not have the console's secret.",
-                hint: "open the whole URL that renclave console printed")
+                hint: "open the full URL that renclave console printed")
         }
         let call = GatewayAPI.calls.first { $0.path == head.uri && $0.method.rawValue == head.method.rawValue }
         guard let call, call.isForConsole else {
-            throw RequestError(.notFound, message: "The console does not make this call.")
+            throw RequestError(.notFound, message: "The console doesn't support this API call.")
         }
         return .call(call)
     }
@@ -70,7 +71,7 @@ struct ConsoleResponder: Responder {
             let answer = try await gateway.call(call, request.body)
             // Other statuses, such as 204 or 101, change how a browser reads the connection.
             guard answer.status == 200 || (400..<600).contains(answer.status) else {
-                return failure("The gateway answered with the status \(answer.status).", status: 502)
+                return failure("The gateway responded with unexpected status \(answer.status).", status: 502)
             }
             return json(answer.body, status: answer.status)
         } catch {

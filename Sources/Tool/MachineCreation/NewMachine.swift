@@ -19,9 +19,9 @@ package struct NewMachine: ~Copyable {
         package var words: String {
             switch self {
             case .badName:
-                "the name of a machine has 1 to 63 letters, digits, dots, hyphens or underscores, and begins with a "
-                    + "letter or digit"
-            case .failed: "the key of the machine could not be created; check the limit on locked memory (ulimit -l)"
+                "a machine name must have 1 to 63 letters, digits, dots, hyphens or underscores, and begin "
+                    + "with a letter or digit"
+            case .failed: "the machine key could not be created; check the locked memory limit (ulimit -l)"
             }
         }
     }

@@ -22,9 +22,9 @@ struct AttestationCommand: ParsableCommand {
         commandName: "attestation",
         abstract: "Show and verify attestation documents.",
         discussion: """
-            An attestation document says which program runs in an enclave, and carries data that the enclave adds. \
-            FILE contains a document as CBOR, hexadecimal, base64 or a JSON array of integers, or a gateway's answer \
-            with attestation_doc. Use - for standard input.
+            An attestation document states which program is running in an enclave, along with data that the enclave \
+            adds. FILE contains a document as CBOR, hexadecimal, base64 or a JSON array of integers, or a gateway \
+            response with attestation_doc. Use - for standard input.
             """,
         subcommands: [AttestationShowCommand.self, AttestationVerifyCommand.self]
     )
@@ -48,11 +48,11 @@ struct BootCommand: ParsableCommand {
         abstract: "Boot an enclave: create a quorum key, or prepare the enclave to receive an existing one.",
         discussion: """
             With --keys, the command reads the members' secret keys, runs the whole ceremony from one terminal, and \
-            shows each step. This is for trials only: in a real ceremony each member keeps their own key, decrypts \
+            shows each step. This is for trials only: in a real ceremony, each member keeps their own key, decrypts \
             with renclave share decrypt, and seals with renclave share seal.
 
-            With --root or --policy, the command verifies the enclave's attestation documents: the one of the genesis, \
-            and the one of the key that shares are sealed to.
+            With --root or --policy, the command verifies the enclave's attestation documents for both the genesis and \
+            the key that shares are sealed to.
             """,
         subcommands: [BootGenesisCommand.self, BootStandardCommand.self]
     )
@@ -64,9 +64,9 @@ struct ManifestCommand: ParsableCommand {
         commandName: "manifest",
         abstract: "Show, check and approve manifests.",
         discussion: """
-            A manifest says which application may have the quorum key, in which enclave, and who decides. FILE is a \
-            manifest or its envelope in a format of QuorumOS, or a gateway's answer with manifest_envelope. Use - for \
-            standard input.
+            A manifest specifies which application may have the quorum key, which enclave it runs in, and who approves \
+            changes. FILE is a manifest or its envelope in a QuorumOS format, or a gateway response with \
+            manifest_envelope. Use - for standard input.
             """,
         subcommands: [
             ManifestShowCommand.self, ManifestHashCommand.self, ManifestVerifyCommand.self,

@@ -17,7 +17,7 @@ extension CommandGroup {
 /// `renclave audit …`
 struct AuditCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "audit", abstract: "Check and read the audit log of what enclaves did.",
+        commandName: "audit", abstract: "Verify and read the enclaves' audit log.",
         subcommands: [
             AuditVerifyCommand.self, AuditShowCommand.self, AuditFollowCommand.self, AuditReconcileCommand.self,
         ])
@@ -26,6 +26,6 @@ struct AuditCommand: ParsableCommand {
 /// `renclave token …`
 struct TokenCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Create and list the tokens of a gateway.",
+        commandName: "token", abstract: "Create and list a gateway's access tokens.",
         subcommands: [TokenCreateCommand.self, TokenListCommand.self])
 }

@@ -13,10 +13,10 @@ import TextFormats
 struct AttestationShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
-        abstract: "Show the content of an attestation document without verifying it.",
+        abstract: "Show an attestation document's contents without verifying it.",
         discussion: """
-            Only the format is checked, and anyone can write a document that says anything. To verify a document, use \
-            renclave attestation verify.
+            This checks only the format, so the contents could be forged. To verify a document, use renclave \
+            attestation verify.
             """
     )
 
@@ -45,7 +45,7 @@ struct AttestationShowCommand: ToolCommand {
         } else {
             var rows = LabelledLines()
             rows.add("Document", file.quoted)
-            rows.add("Verdict", "NOT VERIFIED: the content may be false")
+            rows.add("Verdict", "NOT VERIFIED: the contents may be forged")
             AttestationPage(document).add(to: &rows)
             try session.output.lines(rows.lines)
         }

@@ -15,14 +15,14 @@ struct AttestationVerifyCommand: ToolCommand {
         commandName: "verify",
         abstract: "Verify attestation documents.",
         discussion: """
-            Checks the signature, the certificates up to a root and their validity, then the age, nonce and \
-            measurements that the policy and the options require. Without --root and --policy, the trusted root is \
-            that of AWS Nitro Enclaves and measurements are not compared. A valid document then shows only that some \
-            Nitro enclave made it.
+            Checks the signature, the certificate chain and its validity period, and then the age, nonce and \
+            measurements that the policy and options require. Without --root or --policy, the command trusts the AWS \
+            Nitro Enclaves root and doesn't compare measurements. In that case, a valid document shows only that some \
+            Nitro enclave created it.
 
-            The certificate of a Nitro document is valid for three hours. To verify an older document, add --at.
+            A Nitro document's certificate is valid for three hours. To verify an older document, add --at.
 
-            The exit status is 0 if all documents are valid, and 1 if one is not.
+            The exit status is 0 if all documents are valid, and 1 otherwise.
             """
     )
 
@@ -37,8 +37,8 @@ struct AttestationVerifyCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The time at which validity and age are checked: RFC 3339, seconds since 1970, or document for the "
-                + "document's own time. (default: now)",
+            "Check validity and age as of this time: RFC 3339, seconds since 1970, or \"document\" for the "
+                + "document's own timestamp. (default: now)",
             valueName: "time")
     )
     var at: String?
@@ -55,15 +55,16 @@ struct AttestationVerifyCommand: ToolCommand {
     var json = false
 
     func validate() throws {
-        guard files.isEmpty != (url == nil) else { throw ValidationError("Name either document files or --url.") }
+        guard files.isEmpty != (url == nil) else { throw ValidationError("Specify either document files or --url.") }
         guard nonce == nil || url == nil else {
-            throw ValidationError("--url uses its own nonce, so it excludes --nonce.")
+            throw ValidationError("--nonce can't be used with --url, which generates its own nonce.")
         }
         guard nonce.map({ AttestationNonce.read($0) != nil }) ?? true else {
             throw ValidationError("--nonce must be 1 to 512 bytes in hexadecimal.")
         }
         guard at.map({ $0 == "document" || Moment($0) != nil }) ?? true else {
-            throw ValidationError("--at must be a time such as 2025-11-21T12:04:05Z, seconds since 1970, or document.")
+            throw ValidationError(
+                #"--at must be a time such as 2025-11-21T12:04:05Z, seconds since 1970, or "document"."#)
         }
         if let url, GatewayAddress(url) == nil { throw ValidationError("--url \(GatewayAddress.rule).") }
     }
@@ -104,11 +105,15 @@ struct AttestationVerifyCommand: ToolCommand {
     private func remark(on verdicts: [DocumentVerdict], under policy: AttestationPolicy, to output: CommandOutput) {
         if at == nil, verdicts.contains(where: \.isExpired) {
             output.remark(
-                "A document's certificate is valid for a few hours only. --at document verifies it at the "
-                    + "time that the document itself states.")
+                "A document's certificate is valid for only a few hours. To verify the document as of its own "
+                    + "timestamp, add --at document.")
         }
         if policy.measurements.isEmpty, verdicts.contains(where: \.isValid) {
-            output.remark("Not compared: the measurements, so this does not show which program runs. Add --policy.")
+            output.remark(
+                """
+                Not compared: the measurements, so this doesn't show which program is running. To compare them, add \
+                --policy.
+                """)
         }
     }
 

@@ -102,7 +102,7 @@ enum VerificationMoment: Equatable, Sendable {
     var words: String {
         switch self {
         case .at(let moment): moment.text
-        case .document: "the document's own time"
+        case .document: "the document's own timestamp"
         }
     }
 }

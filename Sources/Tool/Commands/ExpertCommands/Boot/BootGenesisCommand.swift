@@ -17,13 +17,13 @@ struct BootGenesisCommand: ToolCommand {
         commandName: "genesis",
         abstract: "Create a quorum key and save the result.",
         discussion: """
-            Sends the request, compares the answer with it, and saves the answer in the file of --output. Every member \
-            needs a copy of the answer, and a copy of the request from a source other than the gateway. With --root or \
-            --policy, the answer's attestation document must show that an enclave made exactly this genesis and, if \
-            the request has a nonce, that it did so for this request.
+            Sends the request, checks the response against it, and saves the response to the --output file. Every \
+            member needs a copy of the response, and a copy of the request from a source other than the gateway. With \
+            --root or --policy, the response's attestation document must show that an enclave created exactly this \
+            genesis and, if the request has a nonce, that it did so for this request.
 
             With --keys, the command continues until the enclave has the key. --output is then a directory for \
-            genesis.json, manifest.json, commitments.json and key.json, from which renclave boot standard loads the \
+            genesis.json, manifest.json, commitments.json and key.json, which renclave boot standard uses to load the \
             key into the next enclave.
             """
     )
@@ -52,10 +52,10 @@ struct BootGenesisCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Keys, manifests and answers are read from files.")
+            throw ValidationError("Unexpected argument. Keys, manifests and responses must be passed as files.")
         }
         guard trial.keys == nil || target.output != nil else {
-            throw ValidationError("--keys needs --output with a directory, where the genesis is saved.")
+            throw ValidationError("--keys requires --output with a directory to save the genesis in.")
         }
     }
 
@@ -107,8 +107,8 @@ struct BootGenesisCommand: ToolCommand {
         steps.output.remarkGaps(after: asked, evidence)
         if vouching != nil, asked.nonce == nil {
             steps.output.remark(
-                "Not compared: the nonce. The request has none, so this may be an old genesis from an "
-                    + "enclave that no longer exists.")
+                "Not compared: the nonce. The request doesn't have one, so this could be an old genesis from "
+                    + "an enclave that no longer exists.")
         }
         steps.output.remark(evidence)
         if savesDirectory, let output = target.output {
@@ -164,7 +164,7 @@ extension BootGenesisCommand {
     private func tellSaved(_ steps: inout CeremonySteps) throws {
         guard let output = target.output else {
             return try steps.tell(
-                "Not saved: GET /enclave/genesis returns the answer until the key is provisioned",
+                "Not saved: you can fetch the response from GET /enclave/genesis until the key is provisioned",
                 ["output": .null])
         }
         try steps.tell("Saved: \(output)", ["output": .string(output)])

@@ -17,13 +17,13 @@ struct BootStandardCommand: ToolCommand {
         commandName: "standard",
         abstract: "Prepare an enclave to receive the shares of an existing quorum key.",
         discussion: """
-            Sends a manifest with its approvals, and the share commitments of its genesis, which let the enclave check \
-            each share on its own. --output saves the answer, which tells members the ephemeral key. With --root or \
-            --policy, an attestation document must show that the ephemeral key belongs to an enclave with this \
-            manifest.
+            Sends a manifest with its approvals, plus the share commitments from its genesis, which let the enclave \
+            check each share individually. --output saves the response, which contains the ephemeral key that members \
+            need. With --root or --policy, an attestation document must show that the ephemeral key belongs to an \
+            enclave with this manifest.
 
-            With --directory, the command reads everything that renclave boot genesis saved there. With --keys as \
-            well, it continues until the enclave has the key, and checks that this is the saved key.
+            With --directory, the command reads everything that renclave boot genesis saved there. If you also pass \
+            --keys, it continues until the enclave has the key, and checks that it matches the saved key.
             """
     )
 
@@ -34,7 +34,7 @@ struct BootStandardCommand: ToolCommand {
     var commitments: String?
 
     @Option(
-        help: ArgumentHelp("The answer to the genesis, for its share commitments.", valueName: "file"),
+        help: ArgumentHelp("The genesis response to read the share commitments from.", valueName: "file"),
         completion: .file()
     )
     var answer: String?
@@ -65,16 +65,16 @@ struct BootStandardCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Keys, manifests and answers are read from files.")
+            throw ValidationError("Unexpected argument. Keys, manifests and responses must be passed as files.")
         }
         guard (manifest == nil) != (directory == nil) else {
-            throw ValidationError("Name either --manifest or --directory.")
+            throw ValidationError("Specify either --manifest or --directory.")
         }
         guard [commitments, answer, directory].count(where: { $0 != nil }) <= 1 else {
             throw ValidationError("Use only one of --commitments, --answer and --directory.")
         }
         guard trial.keys == nil || directory != nil else {
-            throw ValidationError("--keys needs --directory, which contains the encrypted shares.")
+            throw ValidationError("--keys requires --directory, which contains the encrypted shares.")
         }
     }
 
@@ -90,8 +90,8 @@ struct BootStandardCommand: ToolCommand {
         let boot = try boot(from: contents, in: session)
         if boot.commitments == nil {
             session.output.remark(
-                "Note: Without the share commitments, one wrong share forces all members to send theirs "
-                    + "again. Add them with --answer or --commitments.")
+                "Note: Without the share commitments, a single wrong share means that all members must send "
+                    + "their shares again. Add the commitments with --answer or --commitments.")
         }
         let vouching = try trial.accepted.vouching(in: session)
         let keys = try contents.flatMap { (contents) throws(CommandFailure) in
@@ -131,8 +131,8 @@ struct BootStandardCommand: ToolCommand {
         let needed = boot.manifest.manifest.manifestSet.threshold
         if trial.keys == nil, booted.approvals < needed {
             output.remark(
-                "Note: The manifest has \(booted.approvals) of \(needed) approvals. In production, the enclave refuses "
-                    + "shares until it has all.")
+                "Note: The manifest has \(booted.approvals) of \(needed) approvals. In production, the enclave "
+                    + "rejects shares until the manifest has all required approvals.")
         }
         if let path { try steps.tell("Saved: \(path)", ["output": .string(path)]) }
         return booted.ephemeralKey
@@ -142,7 +142,7 @@ struct BootStandardCommand: ToolCommand {
         from contents: CeremonyDirectory.Contents?, in session: CommandSession
     ) throws(CommandFailure) -> ManifestBoot {
         if let contents { return try ManifestBoot(contents.manifest, commitments: contents.commitments) }
-        guard let manifest else { throw .misuse("Name either --manifest or --directory.") }
+        guard let manifest else { throw .misuse("Specify either --manifest or --directory.") }
         let offered = try OfferedManifest.read(manifest, in: session)
         return try ManifestBoot(offered, commitments: givenCommitments(in: session) ?? offered.answer?.commitmentsText)
     }
@@ -152,7 +152,7 @@ struct BootStandardCommand: ToolCommand {
         let bytes = try MemberFiles.read(name, "share commitments", in: session)
         guard answer != nil else { return bytes }
         guard let commitments = try CeremonyAnswer(bytes).commitmentsText else {
-            throw .failed("The answer contains no share_commitments.")
+            throw .failed("The --answer file doesn't contain share_commitments.")
         }
         return commitments
     }

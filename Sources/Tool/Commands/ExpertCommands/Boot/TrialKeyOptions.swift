@@ -13,8 +13,8 @@ struct TrialKeyOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
-            Continue until the enclave has the key, with the members' secret keys (ALIAS.secret) from a directory. For \
-            trials only.
+            Continue until the enclave has the key, using the members' secret keys (ALIAS.secret) in this directory. \
+            For trials only.
             """,
             valueName: "directory"
         ),
@@ -23,7 +23,7 @@ struct TrialKeyOptions: ParsableArguments {
     var keys: String?
 
     @Option(
-        help: ArgumentHelp("Read the passphrase of all keys from a file.", valueName: "file"),
+        help: ArgumentHelp("Read the passphrase for all keys from a file.", valueName: "file"),
         completion: .file()
     )
     var passphraseFile: String?
@@ -43,10 +43,11 @@ struct TrialKeyOptions: ParsableArguments {
 
     func validate() throws {
         guard !insecureDevelopment || !accepted.isGiven else {
-            throw ValidationError("--insecure-development verifies nothing, so it excludes --root and --policy.")
+            throw ValidationError(
+                "--insecure-development skips verification, so it can't be used with --root or --policy.")
         }
         guard keys != nil || passphraseFile == nil else {
-            throw ValidationError("--passphrase-file needs --keys.")
+            throw ValidationError("--passphrase-file requires --keys.")
         }
     }
 
@@ -55,9 +56,9 @@ struct TrialKeyOptions: ParsableArguments {
         guard let keys else { return nil }
         guard insecureDevelopment || accepted.isGiven else {
             throw .failed(
-                "No verified attestation document shows who owns the ephemeral key, so anyone might read a "
-                    + "share sealed to it.",
-                hint: "Add --root or --policy to verify one. For experiments with worthless keys, add "
+                "The ephemeral key hasn't been verified by an attestation document, so a share sealed to it "
+                    + "could be read by anyone.",
+                hint: "Add --root or --policy to verify the key. For experiments with throwaway keys, add "
                     + "--insecure-development."
             )
         }

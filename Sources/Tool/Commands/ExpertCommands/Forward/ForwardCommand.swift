@@ -15,16 +15,17 @@ struct ForwardCommand: ToolCommand {
         commandName: "forward",
         abstract: "Forward the quorum key from one enclave to others.",
         discussion: """
-            For each target in turn, the command sends the manifest, requests an attestation document of the target's \
-            own key with a nonce from the source, lets the source verify the document and seal the quorum key to that \
-            key, passes the result to the target, and compares the fingerprint and the key check. It prints a line for \
-            each check. The quorum key never leaves the enclaves unencrypted. With --root or --policy, the \
-            command also verifies the documents itself. For servers, the quorum file in --manifest is enough.
+            For each target in turn, the command sends the manifest and requests an attestation document for the \
+            target's own key, using a nonce from the source. The source verifies the document and seals the quorum key \
+            to that key. The command then passes the result to the target and compares the fingerprint and the key \
+            check. It prints a line for each check. The quorum key never leaves the enclaves unencrypted. With --root \
+            or --policy, the command also verifies the documents itself. For servers, passing the quorum file as \
+            --manifest is enough.
 
-            You can interrupt the command and run it again at any time: it skips targets that already hold the key. If \
+            You can interrupt the command and run it again at any time: it skips targets that already have the key. If \
             one target fails, the others still get the key.
 
-            The exit status is 0 if all targets hold the key, and 1 if one does not.
+            The exit status is 0 if all targets have the key, and 1 otherwise.
             """
     )
 
@@ -39,8 +40,8 @@ struct ForwardCommand: ToolCommand {
     @Option(
         help: ArgumentHelp(
             """
-            Give the targets this approved manifest of a later build instead of the source's own. It needs a higher \
-            nonce, and the same quorum key, namespace name and member sets.
+            Send the targets this approved manifest for a newer build, instead of the source's manifest. It must have \
+            a higher nonce, and the same quorum key, namespace name and member sets.
             """,
             valueName: "file"
         ),
@@ -59,10 +60,11 @@ struct ForwardCommand: ToolCommand {
         let addresses = ([from] + to).map(GatewayAddress.init)
         // The error does not repeat an address, because it may contain a password.
         guard addresses.allSatisfy({ $0 != nil }) else {
-            throw ValidationError("An address of --from or --to \(GatewayAddress.rule).")
+            throw ValidationError("Each address in --from and --to \(GatewayAddress.rule).")
         }
         guard Set(addresses.compactMap { $0?.text }).count == addresses.count else {
-            throw ValidationError("An address is named twice. The source and its targets must be different enclaves.")
+            throw ValidationError(
+                "The same address is listed twice. The source and its targets must be different enclaves.")
         }
     }
 
@@ -133,7 +135,7 @@ struct ForwardCommand: ToolCommand {
         }
         if !isExpected {
             output.remark(
-                "Not compared: the quorum key. Name the expected one with --expect-key or "
+                "Not compared: the quorum key. Specify the expected key with --expect-key or "
                     + "\(ExpectedKeyOptions.variable).")
         }
     }

@@ -24,7 +24,7 @@ struct GenesisPage {
         if let manifest = record.manifest?.manifest {
             rows.add("Namespace", "\(manifest.namespace.name.quoted), nonce \(manifest.namespace.nonce)")
         } else {
-            rows.add("Namespace", "unknown: this genesis_output has none")
+            rows.add("Namespace", "unknown: not included in this genesis_output")
         }
         rows.add("Quorum key", Hex.encode(record.quorumKey.fingerprint))
         add("Share set", record.shareSet, to: &rows)
@@ -48,8 +48,8 @@ struct GenesisPage {
     private var recoveryKey: String {
         switch record.recoveryKey {
         case .none: evidence.noRecoveryKey
-        case .unnamed: "present, but this genesis_output does not say which"
-        case .key(let bytes): Hex.encode(SHA256.digest(bytes)) + ": its holder alone can recover the whole key"
+        case .unnamed: "present, but not identified in this genesis_output"
+        case .key(let bytes): Hex.encode(SHA256.digest(bytes)) + ": its holder can recover the whole quorum key alone"
         }
     }
 }

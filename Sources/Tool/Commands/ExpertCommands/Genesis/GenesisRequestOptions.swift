@@ -20,12 +20,12 @@ struct GenesisRequestOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The nonce of the first manifest in the namespace.", valueName: "number"))
     var namespaceNonce: UInt32 = 12_345
 
-    @Option(help: ArgumentHelp("The start of each alias, before its number.", valueName: "text"))
+    @Option(help: ArgumentHelp("The prefix that comes before the number in each alias.", valueName: "text"))
     var aliasPrefix = "member"
 
     @Option(
         help: ArgumentHelp(
-            "SHA-256 of the application. (default: zeros, which mean the enclave that gets the request)",
+            "The application's SHA-256. (default: zeros, meaning the enclave that receives the request)",
             valueName: "hex"
         )
     )
@@ -34,12 +34,14 @@ struct GenesisRequestOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The organization in the request.", valueName: "text"))
     var organizationId = "renclave"
 
-    @Option(help: ArgumentHelp("The time of the request, since 1970. (default: now)", valueName: "milliseconds"))
+    @Option(
+        help: ArgumentHelp(
+            "The request's timestamp, in milliseconds since 1970. (default: now)", valueName: "milliseconds"))
     var timestampMs: UInt64?
 
     @Option(
         help: ArgumentHelp(
-            "A public disaster recovery key. Its holder alone can recover the whole key.", valueName: "file"),
+            "A public disaster recovery key. Its holder can recover the whole quorum key alone.", valueName: "file"),
         completion: .file()
     )
     var drKey: String?

@@ -15,7 +15,7 @@ package struct KeyGeneratorCommand: ToolCommand {
     /// The name and the help page.
     package static let configuration = CommandConfiguration(
         commandName: "genesis_key_generator",
-        abstract: "Create the keys of a quorum's members, and the request for its genesis.",
+        abstract: "Create member keys and a genesis request for a quorum.",
         discussion: """
             Every member approves manifests and gets a share. All keys are created in one place, so use this for \
             trials and tests only. In a real quorum, each member creates their own key with renclave key generate, and \
@@ -31,7 +31,7 @@ package struct KeyGeneratorCommand: ToolCommand {
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("The number of members that are needed, from 2 to all.", valueName: "count"))
+        help: ArgumentHelp("The number of members required, from 2 up to the member count.", valueName: "count"))
     var threshold: Int
 
     @Option(help: ArgumentHelp("Where to write the request.", valueName: "file"), completion: .file())
@@ -62,16 +62,16 @@ package struct KeyGeneratorCommand: ToolCommand {
     /// Checks the options.
     package func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+            throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
         guard (2...CheckedMembers.most).contains(memberCount) else {
-            throw ValidationError("--member-count must be 2 to \(CheckedMembers.most).")
+            throw ValidationError("--member-count must be between 2 and \(CheckedMembers.most).")
         }
         guard (2...memberCount).contains(threshold) else {
-            throw ValidationError("--threshold must be 2 to \(memberCount), the number of members.")
+            throw ValidationError("--threshold must be between 2 and \(memberCount), the number of members.")
         }
         guard KeyName("\(content.aliasPrefix)\(memberCount)") != nil else {
-            throw ValidationError("An alias consists of --alias-prefix and a number, and \(KeyName.rule).")
+            throw ValidationError("Each alias (--alias-prefix followed by a number) \(KeyName.rule).")
         }
     }
 

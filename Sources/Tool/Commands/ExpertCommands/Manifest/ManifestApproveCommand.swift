@@ -16,13 +16,14 @@ struct ManifestApproveCommand: ToolCommand {
         commandName: "approve",
         abstract: "Show a complete manifest, then sign it.",
         discussion: """
-            Prints the approval (QuorumOS's Approval in JSON). You can approve a manifest only if it is valid and \
-            names you, and, without --rollback, only if its nonce is not lower than one that you accepted before. It \
-            must also match --request, --manifest-hash, --pcrs and --pivot-hash, if given. Without any of them, \
-            nothing is compared. If --output is a directory, the file is ALIAS-NAMESPACE-NONCE.approval in it.
+            Prints the approval (a QuorumOS Approval, as JSON). You can approve a manifest only if it's valid and \
+            lists you as a member. Unless you pass --rollback, its nonce can't be lower than one you accepted before. \
+            It must also match --request, --manifest-hash, --pcrs and --pivot-hash, if you pass them. If you pass none \
+            of them, nothing is compared. If --output is a directory, the approval is saved there as \
+            ALIAS-NAMESPACE-NONCE.approval.
 
-            With --root or --policy, FILE must be a gateway's answer to a genesis, and its attestation document must \
-            show that an enclave made exactly this genesis.
+            With --root or --policy, FILE must be a gateway's genesis response, and its attestation document must show \
+            that an enclave created exactly this genesis.
             """
     )
 
@@ -38,7 +39,7 @@ struct ManifestApproveCommand: ToolCommand {
 
     @OptionGroup var target: OutputOptions
 
-    @Flag(help: "Approve without asking. Needs --request or --manifest-hash.")
+    @Flag(help: "Approve without asking. Requires --request or --manifest-hash.")
     var yes = false
 
     @Flag(help: "Print one JSON object: manifest_hash, namespace, approval, output.")
@@ -47,7 +48,7 @@ struct ManifestApproveCommand: ToolCommand {
     func validate() throws {
         guard !yes || ownCopy.identifiesManifest else {
             throw ValidationError(
-                "--yes needs --request or --manifest-hash. Otherwise no one would check the manifest.")
+                "--yes requires --request or --manifest-hash. Otherwise, the manifest would be approved unchecked.")
         }
     }
 
@@ -90,7 +91,7 @@ struct ManifestApproveCommand: ToolCommand {
         guard let genesis = offered.genesis else {
             guard vouching == nil else {
                 throw .failed(
-                    "This is not the answer to a genesis, so there is no attestation document to verify.",
+                    "This file isn't a genesis response, so there is no attestation document to verify.",
                     hint: "To compare a later manifest with the agreed build, use --pcrs and --pivot-hash.")
             }
             return .nothing

@@ -11,8 +11,8 @@ import TextFormats
 struct ManifestHashCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "hash",
-        abstract: "Print the hash of a manifest, which approvals sign.",
-        discussion: "The hash has 64 hexadecimal digits. The approvals in an envelope do not change it."
+        abstract: "Print the manifest hash that approvals sign.",
+        discussion: "The hash has 64 hexadecimal digits. Approvals in an envelope don't affect it."
     )
 
     @OptionGroup var manifest: ManifestArgument

@@ -12,10 +12,10 @@ import TextFormats
 struct ManifestJoinCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
-        abstract: "Combine a manifest and its approvals into one envelope for a boot.",
+        abstract: "Combine a manifest and its approvals into one envelope for booting.",
         discussion: """
-            Prints the envelope in QuorumOS's format. An invalid approval is refused, because QuorumOS would then \
-            refuse the whole envelope.
+            Prints the envelope in QuorumOS format. The command rejects an invalid approval, because it would cause \
+            QuorumOS to reject the whole envelope.
             """
     )
 
@@ -35,7 +35,7 @@ struct ManifestJoinCommand: ToolCommand {
         let envelope = try approvals.joined(with: offered, in: session)
         let verdict = ManifestVerdict(envelope)
         if let bad = verdict.approvals.first(where: { $0.flaw != nil }) {
-            throw CommandFailure.failed("An approval cannot be added: \(bad.line).")
+            throw CommandFailure.failed("Can't add an approval: \(bad.line).")
         }
         let stored = envelope.encoded()
         let path = try target.write(stored, telling: session.output)

@@ -17,7 +17,7 @@ struct ManifestArgument: ParsableArguments {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Name one manifest, or - for standard input.")
+            throw ValidationError("Unexpected argument. Specify one manifest, or - for standard input.")
         }
     }
 }
@@ -26,7 +26,7 @@ struct ManifestArgument: ParsableArguments {
 struct ApprovalOptions: ParsableArguments {
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("Add approvals from files (QuorumOS's Approval in JSON).", valueName: "file"),
+        help: ArgumentHelp("Add approvals from files (each a QuorumOS Approval, as JSON).", valueName: "file"),
         completion: .file()
     )
     var approval: [String] = []

@@ -14,9 +14,9 @@ struct ManifestVerifyCommand: ToolCommand {
         commandName: "verify",
         abstract: "Check the approvals of a manifest.",
         discussion: """
-            Checks each approval, then all of them by two rules. QuorumOS refuses all approvals if one is invalid. \
-            renclave ignores invalid approvals, but the member sets must be valid. The exit status is 0 if the \
-            manifest is approved by renclave's rule, and 1 if not.
+            Checks each approval, and then the full set under two rules: QuorumOS rejects all approvals if one is \
+            invalid, while renclave ignores invalid approvals but requires valid member sets. The exit status is 0 if \
+            the manifest is approved under renclave's rule, and 1 otherwise.
             """
     )
 
@@ -52,7 +52,7 @@ extension ManifestVerdict {
         rows.add("Namespace", "\(manifest.namespace.name.quoted), nonce \(manifest.namespace.nonce)")
         rows.add("Approvals", approvals.first?.line ?? "none")
         for verdict in approvals.dropFirst() { rows.addBelow(verdict.line) }
-        rows.add("Valid", "\(validCount), needed \(manifest.manifestSet.threshold)")
+        rows.add("Valid", "\(validCount) (\(manifest.manifestSet.threshold) required)")
         rows.add("Sets", flaw.map { "INVALID: \($0.words(in: manifest))" } ?? "valid")
         rows.add("QuorumOS", quorumOSRefusal.map { "refuses it: \($0.quorumOSName) (\($0.words))" } ?? "accepts it")
         rows.add("Approved", isApproved ? "yes" : "NO")

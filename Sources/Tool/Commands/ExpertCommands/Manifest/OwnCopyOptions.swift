@@ -20,7 +20,7 @@ struct OwnCopyOptions: ParsableArguments {
     )
     var request: String?
 
-    @Option(help: ArgumentHelp("Compare the manifest's hash with the one that you were told.", valueName: "hex"))
+    @Option(help: ArgumentHelp("Compare the manifest's hash with the one you were given.", valueName: "hex"))
     var manifestHash: String?
 
     @Option(
@@ -35,7 +35,7 @@ struct OwnCopyOptions: ParsableArguments {
     )
     var pcrs: String?
 
-    @Option(help: ArgumentHelp("Compare the SHA-256 of the application.", valueName: "hex"))
+    @Option(help: ArgumentHelp("Compare the application's SHA-256 with this value.", valueName: "hex"))
     var pivotHash: String?
 
     /// All files that are read.
@@ -95,7 +95,7 @@ struct OwnCopyOptions: ParsableArguments {
         )
         let found = (offered.genesis ?? bare).differences(from: asked)
         guard found.isEmpty else { throw .differing("The manifest does not match the request.", found) }
-        let exception = ", except for the recovery key, which a manifest does not contain"
+        let exception = ", except for the recovery key, which manifests don't include"
         session.output.remark(
             "The manifest matches the request\(offered.genesis == nil ? exception : "").")
     }
@@ -105,7 +105,7 @@ struct OwnCopyOptions: ParsableArguments {
         guard offered.hash == expected else {
             throw .failed(
                 "The manifest's hash differs from --manifest-hash: \(Hex.encode(offered.hash)).",
-                hint: "You were told \(Hex.encode(expected)).")
+                hint: "You specified \(Hex.encode(expected)).")
         }
         session.output.remark("The manifest's hash matches --manifest-hash.")
     }
@@ -126,8 +126,7 @@ struct OwnCopyOptions: ParsableArguments {
             throw error
         } catch {
             throw .failed(
-                "The file of --pcrs must have a line for each of PCR0, PCR1 and PCR2, with the value, a space "
-                    + "and the name.")
+                #"The --pcrs file must have one line each for PCR0, PCR1 and PCR2, in the form "VALUE PCR0"."#)
         }
         let enclave = manifest.enclave
         let pairs = [("PCR0", enclave.pcr0, known.pcr0), ("PCR1", enclave.pcr1, known.pcr1)]
@@ -156,7 +155,7 @@ struct OwnCopyOptions: ParsableArguments {
     func warnIfNothing(in session: CommandSession) {
         guard !identifiesManifest, pcrs == nil, pivotHash == nil else { return }
         session.output.remark(
-            "Warning: Nothing was compared, so all of this is only what the file says. Add --request with "
-                + "your own copy of the request, or --manifest-hash with the hash that you were told.")
+            "Warning: Nothing was compared, so this shows only what the file claims. Add --request with your "
+                + "own copy of the request, or --manifest-hash with the hash you were given.")
     }
 }

@@ -14,14 +14,14 @@ struct NetworkDownCommand: ToolCommand {
         commandName: "down",
         abstract: "Remove what `renclave network up` created.",
         discussion: """
-            Removes the interface and its packet filter rules, and restores the earlier value of net.ipv4.ip_forward. \
-            An interface that another program created stays. An attached guest loses its network.
+            Removes the interface and its packet filter rules, and restores the previous value of net.ipv4.ip_forward. \
+            An interface that another program created is left in place. An attached guest loses its network connection.
 
-            net.ipv4.ip_forward applies to the whole machine. Switching it off stops forwarding on every interface, \
-            even if another program, such as a container engine or a hypervisor, relies on it by now. In that case, \
-            add --keep-forwarding. Each switch also overwrites the forwarding setting of every single interface.
+            net.ipv4.ip_forward applies to the whole machine. Turning it off stops forwarding on every interface, even \
+            if another program, such as a container engine or a hypervisor, has since come to rely on it. In that \
+            case, add --keep-forwarding. Any change to it also overwrites each interface's own forwarding setting.
 
-            Succeeds if there is nothing to remove.
+            The command succeeds even if there is nothing to remove.
             """
     )
 
@@ -56,7 +56,7 @@ struct NetworkDownCommand: ToolCommand {
     }
 
     private func lines(_ name: TAPName, _ changes: [TAPChange]) -> [String] {
-        guard !changes.isEmpty else { return ["There is no \(name); nothing was changed."] }
+        guard !changes.isEmpty else { return ["\(name) doesn't exist; nothing was changed."] }
         var rows = LabelledLines()
         for (index, change) in changes.enumerated() {
             rows.add(index == 0 ? name.text : "", change.words)

@@ -12,9 +12,9 @@ struct NetworkRenewCommand: ToolCommand {
         commandName: "renew",
         abstract: "Restore the NAT rules after another program removed them.",
         discussion: """
-            Restores the packet filter's rules of each interface that `renclave network up --nat` created, and \
-            net.ipv4.ip_forward. Run it after `nft flush ruleset`. If renclave was installed from its packages, \
-            nftables.service runs it when it starts, reloads or stops.
+            Restores net.ipv4.ip_forward and the packet filter rules for each interface that `renclave network up \
+            --nat` created. Run it after `nft flush ruleset`. If you installed renclave from its packages, \
+            nftables.service runs this command whenever it starts, reloads or stops.
             """
     )
 

@@ -12,8 +12,8 @@ struct NetworkStatusCommand: ToolCommand {
         commandName: "status",
         abstract: "Show the state of the TAP interface.",
         discussion: """
-            The exit status is 0 if the interface is a TAP interface, is up and has the address, and 1 if not. The \
-            command sends nothing. Reading the packet filter's rules needs root or CAP_NET_ADMIN.
+            The exit status is 0 if the interface is a TAP interface, is up and has the expected address, and 1 \
+            otherwise. The command sends no traffic. Reading the packet filter rules requires root or CAP_NET_ADMIN.
             """
     )
 

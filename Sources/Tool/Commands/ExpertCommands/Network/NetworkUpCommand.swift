@@ -14,12 +14,11 @@ struct NetworkUpCommand: ToolCommand {
         commandName: "up",
         abstract: "Create the TAP interface that a guest attaches to.",
         discussion: """
-            Creates a persistent TAP interface, gives it the host's address and switches it on. Everything that is \
-            already set up stays, so you can run the command again at any time. It never changes an interface of the \
-            same name that another program created.
+            Creates a persistent TAP interface, assigns it the host's address and brings it up. Anything that's \
+            already set up is kept, so you can run the command again at any time. It never changes an interface with \
+            the same name that another program created.
 
-            It needs root or CAP_NET_ADMIN, and /dev/net/tun. A restart of the machine removes everything that it set \
-            up.
+            Requires /dev/net/tun, and root or CAP_NET_ADMIN. The setup is lost when the machine restarts.
             """
     )
 
@@ -32,8 +31,8 @@ struct NetworkUpCommand: ToolCommand {
 
     @Flag(
         help: """
-            Let the guest reach the host's networks, through the host's addresses. This adds an nftables table and \
-            switches on net.ipv4.ip_forward. Without this flag, existing NAT stays.
+            Let the guest reach the host's networks through the host's addresses. This adds an nftables table and \
+            enables net.ipv4.ip_forward. Omitting this flag doesn't remove existing NAT.
             """
     )
     var nat = false
@@ -43,7 +42,7 @@ struct NetworkUpCommand: ToolCommand {
 
     func validate() throws {
         // In system calls, this number means "no user".
-        guard owner != .max else { throw ValidationError("--owner must be 0 to \(UInt32.max - 1).") }
+        guard owner != .max else { throw ValidationError("--owner must be between 0 and \(UInt32.max - 1).") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -109,11 +108,11 @@ extension TAPChange {
         switch self {
         case .madeInterface: "created"
         case .setAddress: "address set"
-        case .switchedOn: "switched on"
-        case .setRules: "packet filter: the guest's packets leave with the host's addresses"
-        case .startedForwarding: "net.ipv4.ip_forward switched on"
+        case .switchedOn: "brought up"
+        case .setRules: "packet filter: the guest's outgoing packets use the host's addresses"
+        case .startedForwarding: "net.ipv4.ip_forward enabled"
         case .removedRules: "packet filter: rules removed"
-        case .stoppedForwarding: "net.ipv4.ip_forward switched off, as it was before"
+        case .stoppedForwarding: "net.ipv4.ip_forward disabled, as it was before"
         case .removedInterface: "removed"
         }
     }

@@ -22,22 +22,23 @@ extension TAPError {
     /// What is wrong, in one sentence.
     func sentence(_ name: String) -> String {
         switch self {
-        case .deviceFileMissing: "/dev/net/tun does not exist, but TAP interfaces need it."
-        case .deviceFileClosed: "This process has no permission to open /dev/net/tun."
-        case .notPermitted: "Permission denied: this needs root or the capability CAP_NET_ADMIN."
+        case .deviceFileMissing: "/dev/net/tun doesn't exist. TAP interfaces require it."
+        case .deviceFileClosed: "This process doesn't have permission to open /dev/net/tun."
+        case .notPermitted: "Permission denied: this command requires root or the CAP_NET_ADMIN capability."
         case .busy: "Another renclave network command is still running."
         case .notTAP(let kind):
             "\(name) exists, but is not a TAP interface" + (kind.isEmpty ? "." : " (kind: \(kind)).")
-        case .madeByOthers: "\(name) was created by another program, so it is not changed."
+        case .madeByOthers: "\(name) was created by another program, so renclave won't change it."
         case .otherAddresses(let addresses): "\(name) has a different address: \(Self.list(addresses))."
         case .otherOwner(let owner):
-            "\(name) belongs to \(owner.map { "user \($0)" } ?? "no user"), not to the user of --owner."
+            "\(name) belongs to \(owner.map { "user \($0)" } ?? "no user"), which doesn't match --owner."
         case .networkInUse(let interface, let address):
             "\(interface.isEmpty ? "Another interface" : interface) already uses the same network, with \(address)."
-        case .ruleProgramMissing: "NAT needs the program nft, which is not installed."
+        case .ruleProgramMissing: "NAT requires nft, which isn't installed."
         case .ruleProgramFailed(let line): "nft failed: \(line)."
-        case .tableOfOthers(let table): "The packet filter already has a table \(table), which another program created."
-        case .forwardingReadOnly: "NAT needs net.ipv4.ip_forward, which is off, and /proc/sys is read-only here."
+        case .tableOfOthers(let table):
+            "The packet filter already has a table named \(table), which another program created."
+        case .forwardingReadOnly: "NAT requires net.ipv4.ip_forward, but it's disabled and /proc/sys is read-only here."
         // strerror returns a constant string or a shared buffer, so the text is copied immediately.
         case .failed(let call, let errno):
             "\(name): \(call.rawValue): \(unsafe String(cString: strerror(errno)))."
@@ -60,10 +61,10 @@ extension TAPError {
         case .madeByOthers: "Choose another name with --interface, or remove it: ip link delete \(name)"
         case .otherAddresses, .otherOwner: "Remove it first: renclave network down --interface \(name)"
         case .ruleProgramMissing:
-            step == .up ? "Install nftables. Without NAT it is not needed." : "Install nftables."
+            step == .up ? "Install nftables, or run the command without --nat." : "Install nftables."
         case .tableOfOthers(let table): "To see it: nft list table inet \(table)"
         case .forwardingReadOnly:
-            "Switch it on from outside. For a container, add --sysctl net.ipv4.ip_forward=1."
+            "Enable it from outside this environment. For a container, add --sysctl net.ipv4.ip_forward=1."
         case .ruleProgramFailed, .failed: nil
         }
     }

@@ -15,12 +15,12 @@ struct TAPOptions: ParsableArguments {
     var interface = InterfaceName.tap0.text
 
     func validate() throws {
-        guard TAPName(text: interface) != nil else { throw ValidationError("The name of --interface \(TAPName.rule).") }
+        guard TAPName(text: interface) != nil else { throw ValidationError("The --interface name \(TAPName.rule).") }
     }
 
     /// The name, after `validate()`.
     func name() throws(CommandFailure) -> TAPName {
-        guard let name = TAPName(text: interface) else { throw .misuse("The name of --interface \(TAPName.rule).") }
+        guard let name = TAPName(text: interface) else { throw .misuse("The --interface name \(TAPName.rule).") }
         return name
     }
 }
@@ -29,15 +29,15 @@ struct TAPOptions: ParsableArguments {
 struct TAPAddressOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The host's IPv4 address, with the prefix length of the network, 8 to 30.", valueName: "address")
+            "The host's IPv4 address, with a network prefix length of 8 to 30.", valueName: "address")
     )
     var address = "192.168.100.1/24"
 
     @Option(
         help: ArgumentHelp(
             """
-            The guest's address, without a prefix. The command only shows it; set it in the guest. (default: the \
-            address after the host's)
+            The guest's address, without a prefix. The command only displays it; you must set it in the guest. \
+            (default: the next address after the host's)
             """,
             valueName: "address"
         )
@@ -93,11 +93,11 @@ extension TAPSettingsFault {
     var sentence: String {
         switch self {
         case .notIPv4: "--address and --guest must be IPv4 addresses."
-        case .prefixOutOfRange: "The prefix of --address must be 8 to 30 bits long."
+        case .prefixOutOfRange: "The prefix length in --address must be between 8 and 30."
         case .addressUnusable: "--address is not a usable host address in its network."
-        case .guestOutside: "The guest's address is not in the network of --address. Set another one with --guest."
+        case .guestOutside: "The guest's address is outside the --address network. Choose another one with --guest."
         case .guestUnusable:
-            "The guest's address is the host's, or not a usable address. Set another one with --guest."
+            "The guest's address is unusable or the same as the host's. Choose another one with --guest."
         }
     }
 }

@@ -45,9 +45,9 @@ struct TAPPage {
 
     private var nat: String {
         switch status.nat {
-        case .on: status.isForwarding == false ? "on, but without effect: ip_forward is off" : "on"
+        case .on: status.isForwarding == false ? "on, but not working: ip_forward is off" : "on"
         case .off: "off"
-        case .unknown(.notPermitted): "unknown: reading the packet filter needs root or CAP_NET_ADMIN"
+        case .unknown(.notPermitted): "unknown: reading the packet filter requires root or CAP_NET_ADMIN"
         case .unknown(.ruleProgramMissing): "unknown: nft is not installed"
         case .unknown(let error): "unknown: \(error.sentence(status.name.text))"
         }

@@ -17,15 +17,17 @@ import TextFormats
 struct SeedDeriveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "derive",
-        abstract: "Get the seed phrase of a wallet that is derived from the quorum key.",
+        abstract: "Get the seed phrase of a wallet derived from the quorum key.",
         discussion: """
-            The phrase comes encrypted, so that the gateway cannot read it, and is verified as in renclave seed open. \
+            The phrase is encrypted in transit so the gateway can't read it, and is verified as in renclave seed open. \
             In production, members of the manifest set must approve first. The command then saves the request in a \
-            folder and says what to send to whom. Put the approvals into the folder, and run the same command again. \
-            The folder is removed once you have the phrase.
-            Members whose keys are on this machine can approve at once, with --member-key.
-            Type, data and strength decide which wallet it is. Any difference, even a capital letter or a space, gives \
-            another one.
+            folder and tells you what to send to whom. Put the approvals in that folder and run the same command \
+            again. The folder is removed once you have the phrase.
+
+            Members whose keys are on this machine can approve immediately with --member-key.
+
+            The type, data and strength determine the wallet. Any difference, even a capital letter or a space, \
+            produces a different wallet.
             """
     )
 
@@ -43,13 +45,15 @@ struct SeedDeriveCommand: ToolCommand {
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("Approve with the secret keys of members, after a question.", valueName: "file"),
+        help: ArgumentHelp(
+            "Approve with these members' secret keys, after asking for confirmation.", valueName: "file"),
         completion: .file())
     var memberKey: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "The folder for a request that waits for approvals. (default: a name for each wallet)", valueName: "dir"),
+            "The folder for a request that's waiting for approvals. (default: a separate folder for each wallet)",
+            valueName: "dir"),
         completion: .directory)
     var folder: String?
 
@@ -59,7 +63,7 @@ struct SeedDeriveCommand: ToolCommand {
     @Flag(help: "Show the entropy.")
     var showEntropy = false
 
-    @Flag(help: "Print the decrypted answer as one line of JSON, including the entropy.")
+    @Flag(help: "Print the decrypted response as one line of JSON, including the entropy.")
     var json = false
 
     @OptionGroup var caller: CallerOptions
@@ -70,7 +74,7 @@ struct SeedDeriveCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. If a text has spaces, put it in quotation marks.")
+            throw ValidationError("Unexpected argument. If a value contains spaces, put it in quotes.")
         }
     }
 
@@ -86,8 +90,8 @@ struct SeedDeriveCommand: ToolCommand {
         if let saved, saved.operation.isCurrent(at: session.clock()) {
             guard exchange.matches(saved.operation) else {
                 throw CommandFailure.failed(
-                    "The folder \(folder.path.quoted) has a request for another wallet or another quorum key.",
-                    hint: "Name another one with --folder, or remove it.")
+                    "The folder \(folder.path.quoted) contains a request for a different wallet or quorum key.",
+                    hint: "Choose another folder with --folder, or remove this one.")
             }
             collection.begin(saved.operation)
             for path in folder.approvalPaths + approval { try collection.add(path, in: session) }
@@ -165,7 +169,7 @@ struct SeedDeriveCommand: ToolCommand {
     private func explain(
         _ operation: OfferedOperation, _ count: Int, _ folder: OperationFolder, to output: CommandOutput
     ) {
-        output.remark("\(operation.needed) members of the manifest set must approve this; \(count) have.")
+        output.remark("This needs approval from \(operation.needed) members of the manifest set (\(count) so far).")
         output.remark("1. Send them \(folder.operationPath). Each of them runs:")
         output.remark(
             "     renclave approve-operation operation.json --key KEYFILE --alias NAME --manifest MANIFEST "
@@ -173,7 +177,7 @@ struct SeedDeriveCommand: ToolCommand {
         output.remark("2. Tell them the FINGERPRINT in person or by phone, so that no one can replace the recipient:")
         output.remark("     \(Hex.encode(operation.recipientFingerprint ?? []))")
         output.remark("3. Put their .approval files into \(folder.path), and run the same command again.")
-        output.remark("The approvals are valid until \(operation.end.text). Keep the folder to yourself until then.")
+        output.remark("The approvals are valid until \(operation.end.text). Keep the folder private until then.")
     }
 
     /// A name for each wallet, so that the same command finds its folder again.

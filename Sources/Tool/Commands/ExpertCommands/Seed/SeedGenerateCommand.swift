@@ -15,10 +15,11 @@ struct SeedGenerateCommand: ToolCommand {
         commandName: "generate",
         abstract: "Create a new seed phrase in the enclave.",
         discussion: """
-            A passphrase changes the seed, but not the words: you need both to restore the seed. It is read from a \
-            file without its last line end, or typed at a prompt. It is never an argument, because other users could \
-            see it.
-            With --manifest, the phrase comes encrypted and is verified, as in renclave seed derive. Production \
+            A passphrase changes the seed but not the words, so you need both to restore the seed. The passphrase is \
+            read from a file (ignoring the trailing newline) or typed at a prompt. It's never accepted as an argument, \
+            because other users could see it.
+
+            With --manifest, the phrase is encrypted in transit and verified, as in renclave seed derive. Production \
             requires this.
             """
     )
@@ -35,13 +36,13 @@ struct SeedGenerateCommand: ToolCommand {
     )
     var passphraseFile: String?
 
-    @Flag(help: "Ask for the passphrase, twice, without showing it.")
+    @Flag(help: "Prompt for the passphrase twice, without displaying it.")
     var passphrasePrompt = false
 
     @Flag(help: "Show the entropy and, with a passphrase, the seed.")
     var showEntropy = false
 
-    @Flag(help: "Print the gateway's answer as one line of JSON, including the entropy.")
+    @Flag(help: "Print the gateway's response as one line of JSON, including the entropy.")
     var json = false
 
     @OptionGroup var proof: EnclaveProofOptions
@@ -54,14 +55,15 @@ struct SeedGenerateCommand: ToolCommand {
     func validate() throws {
         guard misplaced.isEmpty else {
             throw ValidationError(
-                "There is an unexpected argument. For a passphrase, use --passphrase-file or --passphrase-prompt."
+                "Unexpected argument. To set a passphrase, use --passphrase-file or --passphrase-prompt."
             )
         }
         guard passphraseFile == nil || !passphrasePrompt else {
             throw ValidationError("Use either --passphrase-file or --passphrase-prompt, not both.")
         }
         guard !proof.accepted.isGiven || proof.manifest != nil else {
-            throw ValidationError("--root and --policy need --manifest, your own copy of the enclave's manifest.")
+            throw ValidationError(
+                "--root and --policy require --manifest with your own copy of the enclave's manifest.")
         }
     }
 
@@ -94,7 +96,8 @@ struct SeedGenerateCommand: ToolCommand {
 
         return try await GatewayClient.withClient(of: address, in: session) { client in
             guard case .opened(let seed) = try await exchange.ask(client) else {
-                throw CommandFailure.failed("The gateway asks for approvals, which a random phrase does not need.")
+                throw CommandFailure.failed(
+                    "The gateway unexpectedly asked for approvals. A random phrase doesn't need any.")
             }
             return seed
         }

@@ -17,22 +17,23 @@ struct SeedValidateCommand: ToolCommand {
         commandName: "validate",
         abstract: "Check the words and the checksum of a seed phrase.",
         discussion: """
-            The phrase is typed at a prompt, where it is not shown, or read from a file or standard input. It is never \
-            an argument. Line breaks, columns, commas and quotation marks do not matter. Numbers put the words in order.
+            Type the phrase at a hidden prompt, or pass it in a file or on standard input. It's never accepted as an \
+            argument. Line breaks, columns, commas and quotation marks are ignored. If the words are numbered, the \
+            numbers determine their order.
 
-            The exit status is 0 if the phrase is valid, and 1 if it is not.
+            The exit status is 0 if the phrase is valid, and 1 otherwise.
             """
     )
 
     @Option(help: ArgumentHelp("Try only this word list. (default: all)", valueName: "language"))
     var language: SeedLanguage?
 
-    @Flag(help: "Print the gateway's answer as one line of JSON.")
+    @Flag(help: "Print the gateway's response as one line of JSON.")
     var json = false
 
     @OptionGroup var gateway: GatewayOptions
 
-    @Argument(help: "The file that holds the phrase, or - for standard input.", completion: .file())
+    @Argument(help: "The file that contains the phrase, or - for standard input.", completion: .file())
     var file: String?
 
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a word of a phrase.
@@ -40,7 +41,8 @@ struct SeedValidateCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("Name one file, or - for standard input. A phrase is never accepted as an argument.")
+            throw ValidationError(
+                "Specify one file, or - for standard input. A phrase is never accepted as an argument.")
         }
     }
 

@@ -15,9 +15,9 @@ struct ShareCombineCommand: ToolCommand {
         commandName: "combine",
         abstract: "Rebuild the quorum key from decrypted shares, without an enclave.",
         discussion: """
-            For disaster recovery, on a machine without a network. Anyone who has the output file has the quorum key. \
+            Use this for disaster recovery, on an offline machine. Anyone who has the output file has the quorum key. \
             The file is written only if the shares produce exactly the expected key. With --genesis, an error also \
-            names the wrong share.
+            identifies which share is wrong.
             """
     )
 
@@ -33,7 +33,7 @@ struct ShareCombineCommand: ToolCommand {
     var publicKey: String?
 
     @Option(
-        help: ArgumentHelp("The result of the genesis: the gateway's answer, or genesis_output.", valueName: "file"),
+        help: ArgumentHelp("The genesis result: the gateway's response, or genesis_output.", valueName: "file"),
         completion: .file()
     )
     var genesis: String?
@@ -51,13 +51,13 @@ struct ShareCombineCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Name the share files after --share.")
+            throw ValidationError("Unexpected argument. List the share files after --share.")
         }
         guard (publicKey == nil) != (genesis == nil) else {
             throw ValidationError("Use either --public-key or --genesis.")
         }
         guard (2...ShareCollection.maximumCount).contains(share.count) else {
-            throw ValidationError("Name 2 to \(ShareCollection.maximumCount) shares.")
+            throw ValidationError("Specify between 2 and \(ShareCollection.maximumCount) shares.")
         }
     }
 
@@ -103,6 +103,7 @@ struct ShareCombineCommand: ToolCommand {
         rows.add("Quorum key", output)
         rows.add("Fingerprint", fingerprint)
         try screen.lines(rows.lines)
-        screen.remark("This file is the whole quorum key. Move it to where it is needed, and destroy every other copy.")
+        screen.remark(
+            "This file contains the whole quorum key. Move it to where it's needed, and destroy every other copy.")
     }
 }

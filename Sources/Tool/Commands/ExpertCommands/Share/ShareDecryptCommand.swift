@@ -17,13 +17,13 @@ struct ShareDecryptCommand: ToolCommand {
         commandName: "decrypt",
         abstract: "Decrypt your share of a quorum key.",
         discussion: """
-            The share comes from a QuorumOS share file (--share), or from the result of a genesis (--genesis): the \
-            gateway's answer, or QuorumOS's genesis_output. A genesis is used only if all its parts match. With \
-            --request, it must also match your own copy of the request; the gateway cannot check this for you. With \
-            --root or --policy, its attestation document must prove that an enclave made exactly this genesis.
+            Reads the share from a QuorumOS share file (--share) or from a genesis result (--genesis), which is the \
+            gateway's response or QuorumOS's genesis_output. A genesis is used only if all its parts are consistent. \
+            With --request, it must also match your own copy of the request; the gateway can't check this for you. \
+            With --root or --policy, its attestation document must prove that an enclave created exactly this genesis.
 
-            With --output, the share is written to a file as 33 bytes. Without it, the share is printed in \
-            hexadecimal, or with --json as the array that decrypted_share takes.
+            With --output, the share is written to a file as 33 bytes. Otherwise, it's printed in hexadecimal or, with \
+            --json, as an array for the decrypted_share field.
             """
     )
 
@@ -34,7 +34,7 @@ struct ShareDecryptCommand: ToolCommand {
         help: ArgumentHelp("The encrypted share: an envelope of 130 bytes.", valueName: "file"), completion: .file())
     var share: String?
 
-    @Option(help: ArgumentHelp("The result of the genesis.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("The genesis result.", valueName: "file"), completion: .file())
     var genesis: String?
 
     @Option(help: ArgumentHelp("Your name in the share set.", valueName: "name"))
@@ -51,11 +51,11 @@ struct ShareDecryptCommand: ToolCommand {
     @Option(help: ArgumentHelp("Where to write the share.", valueName: "file"), completion: .file())
     var output: String?
 
-    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
+    @Flag(help: "Write even if the file exists, keeping the existing file under another name.")
     var force = false
 
     @Option(
-        help: ArgumentHelp("Read the passphrase of the secret key from a file.", valueName: "file"),
+        help: ArgumentHelp("Read the secret key's passphrase from a file.", valueName: "file"),
         completion: .file()
     )
     var passphraseFile: String?
@@ -68,15 +68,15 @@ struct ShareDecryptCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Keys and shares are read from files.")
+            throw ValidationError("Unexpected argument. Keys and shares must be passed as files.")
         }
         guard (share == nil) != (genesis == nil) else { throw ValidationError("Use either --share or --genesis.") }
         guard (genesis == nil) == (alias == nil) else {
             throw ValidationError("Use --genesis and --alias together.")
         }
-        guard request == nil || genesis != nil else { throw ValidationError("--request needs --genesis.") }
+        guard request == nil || genesis != nil else { throw ValidationError("--request requires --genesis.") }
         guard !accepted.isGiven || genesis != nil else {
-            throw ValidationError("--root and --policy need --genesis.")
+            throw ValidationError("--root and --policy require --genesis.")
         }
         guard output == nil || !json else { throw ValidationError("Use either --json or --output, not both.") }
     }
@@ -106,7 +106,7 @@ struct ShareDecryptCommand: ToolCommand {
         let record = try GenesisRecord(reading: MemberFiles.read(genesis, "genesis", in: session))
         guard let asked else {
             session.output.remark(
-                "Warning: Without --request, this genesis is not compared with what the members agreed on."
+                "Warning: Without --request, this genesis isn't checked against what the members agreed on."
             )
             return record
         }
@@ -140,7 +140,7 @@ struct ShareDecryptCommand: ToolCommand {
         if let record { return try record.share(ofAlias: alias ?? "", key: key) }
         let envelope = try MemberFiles.read(share ?? "", "encrypted share", isNamed: false, in: session)
         session.output.remark(
-            "Warning: Without --genesis, the owner and the quorum key of this share cannot be checked.")
+            "Warning: Without --genesis, this share's owner and quorum key can't be checked.")
         return SealedShare(envelope: envelope, expectation: nil)
     }
 

@@ -14,13 +14,13 @@ import TextFormats
 struct ShareInjectCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "inject",
-        abstract: "Send members' shares to an enclave that waits for them.",
+        abstract: "Send members' shares to an enclave that's waiting for them.",
         discussion: """
-            --share-json takes the output of renclave share seal: one share, or an array of shares, in each file. It \
-            also takes decrypted shares, {"member_alias":"…","decrypted_share":[…]}, but the gateway and others on the \
-            network can read those. For a share that share seal wrote with --output FILE, use --sealed-share FILE and \
-            --member-alias; its approval is read from FILE.approval. The exit status is 0 if at least one share was \
-            accepted, or if the enclave already had the key.
+            --share-json accepts the output of renclave share seal: one share, or an array of shares, per file. It \
+            also accepts decrypted shares, {"member_alias":"…","decrypted_share":[…]}, but the gateway and others on \
+            the network can read those. For a share that share seal wrote with --output FILE, use --sealed-share FILE \
+            and --member-alias; its approval is read from FILE.approval. The exit status is 0 if at least one share \
+            was accepted, or if the enclave already had the key.
             """
     )
 
@@ -33,27 +33,28 @@ struct ShareInjectCommand: ToolCommand {
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("Files with sealed shares. Each needs FILE.approval beside it.", valueName: "file"),
+        help: ArgumentHelp(
+            "Files with sealed shares. Each needs FILE.approval in the same directory.", valueName: "file"),
         completion: .file()
     )
     var sealedShare: [String] = []
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("The members whose sealed shares these are, in the order of the files.", valueName: "name")
+        help: ArgumentHelp("The members who own the sealed shares, in the same order as the files.", valueName: "name")
     )
     var memberAlias: [String] = []
 
-    @Option(help: ArgumentHelp("Take the namespace from your copy of the manifest.", valueName: "file"))
+    @Option(help: ArgumentHelp("Read the namespace from your copy of the manifest.", valueName: "file"))
     var manifest: String?
 
-    @Option(help: ArgumentHelp("The name of the namespace.", valueName: "name"))
+    @Option(help: ArgumentHelp("The namespace name.", valueName: "name"))
     var namespaceName: String?
 
-    @Option(help: ArgumentHelp("The nonce of the namespace.", valueName: "number"))
+    @Option(help: ArgumentHelp("The namespace nonce.", valueName: "number"))
     var namespaceNonce: UInt32?
 
-    @Flag(help: "Print the gateway's answer as one line of JSON.")
+    @Flag(help: "Print the gateway's response as one line of JSON.")
     var json = false
 
     @OptionGroup var gateway: GatewayOptions
@@ -63,13 +64,14 @@ struct ShareInjectCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Keys and shares are read from files.")
+            throw ValidationError("Unexpected argument. Keys and shares must be passed as files.")
         }
         guard !shareJson.isEmpty || !sealedShare.isEmpty else {
             throw ValidationError("Use --share-json, or --sealed-share with --member-alias.")
         }
         guard sealedShare.count == memberAlias.count else {
-            throw ValidationError("--sealed-share and --member-alias need the same number of values in the same order.")
+            throw ValidationError(
+                "--sealed-share and --member-alias must have the same number of values, in the same order.")
         }
         guard (namespaceName == nil) == (namespaceNonce == nil), (manifest == nil) != (namespaceName == nil) else {
             throw ValidationError("Use either --manifest, or --namespace-name with --namespace-nonce.")

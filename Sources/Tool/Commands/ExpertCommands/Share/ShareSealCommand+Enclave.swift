@@ -77,7 +77,10 @@ extension ShareSealCommand {
         let nonce = nonce.flatMap(AttestationNonce.read)
         if nonce == nil {
             session.output.remark(
-                "Not compared: the nonce. The document may be from an enclave that has stopped. Use --nonce.")
+                """
+                Not compared: the nonce. The document could be from an enclave that has since stopped. To check \
+                this, add --nonce.
+                """)
         }
         return try await vouching.setupKey(in: bytes, under: manifest, nonce: nonce)
     }
@@ -106,7 +109,7 @@ extension ShareSealCommand {
         guard answer.status != 404 else {
             throw CommandFailure.failed(
                 "This enclave did not run the genesis, so its gateway has neither your share nor the ephemeral key.",
-                hint: "Use --genesis for the answer to the genesis, and --answer for the answer to boot standard."
+                hint: "Pass the genesis response with --genesis, and the boot standard response with --answer."
             )
         }
         guard answer.status == 200 else { throw answer.refusal(from: address) }
@@ -116,9 +119,11 @@ extension ShareSealCommand {
     /// The key in an answer, which must match the member's own manifest.
     private static func key(in bytes: [UInt8], under manifest: CheckedManifest) throws(CommandFailure) -> EnclaveKey {
         let answer = try CeremonyAnswer(bytes)
-        guard let key = answer.ephemeralKey else { throw .failed("The answer has no ephemeral_key.") }
+        guard let key = answer.ephemeralKey else {
+            throw .failed("The gateway's response doesn't contain ephemeral_key.")
+        }
         guard let hash = answer.manifestHash ?? answer.envelope?.manifest.hash() else {
-            throw .failed("The answer does not say which manifest the enclave has.")
+            throw .failed("The gateway's response doesn't say which manifest the enclave has.")
         }
         guard hash == manifest.hash else {
             throw .failed(
@@ -128,7 +133,7 @@ extension ShareSealCommand {
         }
         if let key = answer.quorumKey, key != manifest.quorumKey {
             throw .failed(
-                "The answer names a different quorum key than your manifest: \(Hex.encode(key.fingerprint)).",
+                "The gateway's response has a different quorum key than your manifest: \(Hex.encode(key.fingerprint)).",
                 hint: "Yours is \(Hex.encode(manifest.quorumKey.fingerprint)).")
         }
         try answer.checkCommitments(of: manifest)

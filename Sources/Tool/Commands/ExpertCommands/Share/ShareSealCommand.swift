@@ -19,16 +19,16 @@ struct ShareSealCommand: ToolCommand {
         commandName: "seal",
         abstract: "Seal your share for an enclave.",
         discussion: """
-            Encrypts your share for the enclave's ephemeral key. The key comes from an attestation document, which is \
-            verified: the tool reads --document, or asks the gateway for one with a fresh nonce. The document must \
-            prove that the key belongs to an enclave with exactly --manifest, your own copy. Without --root and \
-            --policy, the trusted root is that of AWS Nitro Enclaves. If --answer or --ephemeral-key also gives the \
-            key, both must match.
+            Encrypts your share to the enclave's ephemeral key. The key comes from a verified attestation document: \
+            the command reads --document, or requests one from the gateway with a fresh nonce. The document must prove \
+            that the key belongs to an enclave whose manifest exactly matches --manifest, your own copy. Without \
+            --root or --policy, the command trusts the AWS Nitro Enclaves root. If --answer or --ephemeral-key also \
+            provides the key, the two must match.
 
-            The share comes from --share (decrypted in any form, or still sealed for you), from --genesis, from \
-            --answer (if it answers a genesis), or else from the gateway.
+            The share comes from --share (decrypted in any format, or still sealed for you), from --genesis, from \
+            --answer (if it's a genesis response), or otherwise from the gateway.
 
-            Prints an element of "shares", which renclave share inject takes. With --output FILE, the sealed share is \
+            Prints an element of "shares" to pass to renclave share inject. With --output FILE, the sealed share is \
             written to FILE, and its approval to FILE.approval.
             """
     )
@@ -46,7 +46,8 @@ struct ShareSealCommand: ToolCommand {
     var genesis: String?
 
     @Option(
-        help: ArgumentHelp("The enclave's attestation document, in any form.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("The enclave's attestation document, in any format.", valueName: "file"), completion: .file()
+    )
     var document: String?
 
     @Option(help: ArgumentHelp("The nonce that --document must contain.", valueName: "hex"))
@@ -58,7 +59,7 @@ struct ShareSealCommand: ToolCommand {
     var ephemeralKey: String?
 
     @Option(
-        help: ArgumentHelp("The gateway's answer to boot genesis or boot standard.", valueName: "file"),
+        help: ArgumentHelp("The gateway's response to boot genesis or boot standard.", valueName: "file"),
         completion: .file())
     var answer: String?
 
@@ -68,7 +69,7 @@ struct ShareSealCommand: ToolCommand {
 
     @OptionGroup var target: OutputOptions
 
-    @Flag(help: "Seal for a key that may be anyone's: no attestation document is verified. For experiments only.")
+    @Flag(help: "Skip attestation and seal to a key that could belong to anyone. For experiments only.")
     var insecureDevelopment = false
 
     @Flag(help: "Print the element of \"shares\" even with --output.")
@@ -81,24 +82,24 @@ struct ShareSealCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Keys and shares are read from files.")
+            throw ValidationError("Unexpected argument. Keys and shares must be passed as files.")
         }
         guard share == nil || genesis == nil else { throw ValidationError("Use either --share or --genesis.") }
         guard ephemeralKey == nil || answer == nil else {
             throw ValidationError("Use either --ephemeral-key or --answer.")
         }
         guard ephemeralKey == nil || share != nil || genesis != nil else {
-            throw ValidationError("--ephemeral-key needs --share or --genesis.")
+            throw ValidationError("--ephemeral-key requires --share or --genesis.")
         }
         guard document == nil || [share, genesis, answer].contains(where: { $0 != nil }) else {
-            throw ValidationError("--document needs --share, --genesis or --answer.")
+            throw ValidationError("--document requires --share, --genesis or --answer.")
         }
         guard nonce.map({ document != nil && AttestationNonce.read($0) != nil }) ?? true else {
-            throw ValidationError("--nonce needs --document, and must be 1 to 512 bytes in hexadecimal.")
+            throw ValidationError("--nonce requires --document, and must be 1 to 512 bytes in hexadecimal.")
         }
         guard !insecureDevelopment || document == nil && !accepted.isGiven else {
             throw ValidationError(
-                "--insecure-development verifies nothing. Do not combine it with --document, --root or --policy.")
+                "--insecure-development skips verification, so it can't be used with --document, --root or --policy.")
         }
     }
 
@@ -119,8 +120,8 @@ struct ShareSealCommand: ToolCommand {
         if checked.level.isServer {
             guard levels.accepts(checked) else {
                 throw CommandFailure.failed(
-                    "You never approved the level and all machines of this manifest.",
-                    hint: "First run renclave approve, or renclave manifest approve.")
+                    "You haven't approved this manifest's level and all of its machines.",
+                    hint: "Run renclave approve or renclave manifest approve first.")
             }
             if !insecureDevelopment { vouching = try ReleaseTrust(of: checked, accepted, in: session).vouching }
         }

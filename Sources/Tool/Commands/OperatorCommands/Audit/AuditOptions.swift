@@ -17,7 +17,7 @@ import Session
 struct AuditOptions: ParsableArguments {
     @Argument(
         help: ArgumentHelp(
-            "The gateways' AUDIT_FILE. Name earlier files of an instance first. (default: fetch the fleet's logs)",
+            "Each gateway's AUDIT_FILE. List an instance's older files first. (default: fetch the fleet's logs)",
             valueName: "file"),
         completion: .file())
     var files: [String] = []

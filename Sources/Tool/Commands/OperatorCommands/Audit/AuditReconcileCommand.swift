@@ -18,11 +18,13 @@ import TextFormats
 /// `renclave audit reconcile`
 struct AuditReconcileCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reconcile", abstract: "Compare the audit log with the chains, and write a statement.",
+        commandName: "reconcile", abstract: "Compare the audit log with on-chain activity, and write a statement.",
         discussion: """
-            It reports what was paid, and what left your wallets without a signature in the log. Run it away from the \
-            server, with nodes that you trust. Without files, it fetches the logs, the rules and the named wallets.
-            The exit status is 1 if anything is unexplained, and 3 if it could not check everything.
+            Reports what was paid, and anything that left your wallets without a matching signature in the log. Run it \
+            on a machine other than the server, with nodes that you trust. If you don't specify files, it fetches the \
+            logs, the rules and the named wallets.
+
+            The exit status is 1 if anything is unexplained, and 3 if some checks couldn't be completed.
             """,
         examples: [
             "renclave audit reconcile --node base=URL --month 2027-01 --statement january",
@@ -47,18 +49,18 @@ struct AuditReconcileCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Unless the result is clean, post it to this chat webhook. (default: \(Self.noticeVariable))",
+            "Post the result to this chat webhook, unless it's clean. (default: \(Self.noticeVariable))",
             valueName: "url"))
     var notify: String?
 
-    @Flag(help: "With --state: accept what this run finds, and move on. Otherwise each run reports it again.")
+    @Flag(help: "With --state, acknowledge this run's findings so that later runs don't report them again.")
     var acknowledge = false
 
     @Flag(help: "Print one JSON object: result, findings, and chains with their balances.")
     var json = false
 
     func validate() throws {
-        guard !acknowledge || scope.state != nil else { throw ValidationError("--acknowledge needs --state.") }
+        guard !acknowledge || scope.state != nil else { throw ValidationError("--acknowledge requires --state.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -91,7 +93,7 @@ struct AuditReconcileCommand: ToolCommand {
 
     private func chat(in session: CommandSession) throws(CommandFailure) -> NodeAddress? {
         guard let url = notify ?? session.environment(Self.noticeVariable), !url.isEmpty else { return nil }
-        guard let address = NodeAddress(url) else { throw .misuse("The URL for notices \(NodeAddress.rule).") }
+        guard let address = NodeAddress(url) else { throw .misuse("The notification URL \(NodeAddress.rule).") }
         return address
     }
 
@@ -120,7 +122,7 @@ struct AuditReconcileCommand: ToolCommand {
             "text": .string(text), "content": .string(text), "result": .string(result.verdict.rawValue),
         ]
         guard let cause = await chat.failure(posting: body) else { return true }
-        output.failure(.failed("The notice was not delivered: \(cause)."))
+        output.failure(.failed("The chat notice couldn't be delivered: \(cause)."))
         return false
     }
 

@@ -14,11 +14,11 @@ package import TextFormats
 /// `renclave audit show`
 struct AuditShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show an audit log in words, with totals.",
+        commandName: "show", abstract: "Show an audit log in readable form, with totals.",
         discussion: """
-            It marks each line that fails its check, and goes on. The exit status is then 1. The totals are of \
-            what was signed: a transaction that was replaced, or never sent, counts too. One that was signed again \
-            counts once. With --payments, replacements count once too.
+            If a line fails verification, the command marks it, continues, and exits with status 1. Totals cover \
+            everything that was signed, including transactions that were replaced or never sent. A transaction that \
+            was signed more than once counts once. With --payments, a payment and its replacements also count once.
             """,
         examples: [
             "renclave audit show audit.jsonl --caller payouts",
@@ -28,32 +28,35 @@ struct AuditShowCommand: ToolCommand {
     @OptionGroup var log: AuditOptions
     @OptionGroup var filter: AuditFilter
 
-    @Flag(help: "Print the entries as lines of JSON.")
+    @Flag(help: "Print each entry as one line of JSON.")
     var json = false
 
-    @Flag(help: "Print one row of CSV for each signed action and fee.")
+    @Flag(help: "Print one CSV row for each signed action and fee.")
     var csv = false
 
     @OptionGroup var spreadsheet: SpreadsheetOptions
 
-    @Flag(help: "Show each payment once, with its id, approvers and transactions. With --csv, print one row for each.")
+    @Flag(
+        help: "Show each payment once, with its ID, approvers and transactions. With --csv, print one row per payment.")
     var payments = false
 
-    @Flag(help: "Verify only the period of --since and --until. This is faster, but proves nothing about the rest.")
+    @Flag(help: "Verify only the period set by --since and --until. This is faster, but proves nothing about the rest.")
     var periodOnly = false
 
     private static let periodNotice =
-        "PERIOD ONLY: the rest of the log is not verified, and a transaction that was also signed there counts here "
-        + "too. To check it all, run renclave audit verify."
+        "PERIOD ONLY: the rest of the log wasn't verified, and a transaction that was also signed outside this "
+        + "period still counts here. To check the whole log, run renclave audit verify."
 
     func validate() throws {
         guard !json || !csv else { throw ValidationError("Use either --json or --csv.") }
         guard csv || spreadsheet.form == .plain else {
-            throw ValidationError("--spreadsheet and --decimal-comma need --csv.")
+            throw ValidationError("--spreadsheet and --decimal-comma require --csv.")
         }
-        guard !json || !payments else { throw ValidationError("--payments prints words or --csv, not --json.") }
+        guard !json || !payments else {
+            throw ValidationError("--payments can't be used with --json. Use --csv for machine-readable output.")
+        }
         guard !periodOnly || filter.since != nil || filter.until != nil else {
-            throw ValidationError("--period-only needs --since or --until.")
+            throw ValidationError("--period-only requires --since or --until.")
         }
     }
 
@@ -108,12 +111,14 @@ struct AuditShowCommand: ToolCommand {
     ) -> [String] {
         let source = movements.first?.source
         let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
-        let identifier = entry.event.facts.paymentID.map { "payment id: \(ForeignText.quoted($0))" }
+        let identifier = entry.event.facts.paymentID.map { "payment ID: \(ForeignText.quoted($0))" }
         var details = [entry.event.facts.walletWords, source].compactMap(\.self) + movements.map(\.words)
         details += [identifier, note].compactMap(\.self)
         details += approvalLines(of: entry.event.facts)
-        if entry.omitsContent { details.append("CUT: the log keeps no texts or data; the caller's request has them") }
-        if case .repeated = outcome { details.append("signed before, so the totals do not count it again") }
+        if entry.omitsContent {
+            details.append("TRUNCATED: the log omits this entry's text and data; see the caller's request")
+        }
+        if case .repeated = outcome { details.append("already signed earlier, so not counted again in the totals") }
         return [entry.words] + details.map { "    \($0)" }
     }
 
@@ -131,13 +136,15 @@ struct AuditShowCommand: ToolCommand {
 /// `renclave audit follow`
 struct AuditFollowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "follow", abstract: "Show an audit log in words, and go on as its last file grows or is replaced.")
+        commandName: "follow", abstract: "Show an audit log, and keep following it as it grows or is rotated.")
 
     @OptionGroup var showing: AuditShowCommand
 
     func validate() throws {
-        guard !showing.payments else { throw ValidationError("--payments needs the end of the log. Use audit show.") }
-        guard !showing.log.files.isEmpty else { throw ValidationError("Name the file to follow.") }
+        guard !showing.payments else {
+            throw ValidationError("--payments can't be used while following a log. Use renclave audit show instead.")
+        }
+        guard !showing.log.files.isEmpty else { throw ValidationError("Specify the audit log file to follow.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -147,21 +154,21 @@ struct AuditFollowCommand: ToolCommand {
 
 /// Which entries of an audit log are shown.
 struct AuditFilter: ParsableArguments {
-    @Option(help: ArgumentHelp("Show only entries from this day or time on, in UTC.", valueName: "time"))
+    @Option(help: ArgumentHelp("Show only entries on or after this date or time, in UTC.", valueName: "time"))
     var since: Moment?
 
-    @Option(help: ArgumentHelp("Show only entries before this day or time, in UTC.", valueName: "time"))
+    @Option(help: ArgumentHelp("Show only entries before this date or time, in UTC.", valueName: "time"))
     var until: Moment?
 
-    @Option(help: ArgumentHelp("Show only the entries of this caller.", valueName: "name"))
+    @Option(help: ArgumentHelp("Show only this caller's entries.", valueName: "name"))
     var caller: String?
 
     @Option(
         help: ArgumentHelp(
-            "Show only one wallet: its name, the start of its id, or an address that pays.", valueName: "wallet"))
+            "Show only one wallet, by name, ID prefix or sending address.", valueName: "wallet"))
     var wallet: String?
 
-    @Option(help: ArgumentHelp("Show only one asset: its symbol, its contract, or coin.", valueName: "asset"))
+    @Option(help: ArgumentHelp(#"Show only one asset: a symbol, a contract address, or "coin"."#, valueName: "asset"))
     var asset: String?
 
     func isInPeriod(_ time: Int64) -> Bool {

@@ -18,22 +18,25 @@ import TextFormats
 /// `renclave audit verify`
 struct AuditVerifyCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Check that an audit log is whole, and from your enclaves.",
+        commandName: "verify", abstract: "Check that an audit log is intact and comes from your enclaves.",
         discussion: """
-            It finds entries that were changed, removed, moved, doubled or cut, and those of other enclaves. A missing \
-            end, or a whole run that was removed at a restart, shows only against --receipt or --head. Without \
-            files, it fetches the logs of the gateway and its peers, and verifies their copies of each other's too.
+            Detects entries that were changed, removed, reordered, duplicated or truncated, and entries from other \
+            enclaves. Entries missing from the end, or a whole run removed at a restart, can be detected only with \
+            --receipt or --head. If you don't specify files, it fetches the logs from the gateway and its peers, and \
+            also verifies their copies of each other's logs.
             """,
         examples: ["renclave audit verify audit.jsonl --head", "renclave audit verify"])
 
     @OptionGroup var log: AuditOptions
 
     @Option(
-        help: ArgumentHelp("A receipt, or an answer with one, whose entry must be there.", valueName: "file"),
+        help: ArgumentHelp(
+            "Check that the log has the entry for this receipt, or for a response that contains a receipt.",
+            valueName: "file"),
         completion: .file())
     var receipt: [String] = []
 
-    @Flag(help: "Ask the enclave for its last entry, which must be there.")
+    @Flag(help: "Ask the enclave for its latest entry, and check that the log contains it.")
     var head = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -53,9 +56,12 @@ struct AuditVerifyCommand: ToolCommand {
         }
         if let missing = check.missing.first {
             throw CommandFailure.failed(
-                "The audit log does not have the entry \(missing.name) as its "
-                    + "\(missing.nonce == nil ? "receipt" : "head") states it.",
-                hint: "Name the files of all instances. If you did, entries were removed, or the receipt is false.")
+                "The audit log's entry \(missing.name) is missing or doesn't match the "
+                    + "\(missing.nonce == nil ? "receipt" : "head").",
+                hint: """
+                    Specify the log files of all instances. If you already did, entries were removed or the receipt is \
+                    forged.
+                    """)
         }
         let count = counts.values.reduce(0, +)
         guard count > 0 else { throw CommandFailure.failed("The audit log has no entries.") }
@@ -64,14 +70,17 @@ struct AuditVerifyCommand: ToolCommand {
             ("Waits", .wait), ("Approvals", .approval), ("Rejections", .rejection), ("Refusals", .refusal),
         ]
         try session.output.lines(
-            ["All \(count) entries are from your enclaves, and in an unbroken order."]
+            ["All \(count) entries come from your enclaves and form an unbroken sequence."]
                 + LabelledLines(kinds.map { ($0, "\(counts[$1] ?? 0)") } + [("Receipts found", "\(expected.count)")])
                 .lines + gaps.marks)
         session.output.remark(
             head
-                ? "Not proven: that no earlier run was cut or removed at a restart. Only receipts show that."
-                : "Not proven: that nothing is missing at the end, or before a restart. --head and later "
-                    + "receipts show that."
+                ? """
+                This doesn't rule out that an earlier run was truncated or removed at a restart. To check that, \
+                add --receipt.
+                """
+                : "This doesn't rule out missing entries at the end of the log or before a restart. To check "
+                    + "that, add --head, and --receipt with later receipts."
         )
         try gaps.requireAllInstances()
         return .done
@@ -79,7 +88,7 @@ struct AuditVerifyCommand: ToolCommand {
 
     private static func receipt(in bytes: [UInt8]) throws(CommandFailure) -> Receipt {
         guard let json = try? JSONValue(parsing: bytes), let receipt = Receipt(json.member("receipt") ?? json) else {
-            throw .failed("This is not a receipt.", hint: "Use an answer of the gateway that has \"receipt\".")
+            throw .failed("This file isn't a receipt.", hint: #"Use a gateway response that contains "receipt"."#)
         }
         return receipt
     }

@@ -41,12 +41,17 @@ struct PaymentReport {
         if count > 1 {
             let earliest = payment.independent[0]
             let start = earliest.entry == first.entry ? "" : ", first at \(Moment(milliseconds: earliest.time).text)"
-            warnings.append("MAY BE PAID \(count) TIMES: it was signed for \(count) nonces\(start)")
+            warnings.append("MAY BE PAID \(count) TIMES: it was signed with \(count) different nonces\(start)")
         }
-        if payment.sharesIdentifier { warnings.append("SAME ID as a payment with another wallet, receiver or amount") }
-        if let rival = payment.rival { warnings.append("SAME NONCE as the payment \(rival): at most one is mined") }
+        if payment.sharesIdentifier {
+            warnings.append("SAME ID as a payment with a different wallet, recipient or amount")
+        }
+        if let rival = payment.rival {
+            warnings.append("SAME NONCE as the payment \(rival): only one of them can be mined")
+        }
         if !payment.cancellations.isEmpty {
-            warnings.append("MAY BE CANCELLED: a cancellation was signed, and the log cannot tell which was mined")
+            warnings.append(
+                "MAY BE CANCELLED: a cancellation was signed, and the log doesn't show which transaction was mined")
         }
         return warnings
     }
@@ -64,7 +69,7 @@ struct PaymentReport {
 
     /// For people.
     var lines: [String] {
-        let identifier = payment.identifier.map { ForeignText.quoted($0) } ?? "no id"
+        let identifier = payment.identifier.map { ForeignText.quoted($0) } ?? "no ID"
         let who = callers.isEmpty ? "" : "\(callers.joined(separator: ", ")): "
         var details: [String] = []
         if let wallet = payment.wallet {
@@ -73,7 +78,7 @@ struct PaymentReport {
             details.append("wallet \(Hex.encode(wallet).prefix(16))\(name)\(mark)")
         }
         if let movement = movements.first { details.append(movement.source) }
-        details += movements.isEmpty ? ["an earlier release has logged no amounts"] : movements.map(\.words)
+        details += movements.isEmpty ? ["no amounts: logged by an earlier release"] : movements.map(\.words)
         details += notes.map { "note: \(ForeignText.quoted($0))" }
         if !approvers.isEmpty { details.append("approved by \(approvers.joined(separator: ", "))") }
         details += transactions.map { "transaction \($0)" }
@@ -119,13 +124,13 @@ extension PaymentBook {
             if report.payableTimes > 1 { isAnyRepeated = true }
         }
         if form == nil, !once.rows.isEmpty {
-            try output.lines(["", "Totals, with each payment once"] + LabelledLines(once.rows).lines)
+            try output.lines(["", "Totals, counting each payment once"] + LabelledLines(once.rows).lines)
             if isAnyRepeated {
                 try output.lines(["", "Totals, if every nonce was paid"] + LabelledLines(atMost.rows).lines)
             }
         }
         guard doubtful > 0 else { return }
         let count = doubtful == 1 ? "1 payment has" : "\(doubtful) payments have"
-        output.remark("Warning: \(count) a warning. Look up on the chain which transactions were mined.")
+        output.remark("Warning: \(count) a warning. Check on-chain which transactions were mined.")
     }
 }

@@ -15,26 +15,28 @@ struct ReconcileScopeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Check this month, such as 2027-01, in UTC.", valueName: "month"))
     var month: String?
 
-    @Option(help: ArgumentHelp("Start at this day or time, in UTC. (default: where the logs begin)", valueName: "time"))
+    @Option(
+        help: ArgumentHelp("Start at this date or time, in UTC. (default: the start of the logs)", valueName: "time"))
     var since: Moment?
 
-    @Option(help: ArgumentHelp("End before this day or time. (default: at the finalized block)", valueName: "time"))
+    @Option(help: ArgumentHelp("End before this date or time. (default: the finalized block)", valueName: "time"))
     var until: Moment?
 
-    @Option(help: ArgumentHelp("Start a chain at this block. Repeat it for more.", valueName: "chain=number"))
+    @Option(help: ArgumentHelp("Start a chain at this block. Can be repeated.", valueName: "chain=number"))
     var fromBlock: [String] = []
 
     @Option(
-        help: ArgumentHelp("Start where the last run with this file stopped, and update it.", valueName: "file"),
+        help: ArgumentHelp("Resume from the progress saved in this file, and update it.", valueName: "file"),
         completion: .file())
     var state: String?
 
-    @Option(help: ArgumentHelp("Also check this address. Repeat it for more.", valueName: "chain=address"))
+    @Option(help: ArgumentHelp("Also check this address. Can be repeated.", valueName: "chain=address"))
     var address: [String] = []
 
     @Option(
         parsing: .upToNextOption,
-        help: ArgumentHelp("Versions of the rules, each beside its FILE.approvals.", valueName: "file"),
+        help: ArgumentHelp(
+            "The rules versions to use, each with FILE.approvals in the same directory.", valueName: "file"),
         completion: .file())
     var rules: [String] = []
 
@@ -43,7 +45,8 @@ struct ReconcileScopeOptions: ParsableArguments {
             throw ValidationError("Use either --month, or --since and --until.")
         }
         guard state == nil || month == nil && until == nil else {
-            throw ValidationError("A run with --state ends at the finalized block. Leave out --month and --until.")
+            throw ValidationError(
+                "--state can't be used with --month or --until, because it always checks up to the finalized block.")
         }
         let (start, end) = try period()
         guard start ?? .min < end ?? .max else { throw ValidationError("--since must be earlier than --until.") }
@@ -67,7 +70,7 @@ struct ReconcileScopeOptions: ParsableArguments {
         try texts.map { text in
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2, let chain = ChainName(parts[0]), let value = read(chain, parts[1]) else {
-                throw ValidationError("\(option) must be such as \(example). The chain is \(ChainName.examples).")
+                throw ValidationError("\(option) must look like \(example). The chain is \(ChainName.examples).")
             }
             return (chain, value)
         }

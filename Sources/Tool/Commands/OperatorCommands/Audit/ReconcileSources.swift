@@ -34,13 +34,13 @@ struct ReconcileSources {
             let file = try RulesFile(path, in: session)
             guard try add(ApprovedRules(file.rules, approvals: file.approvals(in: session)), to: &result) else {
                 throw CommandFailure.failed(
-                    "\(path.quoted) lacks the approvals of your members, or is of another quorum.")
+                    "\(path.quoted) doesn't have your members' approvals, or belongs to a different quorum.")
             }
         }
         let reach = try await log.files.isEmpty ? addFetched(to: &result) : addEntries(to: &result)
         for text in result.missingRules where evidence != nil {
             result.report(
-                Finding(.uncheckable, "The evidence lacks rules: the enclave \(text). Add them with --rules."))
+                Finding(.uncheckable, "The evidence is missing rules: the enclave \(text). Add them with --rules."))
         }
         return reach
     }
@@ -51,7 +51,7 @@ struct ReconcileSources {
             reach = try await addEntries(to: &result)
             try await addFromGateway(to: &result)
         } catch let failure as CommandFailure {
-            result.report(Finding(.interrupted, "The gateway's logs or rules can't be read. \(failure.sentence)"))
+            result.report(Finding(.interrupted, "Can't read the gateway's logs or rules. \(failure.sentence)"))
         }
         return reach
     }

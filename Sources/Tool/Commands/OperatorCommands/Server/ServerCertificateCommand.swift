@@ -10,26 +10,27 @@ import TextFormats
 /// The operator's own certificate, which the gateway shows to browsers.
 struct CertificateOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("Show browsers this certificate chain in PEM, and follow its renewals.", valueName: "file"),
+        help: ArgumentHelp(
+            "Serve this PEM certificate chain to browsers, and pick up its renewals.", valueName: "file"),
         completion: .file())
     var certificate: String?
 
     @Option(
-        help: ArgumentHelp("That certificate's key in PEM, without a passphrase.", valueName: "file"),
+        help: ArgumentHelp("The certificate's PEM private key, without a passphrase.", valueName: "file"),
         completion: .file())
     var certificateKey: String?
 
     @Option(
         help: ArgumentHelp(
-            "The port that has that certificate. (default: \(CertificateSource.usualPort))", valueName: "port"))
+            "The port to serve the certificate on. (default: \(CertificateSource.usualPort))", valueName: "port"))
     var browserPort: UInt16?
 
     func validate() throws {
         guard (certificate == nil) == (certificateKey == nil), certificate != nil || browserPort == nil else {
-            throw ValidationError("Name both --certificate and --certificate-key.")
+            throw ValidationError("Specify both --certificate and --certificate-key.")
         }
         for path in [certificate, certificateKey].compactMap(\.self) where path.isEmpty || path.contains("\n") {
-            throw ValidationError("--certificate and --certificate-key must each name a file.")
+            throw ValidationError("--certificate and --certificate-key must each be a file path.")
         }
         if let browserPort, browserPort < 1024 { throw ValidationError("--browser-port must be 1024 or higher.") }
     }
@@ -47,9 +48,9 @@ struct ServerCertificateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "certificate", abstract: "Give the gateway your own certificate, for browsers and phones.",
         discussion: """
-            The gateway shows it on a port of its own, so invitations and peers keep working. The enclave keeps \
-            running. Without options, the command reads the same files again; with the packages, a timer does that \
-            every hour.
+            The gateway serves the certificate on a separate port, so invitations and peers keep working. The enclave \
+            keeps running. Without options, the command reloads the same files. If you installed the packages, a timer \
+            does this every hour.
             """,
         examples: ["sudo renclave server certificate --certificate a.crt --certificate-key a.key"])
 
@@ -59,7 +60,7 @@ struct ServerCertificateCommand: ToolCommand {
     var isOff = false
 
     func validate() throws {
-        if isOff, files.source != nil { throw ValidationError("--none excludes --certificate.") }
+        if isOff, files.source != nil { throw ValidationError("--none can't be used with --certificate.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {

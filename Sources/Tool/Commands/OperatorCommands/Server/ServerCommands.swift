@@ -33,41 +33,41 @@ struct ServerInviteCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "invite", abstract: "Invite a person or a program to this gateway.",
         discussion: """
-            It writes NAME.invitation, with the gateway's address, its certificate and a new token. With --console, \
-            it prints a link and its QR code instead, with which a person sets up a passkey.
+            Writes NAME.invitation, which contains the gateway's address, its certificate and a new token. With \
+            --console, it instead prints a link and a QR code that the person uses to set up a passkey.
             """,
         examples: ["sudo renclave server invite dora", "sudo renclave server invite payouts --role seed"])
 
-    @Argument(help: "Who is invited. The gateway's log shows this name.")
+    @Argument(help: "Who to invite. This name appears in the gateway's log.")
     var name: String
 
-    @Option(help: "What the token may call. A paying program needs seed. (default: member, or as before)")
+    @Option(help: "The token's role. A program that makes payments needs seed. (default: member, or the existing role)")
     var role: Role?
 
     @Option(
         help: ArgumentHelp(
-            "Where the console is hosted. If that is new, the gateway restarts; the enclave keeps running.",
+            "Where the console is hosted. If this changes, the gateway restarts; the enclave keeps running.",
             valueName: "url"))
     var console: String?
 
-    @Flag(help: "Replace the token that this name has.")
+    @Flag(help: "Replace this name's existing token.")
     var renew = false
 
-    @Flag(help: "End the token that this name has, and write no invitation.")
+    @Flag(help: "Revoke this name's token instead of writing an invitation.")
     var revoke = false
 
     static func validate(name: String) throws {
-        guard name.isPlainName else { throw ValidationError("An invited name must have \(String.plainNameRule).") }
+        guard name.isPlainName else { throw ValidationError("The name to invite must have \(String.plainNameRule).") }
         guard name != ServerSetup.administrator else {
-            throw ValidationError("\(name) is the name of the administrator's token. Choose another.")
+            throw ValidationError("The name \(name) is reserved for the administrator's token. Choose another name.")
         }
     }
 
     func validate() throws {
         try Self.validate(name: name)
-        if revoke, renew || role != nil { throw ValidationError("--revoke excludes --renew and --role.") }
+        if revoke, renew || role != nil { throw ValidationError("--revoke can't be used with --renew or --role.") }
         guard let console else { return }
-        if revoke || role != nil { throw ValidationError("--console excludes --revoke and --role.") }
+        if revoke || role != nil { throw ValidationError("--console can't be used with --revoke or --role.") }
         _ = try ConsoleInvitation(name, console: console)
     }
 
@@ -75,7 +75,7 @@ struct ServerInviteCommand: ToolCommand {
         let server = try InstalledServer(in: session)
         if revoke {
             try server.revoke(name)
-            try session.output.lines(["Revoked: the token of \(name) on this machine"])
+            try session.output.lines(["Revoked: \(name)'s token on this machine"])
             return .done
         }
         if let invitation = try console.map({ try ConsoleInvitation(name, console: $0) }) {
@@ -98,22 +98,24 @@ struct ServerInviteCommand: ToolCommand {
 /// `renclave server peers`
 struct ServerPeersCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "peers", abstract: "Connect this gateway with those of the other machines.",
+        commandName: "peers", abstract: "Connect this gateway to the other machines' gateways.",
         discussion: """
-            Run it on every machine, with the files of all. They replace the earlier peers, and all tokens of the role \
-            peer. The gateway restarts; the enclave keeps running.
+            Run this on every machine, passing the peer files of all machines. They replace the existing peers and all \
+            tokens with the peer role. The gateway restarts; the enclave keeps running.
             """)
 
     @Argument(help: ArgumentHelp("Each machine's NAME.peer.", valueName: "file"), completion: .file())
     var files: [String] = []
 
-    @Flag(name: .customLong("none"), help: "Have no peers.")
+    @Flag(name: .customLong("none"), help: "Remove all peers.")
     var isAlone = false
 
     @OptionGroup var own: QuorumOptions
 
     func validate() throws {
-        guard files.isEmpty == isAlone else { throw ValidationError("Name either the machines' files or --none.") }
+        guard files.isEmpty == isAlone else {
+            throw ValidationError("Specify either the machines' .peer files or --none.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -122,7 +124,9 @@ struct ServerPeersCommand: ToolCommand {
         guard isAlone || manifest != nil else { throw QuorumOptions.missing }
         let names = try await InstalledServer(in: session).setPeers(files, under: manifest)
         try session.output.lines(["Peers: \(names.isEmpty ? "none" : names.joined(separator: ", "))"])
-        if !names.isEmpty { session.output.remark("Run the same on each of them. Then run: sudo renclave status") }
+        if !names.isEmpty {
+            session.output.remark("Run the same command on each of those machines. Then run: sudo renclave status")
+        }
         return .done
     }
 }
@@ -132,26 +136,29 @@ struct ServerWebhookCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "webhook", abstract: "Set where this gateway posts its events.",
         discussion: """
-            The URL often holds a secret, so the command asks for it, or reads it from standard input. The gateway \
-            restarts; the enclave keeps running. Each run replaces the URL and the format. The console's address \
-            stays, unless --console gives another.
+            The URL often contains a secret, so the command prompts for it or reads it from standard input. The \
+            gateway restarts; the enclave keeps running. Each run replaces the URL and the format. The console address \
+            is kept unless you pass --console.
             """)
     private static let formats = WebhookFormat.allCases.map(\.rawValue).joined(separator: ", ")
 
-    @Option(help: "Choose the body for a program or a chat: \(Self.formats).")
+    @Option(help: "The payload format, for a program or a chat: \(Self.formats).")
     var format = WebhookFormat.standard.rawValue
 
-    @Option(help: ArgumentHelp("Link a chat's notices to the console at this address.", valueName: "url"))
+    @Option(help: ArgumentHelp("Link chat notices to the console at this address.", valueName: "url"))
     var console: String?
 
-    @Flag(name: .customLong("none"), help: "Post no events.")
+    @Flag(name: .customLong("none"), help: "Stop posting events.")
     var isOff = false
 
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a secret.
     @Argument(help: .hidden) var misplaced: [String] = []
 
     func validate() throws {
-        guard misplaced.isEmpty else { throw ValidationError("Run the command without the URL. It asks for it.") }
+        guard misplaced.isEmpty else {
+            throw ValidationError(
+                "Don't pass the URL as an argument. Run the command without it, and enter it at the prompt.")
+        }
         _ = try choices()
     }
 
@@ -159,9 +166,11 @@ struct ServerWebhookCommand: ToolCommand {
         guard let chosen = WebhookFormat(rawValue: format) else {
             throw ValidationError("--format must be one of: \(Self.formats).")
         }
-        guard !isOff || chosen == .standard else { throw ValidationError("--none takes no --format.") }
+        guard !isOff || chosen == .standard else { throw ValidationError("--none can't be used with --format.") }
         guard let console else { return (chosen, nil) }
-        guard chosen != .standard else { throw ValidationError("Only a chat gets links. Name it with --format.") }
+        guard chosen != .standard else {
+            throw ValidationError("--console applies only to chat notices. Choose a chat format with --format.")
+        }
         guard let address = ConsoleAddress(console) else {
             throw ValidationError("--console must be \(ConsoleAddress.rule).")
         }
@@ -180,7 +189,7 @@ struct ServerWebhookCommand: ToolCommand {
     }
 
     private func url(in session: CommandSession) throws(CommandFailure) -> String {
-        let secret = try MemberFiles.readSecret("-", "webhook's URL", in: session)
+        let secret = try MemberFiles.readSecret("-", "webhook URL", in: session)
         return secret.withBytes { text in String(decoding: SavedText.trimmed(text).map { text[$0] }, as: UTF8.self) }
     }
 }
@@ -190,13 +199,14 @@ struct ServerForgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "forget", abstract: "Erase what this machine's enclave has stored.",
         discussion: """
-            Rules, freeze, grant, counts and a stored key are erased. The identity and the audit log stay. Shares or a \
-            peer bring the key back, and the machine can also take another quorum key.
+            Erases the rules, freeze, grant, budget counts and any stored key. The identity and the audit log are \
+            kept. You can restore the key from shares or a peer, or load a different quorum key onto the machine.
             """)
 
     @Option(
         help: ArgumentHelp(
-            "The STATE_DIRECTORY of a stopped enclave that is no service of this machine.", valueName: "directory"),
+            "The STATE_DIRECTORY of a stopped enclave that doesn't run as a service on this machine.",
+            valueName: "directory"),
         completion: .directory)
     var directory: String?
 
@@ -207,7 +217,7 @@ struct ServerForgetCommand: ToolCommand {
 
     func validate() throws {
         if directory != nil, stopping.stopEnclave {
-            throw ValidationError("With --directory, stop the enclave yourself.")
+            throw ValidationError("--stop-enclave can't be used with --directory. Stop the enclave yourself first.")
         }
     }
 
@@ -215,23 +225,24 @@ struct ServerForgetCommand: ToolCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let place = directory ?? ServerFiles.stateDirectory
         let existed = try await erase(in: session)
-        try session.output.lines([existed ? "Erased: the state in \(place)" : "\(place) has no state."])
-        session.output.remark("To bring the key back, members run: renclave unlock")
+        try session.output.lines([existed ? "Erased: the state in \(place)" : "\(place) has no state to erase."])
+        session.output.remark("To restore the key, have the members run: renclave unlock")
         return .done
     }
 
     private func erase(in session: CommandSession) async throws -> Bool {
-        let question = "Erase the stored rules, freeze, grant, counts and key?"
+        let question = "Erase the stored rules, freeze, grant, budget counts and key?"
         if let directory {
             guard MemberFiles.isDirectory(directory) else {
-                throw CommandFailure.failed("\(directory) is not a directory.", hint: "Name the STATE_DIRECTORY.")
+                throw CommandFailure.failed(
+                    "\(directory) is not a directory.", hint: "Set --directory to the enclave's STATE_DIRECTORY.")
             }
             try Confirmation.ask(question, isGiven: yes, in: session)
             return try ServerState.erase(in: directory)
         }
         guard !ServerInstallation(in: session).isContainer else {
             throw CommandFailure.failed(
-                "Only the enclave's container has its state. Nothing was changed.",
+                "The enclave's state is accessible only inside its container. Nothing was changed.",
                 hint: "Delete its volume instead: see \"A lost volume\" in docs/operating/containers.md.")
         }
         let server = try InstalledServer(in: session)

@@ -26,26 +26,27 @@ struct ServerInitCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Where members and programs reach the gateway. (default: the host name, and port 3000)",
+            "The address at which members and programs reach the gateway. (default: the host name, port 3000)",
             valueName: "host[:port]"))
     var address: String?
 
     @Option(parsing: .upToNextOption, help: ArgumentHelp("Invite these members.", valueName: "name"))
     var member: [String] = []
 
-    @Option(parsing: .upToNextOption, help: ArgumentHelp("Invite these paying programs.", valueName: "name"))
+    @Option(
+        parsing: .upToNextOption, help: ArgumentHelp("Invite these programs that make payments.", valueName: "name"))
     var caller: [String] = []
 
-    @Flag(help: "Store the quorum key, so that a restart within an hour needs no member.")
+    @Flag(help: "Store the quorum key, so that members don't have to unlock after a restart within an hour.")
     var autoUnlock = false
 
-    @Flag(help: "Use no TPM. A copy of the disk is then enough to pass for this machine.")
+    @Flag(help: "Don't use a TPM. A copy of the disk is then enough to impersonate this machine.")
     var noTpm = false
 
-    @Flag(help: "Set up a server again with other options. Repeat --auto-unlock if it is to stay.")
+    @Flag(help: "Reconfigure an existing server with different options. Pass --auto-unlock again to keep it on.")
     var keepIdentity = false
 
-    @Flag(help: "Destroy the identity and its state, and create another. Members must approve the new machine.")
+    @Flag(help: "Destroy the identity and its state, and create a new one. Members must approve the new machine.")
     var replaceIdentity = false
 
     @Flag(help: "Replace the certificate that invitations pin. Everyone then needs a new invitation.")
@@ -56,7 +57,7 @@ struct ServerInitCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Only write NAME.identity and NAME.machine there, for a container. It needs --no-tpm.",
+            "Only write NAME.identity and NAME.machine to this directory, for a container. Requires --no-tpm.",
             valueName: "directory"),
         completion: .directory)
     var directory: String?
@@ -68,14 +69,23 @@ struct ServerInitCommand: ToolCommand {
         for name in invited { try ServerInviteCommand.validate(name: name) }
         guard Set(invited).count == invited.count else { throw ValidationError("Invite each name only once.") }
         if keepIdentity, replaceIdentity || noTpm {
-            throw ValidationError("--keep-identity excludes --replace-identity and --no-tpm.")
+            throw ValidationError("--keep-identity can't be used with --replace-identity or --no-tpm.")
         }
         guard let directory else { return }
         guard !directory.isEmpty else { throw ValidationError("--directory must not be empty.") }
-        guard noTpm else { throw ValidationError("--directory writes the identity unencrypted, so it needs --no-tpm.") }
-        guard !autoUnlock else { throw ValidationError("With --directory, set AUTO_UNLOCK=true for the enclave.") }
+        guard noTpm else {
+            throw ValidationError("--directory writes the identity unencrypted, so it requires --no-tpm.")
+        }
+        guard !autoUnlock else {
+            throw ValidationError(
+                "--auto-unlock can't be used with --directory. Set AUTO_UNLOCK=true for the enclave instead.")
+        }
         guard address == nil, invited.isEmpty, !newCertificate, browsers.source == nil, !stopping.stopEnclave else {
-            throw ValidationError("--directory sets up no service, so it takes only --no-tpm and --replace-identity.")
+            throw ValidationError(
+                """
+                --directory doesn't set up any services, so it can be combined only with --no-tpm and \
+                --replace-identity.
+                """)
         }
     }
 
@@ -115,7 +125,7 @@ struct ServerInitCommand: ToolCommand {
         try session.output.lines(rows.lines)
         for line in warnings { session.output.remark(line) }
         session.output.remark(
-            "Give the identity to one enclave as MACHINE_IDENTITY_FILE, and keep no copy. Then run: "
+            "Pass the identity to one enclave as MACHINE_IDENTITY_FILE, and don't keep a copy. Then run: "
                 + "renclave ceremony start QUORUM --need 2 --machine \("\(place).machine".shellWord) MEMBER.pub...")
     }
 
@@ -137,9 +147,11 @@ struct ServerInitCommand: ToolCommand {
 
     private var warnings: [String] {
         var lines = [KeyLevel.price]
-        if autoUnlock { lines.append("It unlocks itself, so a thief of the whole machine has the key too.") }
+        if autoUnlock {
+            lines.append("This server unlocks itself, so anyone who steals the whole machine also gets the key.")
+        }
         if noTpm {
-            let gain = autoUnlock ? "has the key" : "can pass for this machine, and so get the key"
+            let gain = autoUnlock ? "has the key" : "can impersonate this machine and get the key"
             lines.append("Without a TPM, anyone who reads the disk or a backup \(gain).")
         }
         return lines
@@ -149,18 +161,21 @@ struct ServerInitCommand: ToolCommand {
         let adding = "    renclave ceremony machines --add \(name).machine"
         switch identity {
         case .kept:
-            return ["To see whether members must unlock it: sudo renclave status"]
+            return ["To check whether members need to unlock this server, run: sudo renclave status"]
         case .replaced:
-            return ["Read the words to the members, who approve the new machine after:", "\(adding) --remove OLD-NAME"]
+            return [
+                "Read the words to the members. They can approve the new machine once this has been run:",
+                "\(adding) --remove OLD-NAME",
+            ]
         case .first:
             let need = max(2, member.count / 2 + 1)
             return (member.isEmpty ? ["Invite each member: sudo renclave server invite NAME"] : []) + [
-                (isContainer ? "" : "Any tokens of a trial have ended. ")
+                (isContainer ? "" : "Any trial tokens have been revoked. ")
                     + "Send each invitation privately. Each member runs:",
                 "    renclave join treasury --invitation NAME.invitation",
-                "Once all have joined, start a call with them, read them the words, and run:",
+                "Once everyone has joined, start a call with them, read them the words, and run:",
                 "    sudo renclave ceremony start treasury --need \(need) --machine \(name).machine",
-                "If the quorum key exists already, a member runs instead:", adding,
+                "If the quorum key already exists, have a member run this instead:", adding,
             ]
         }
     }

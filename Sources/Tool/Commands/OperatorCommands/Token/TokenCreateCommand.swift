@@ -13,14 +13,14 @@ import TextFormats
 /// `renclave token create`
 struct TokenCreateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "create", abstract: "Create a token, and add its hash to a gateway's file of tokens.",
-        discussion: "It prints the token, which is stored nowhere. To revoke it, delete its line in the file.",
+        commandName: "create", abstract: "Create a token, and add its hash to a gateway's token file.",
+        discussion: "Prints the token, which isn't stored anywhere. To revoke it, delete its line from the file.",
         examples: ["renclave token create prometheus --role monitor --file tokens"])
 
-    @Argument(help: "Who gets the token. The gateway's log shows this name.")
+    @Argument(help: "Who the token is for. This name appears in the gateway's log.")
     var name: String
 
-    @Option(help: "What the token may call.")
+    @Option(help: "The token's role, which determines what it may call.")
     var role: Role
 
     @Option(help: ArgumentHelp("The gateway's API_TOKENS_FILE.", valueName: "file"), completion: .file())

@@ -11,10 +11,10 @@ import TextFormats
 /// `renclave token list`
 struct TokenListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List who has a token for a gateway, and in which role.",
+        commandName: "list", abstract: "List a gateway's token holders and their roles.",
         discussion: """
-            It prints no token and no hash. The exit status is 1 if a line of the file is invalid. The example names \
-            the file of a server.
+            Tokens and hashes are never printed. The exit status is 1 if any line in the file is invalid. The example \
+            shows the token file's path on a server.
             """,
         examples: ["sudo renclave token list --file /var/lib/renclave/tokens"])
 
@@ -26,7 +26,7 @@ struct TokenListCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         // A token may be in the place of the file's name, or in an invalid line. So neither is repeated.
-        let bytes = try MemberFiles.read(file, "file of tokens", isNamed: false, in: session)
+        let bytes = try MemberFiles.read(file, "token file", isNamed: false, in: session)
         let read = TokensFile(Array(bytes.dropFirst(SavedText.markLength(bytes.span))))
         let (holders, invalidLines) = (read.holders, read.invalidLines)
         if json {
@@ -35,7 +35,7 @@ struct TokenListCommand: ToolCommand {
             }
             try session.output.json(JSONValue.fields(["tokens": .array(tokens)]).line)
         } else if holders.isEmpty {
-            session.output.remark("The file lists no token. To add one, see: renclave token create --help")
+            session.output.remark("The file doesn't contain any tokens. To add one, see: renclave token create --help")
         } else {
             var table = LabelledLines()
             table.add("NAME", "ROLE")
@@ -45,7 +45,7 @@ struct TokenListCommand: ToolCommand {
         guard let first = invalidLines.first else { return .done }
         let more = invalidLines.count > 1 ? " Invalid lines: \(invalidLines.count)." : ""
         throw CommandFailure.failed(
-            "Line \(first) is invalid, and gives no access.\(more)",
-            hint: "Each line has a name, a role and the SHA-256 of a token of its own.")
+            "Line \(first) of the token file is invalid and grants no access.\(more)",
+            hint: "Each line must contain a name, a role and the SHA-256 of a unique token.")
     }
 }
