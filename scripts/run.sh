@@ -68,7 +68,7 @@ for executable in renclave-enclave-dev renclave-host; do
 done
 
 if (exec 4<>"/dev/tcp/$address/$port") 2>/dev/null; then
-    printf 'Port %s is in use. Stop the program that listens there, or set another HOST_PORT.\n' "$port" >&2
+    printf 'Port %s is in use. Stop the program using it, or set HOST_PORT to another port.\n' "$port" >&2
     exit 69
 fi
 
@@ -114,7 +114,7 @@ runs() { kill -0 "$1" 2>/dev/null; }
 
 while ! $stopping && runs "$enclave" && runs "$gateway" && ((SECONDS < ready_seconds)); do
     if answers; then
-        printf '\n%s\n' "renclave answers at $url (Ctrl-C stops both processes). Try:"
+        printf '\n%s\n' "renclave is running at $url (Ctrl-C stops both processes). Try:"
         printf '  %s\n\n' "curl -X POST $url/generate-seed -H 'Content-Type: application/json' -d '{\"strength\":256}'"
         $stopping || wait -n "$enclave" "$gateway"
         break
@@ -145,13 +145,13 @@ case $reason in
             # 129, 130 and 143: ended by the stop signal itself.
             [[ $code =~ ^(0|129|130|143)$ ]] || result=$code
         done
-        ((result == 0)) || sentence="A process ended with exit code $result after the stop signal."
+        ((result == 0)) || sentence="A process exited with code $result after the stop signal."
         ;;
-    enclave) result=$enclave_code sentence="The enclave ended with exit code $result; the gateway was stopped." ;;
-    gateway) result=$gateway_code sentence="The gateway ended with exit code $result; the enclave was stopped." ;;
+    enclave) result=$enclave_code sentence="The enclave exited with code $result; the gateway was stopped." ;;
+    gateway) result=$gateway_code sentence="The gateway exited with code $result; the enclave was stopped." ;;
     silence)
         result=1
-        sentence="The gateway did not answer $url$probe with 200 within $ready_seconds s; both processes were stopped."
+        sentence="Timed out after $ready_seconds s waiting for $url$probe to return 200; both processes were stopped."
         ;;
 esac
 [[ -z $sentence ]] || printf '%s\n' "$sentence" >&2

@@ -30,21 +30,21 @@ swift_wanted=6.3
 
 # Package, its command (- for a library), and the reason.
 for_building='
-g++|-|has the C and C++ headers and libraries that Swift needs
+g++|-|provides the C and C++ headers and libraries that Swift needs
 libncurses6|-|Swift needs it to start
 libxml2|-|Swift needs it to start
-ca-certificates|-|verifies the servers that have the Swift packages
+ca-certificates|-|verifies the servers that host the Swift packages
 git|git|Swift uses it to fetch libraries
 binutils|readelf|links debug builds, and reads executables in the checks
 libsodium-dev|-|locked memory and random numbers in the enclave
 libssl-dev|-|SHA-2, HMAC and PBKDF2 in the enclave (libcrypto)
 libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
 libutf8proc-dev|-|Unicode normalisation of seed phrases and passphrases
-libsqlite3-dev|-|the journal of payments in the signer
-libp11-kit-dev|-|the header of PKCS#11, for keys on hardware tokens
-libqrcodegen-dev|-|the QR code of an invitation, in the tool
-curl|curl|sends the first requests of the README
-jq|jq|reads their answers, and the versions of the Swift packages
+libsqlite3-dev|-|stores the payment journal in the signer
+libp11-kit-dev|-|the PKCS#11 header, for keys on hardware tokens
+libqrcodegen-dev|-|generates QR codes for invitations
+curl|curl|sends the example requests in the README
+jq|jq|parses JSON responses and Swift package versions
 '
 for_packages='
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
@@ -56,8 +56,8 @@ qemu-system-x86|qemu-system-x86_64|runs an enclave in a virtual machine
 '
 for_testing='
 procps|pgrep|finds the processes that tests have started
-openssh-client|ssh-keygen|signs the checksums of a release in a test
-openssl|openssl|makes certificates for the tests of TLS
+openssh-client|ssh-keygen|signs release checksums in a test
+openssl|openssl|creates certificates for the TLS tests
 strace|strace|stops a process at each step of a signature, in a test
 valgrind|valgrind|checks that operations on secrets run in constant time
 spin|spin|checks the protocol models, and simulates them for the Swift tests
@@ -73,24 +73,24 @@ systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
-softhsm2|softhsm2-util|is the hardware token of a member in the tests
+softhsm2|softhsm2-util|emulates a hardware token in the tests
 opensc|pkcs11-tool|creates and lists keys on that token
-postgresql|-|keeps the journal of the signer in its tests
+postgresql|-|stores the signer journal in the tests
 libpq5|-|connects the signer to that database
-litecoind|litecoind|accepts the spends of Litecoin in a test
+litecoind|litecoind|validates Litecoin transactions in a test
 chromium|chromium|shows the console in its tests
 chromium-driver|chromedriver|controls that browser
 nodejs|node|runs the TypeScript client in its tests
 node-typescript|tsc|checks and compiles that client
 npm|npm|packs it, and installs the package without a registry
-zbar-tools|zbarimg|reads the QR code of an invitation in a test
+zbar-tools|zbarimg|reads invitation QR codes in a test
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='
 wrk|wrk|puts load on the servers
 nodejs|node|runs a server to compare with
 python3-venv|-|creates the environment for tools from PyPI
-openssl|openssl|makes a certificate
+openssl|openssl|creates a certificate
 haproxy|-|balances the load of a fleet
 '
 for_image='
@@ -123,7 +123,7 @@ bubblewrap|bwrap|runs the archive with the C library of Amazon Linux 2023
 '
 for_server='
 debootstrap|-|installs a fresh Debian
-swtpm|swtpm|is the TPM of a virtual machine
+swtpm|swtpm|emulates a TPM for a virtual machine
 iproute2|ip|creates its network
 e2fsprogs|-|writes its disk
 python3-venv|-|creates the environment for tools from PyPI
@@ -190,7 +190,7 @@ install() {
         exit 1
     fi
     say "Running: ${sudo[*]}${sudo:+ }$command"
-    "${sudo[@]}" apt-get -qq update || say "Some package lists could not be refreshed. Trying with those at hand."
+    "${sudo[@]}" apt-get -qq update || say "Some package lists could not be refreshed. Continuing anyway."
     "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"
 }
 
@@ -203,7 +203,7 @@ has_release_tools() { environment_of "$release_list" | cmp -s - "$release_tools/
 
 # install_python_tools <list> <folder>
 install_python_tools() {
-    say "Installing the tools of $1 into $2."
+    say "Installing the tools listed in $1 into $2."
     "$python" -m venv --clear "$2"
     "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps -r "$1"
     environment_of "$1" >"$2/installed.txt"
@@ -338,9 +338,9 @@ for part in "${missing_parts[@]}"; do
         python_tools) install_python_tools "$python_list" "$python_tools" ;;
         release_tools) install_python_tools "$release_list" "$release_tools" ;;
         qemu) install_qemu ;;
-        machine) install_machine || say "Virtual machines cannot run here: their parts could not be fetched." ;;
+        machine) install_machine || say "Virtual machines cannot run here: their components could not be downloaded." ;;
         promtool) install_promtool || say "The alerts cannot be tested here: promtool could not be fetched." ;;
-        bitcoind) install_bitcoind || say "The signer for Bitcoin cannot be tested here: no node could be fetched." ;;
+        bitcoind) install_bitcoind || say "The Bitcoin signer cannot be tested here: no node could be fetched." ;;
         glibc) from_conda glibc sysroot_linux-64=2.34 libgcc python=3.9 || say "The archive cannot be tested here." ;;
         vault) from_conda vault vault=2.0.1 || say "The benchmark cannot compare with Vault here." ;;
         actionlint) from_conda actionlint actionlint=1.7.12 || say "The workflows cannot be checked here." ;;

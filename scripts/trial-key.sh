@@ -33,7 +33,7 @@ grant=(--machines-gone)
 [[ ! -s $log ]] || grant+=(--spent "$log")
 for name in alice bob; do run unlock trial.quorum --as "$name" "${grant[@]}" >/dev/null; done
 grep -i 'grant' remarks | tail -n 2 || true
-printf 'The trial key is loaded. To use the tool as its members in this terminal:\n'
+printf 'The trial key is loaded. To act as its members in this terminal, run:\n'
 printf '  export PATH=%q:$PATH RENCLAVE_QUORUM=%q XDG_DATA_HOME=%q XDG_STATE_HOME=%q' \
     "$(dirname "$tool")" "$PWD/trial.quorum" "$XDG_DATA_HOME" "$XDG_STATE_HOME"
 [[ ! -e $log ]] || printf ' TRIAL_LOG=%q' "$log"

@@ -47,14 +47,14 @@ function ConvertTo-InnerPath([string] $Path) {
 function ConvertTo-InnerArgument([string] $Text) {
     if ($Text -notmatch '^([A-Za-z]:|\.\.?)\\') { return $Text }
     if (-not (Test-Path -LiteralPath $Text)) {
-        Stop-Misuse "$Text does not exist. Write a new file's name as name or folder/name."
+        Stop-Misuse "$Text does not exist. To specify a new file, write it as name or folder/name."
     }
     ConvertTo-InnerPath $Text
 }
 
 function Get-Folder([string] $Path) {
     $whole = [IO.Path]::TrimEndingDirectorySeparator((Resolve-Path -LiteralPath $Path).ProviderPath)
-    if ($whole.StartsWith('\\')) { Stop-Misuse "The container cannot see $whole. Use a folder on a drive." }
+    if ($whole.StartsWith('\\')) { Stop-Misuse "The container cannot access $whole. Use a path with a drive letter." }
     $whole
 }
 
@@ -63,7 +63,7 @@ $program = Get-Command $engine -CommandType Application -ErrorAction Ignore | Se
 if (-not $program) { Stop-Misuse "$engine is not installed. Install it, or set RENCLAVE_ENGINE." }
 $arguments = @($commandLine | Select-Object -Skip ($place + 1) | ForEach-Object { ConvertTo-InnerArgument $_ })
 if ($arguments -cmatch '^--pkcs11(=|$)') {
-    Stop-Misuse 'A hardware token does not reach the container. Use the tool on Linux.'
+    Stop-Misuse 'Hardware tokens do not work in the container. Run the tool on Linux.'
 }
 $further = $env:RENCLAVE_FOLDER ? $env:RENCLAVE_FOLDER : '.'
 if (-not (Test-Path -LiteralPath $further -PathType Container)) { Stop-Misuse 'RENCLAVE_FOLDER is not a folder.' }

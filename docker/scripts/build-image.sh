@@ -63,7 +63,7 @@ lay_out_prebuilt() {
     local to=$context/docker/prebuilt
     mkdir -p "$to/bin" "$context/packaging"
     install -m 0755 "$prebuilt"/renclave{,-enclave-dev,-enclave-server,-host} "$to/bin/" ||
-        stop "$prebuilt lacks an executable"
+        stop "$prebuilt is missing an executable"
     install -d -m 0755 "$to/share" "$to/share/renclave"
     scripts/package/server-policy.sh "$to/bin" >"$folder/policy" || stop "cannot measure renclave-enclave-server"
     install -m 0644 "$folder/policy" "$to/share/renclave/renclave-server.policy.json"
@@ -105,7 +105,7 @@ options+=(--build-arg "RUNTIME_IMAGE=${RUNTIME_IMAGE:-debian:bookworm-slim}"
     --build-arg "CREATED=$(date --utc --date "@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)")
 
 if [[ -z $resolved ]]; then
-    [[ -z $prebuilt ]] || stop "--prebuilt needs --resolved FILE, because there is no Package.resolved here"
+    [[ -z $prebuilt ]] || stop "--prebuilt requires --resolved FILE, because there is no Package.resolved here"
     resolved=$folder/resolved.json
     build . --target resolve
     copy_out /source/Package.resolved "$resolved"

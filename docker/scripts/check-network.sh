@@ -15,7 +15,7 @@ ask=$(dirname "$0")/ask.sh
 answer=$("$ask" POST "$1/network/test") || exit 1
 printf '%s\n' "$answer"
 if [[ $answer != *'"success":true'* || $answer =~ \"(success\":false|skipped\":true) ]]; then
-    printf 'the network test found a fault\n'
+    printf 'the network test found a problem; see the response above\n'
     exit 1
 fi
-printf 'the network test found everything in order\n'
+printf 'the network test passed\n'

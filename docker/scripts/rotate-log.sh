@@ -47,10 +47,10 @@ rotate() {
     TZ=UTC printf -v name '%s.%(%Y%m%dT%H%M%SZ)T' "$AUDIT_FILE" -1
     [[ -s $AUDIT_FILE ]] || return 0
     if [[ ! -e $name ]] && mv --no-target-directory "$AUDIT_FILE" "$name"; then
-        say "The audit log so far is now $name. The gateway restarts to begin a new file."
+        say "Rotated the audit log to $name. Restarting the gateway to start a new file."
         kill -USR1 $$
     else
-        say "Could not rename the audit log to $name. The gateway continues with $AUDIT_FILE."
+        say "Could not rename the audit log to $name. The gateway will keep writing to $AUDIT_FILE."
         return 1
     fi
 }

@@ -17,7 +17,7 @@ PATH=${versions[-1]}:$PATH
 create() {
     local new=$data.new password=${DATABASE_PASSWORD:-}
     if [[ -z $password || $password == *$'\n'* ]]; then
-        echo 'start-database: Set DATABASE_PASSWORD in docker/.env to a password of one line.' >&2
+        echo 'start-database: Set DATABASE_PASSWORD in docker/.env to a single-line password.' >&2
         exit 2
     fi
     rm -rf "$new"

@@ -39,7 +39,7 @@ choose_enclave() {
         dev)
             enclave_name=renclave-enclave-dev
             say "DEVELOPMENT instance (RENCLAVE_ENCLAVE=dev): anyone can forge its attestation, and anyone who can" \
-                "reach its port can use it. Not for keys to real money."
+                "reach its port can use it. Don't use it for keys that control real money."
             ;;
         production)
             enclave_name=renclave-enclave
@@ -83,7 +83,7 @@ require_users() {
         read -r uid name <<<"$row"
         owner=$(getent passwd "$uid" | cut -d : -f 1)
         [[ -z $owner || $owner == "$name" ]] ||
-            refuse 77 "user id $uid, which $name needs, belongs to $owner here; start this as a separate user instead"
+            refuse 77 "$name needs user ID $uid, but it belongs to $owner here; run this as a separate user instead"
     done
 }
 
@@ -108,7 +108,7 @@ prepare_socket_as_user() {
         return
     fi
     made=$(mktemp -d "${TMPDIR:-/tmp}/renclave-XXXXXXXX") ||
-        refuse 73 "there is no place for the socket: cannot write to $socket_directory or ${TMPDIR:-/tmp}"
+        refuse 73 "cannot create the socket: cannot write to $socket_directory or ${TMPDIR:-/tmp}"
     ENCLAVE_SOCKET=$made/enclave.sock
 }
 
@@ -127,7 +127,7 @@ bring_up_network() {
     elif [[ ! -x $bin/renclave ]]; then
         why="$bin/renclave is missing"
     elif [[ -z $address || $address == "${guest%/*}" ]]; then
-        why="NETWORK_GATEWAY is not an address for this side's interface"
+        why="NETWORK_GATEWAY is not a usable address for the host's interface"
     elif ! "$bin/renclave" "${words[@]}" </dev/null >&2; then
         why='"renclave network up" failed; see the message above'
     else
@@ -206,7 +206,7 @@ stop_both() {
         # 130 and 143: the signal arrived before the process could handle it.
         [[ $code -eq 0 || $code -eq 130 || $code -eq 143 ]] || result=$code
     done
-    ((result == 0)) || finish "$result" "a process ended with exit code $result after the stop signal"
+    ((result == 0)) || finish "$result" "a process exited with code $result after the stop signal"
     finish 0
 }
 
@@ -226,11 +226,11 @@ keep_gateway() {
         [[ $pause != 0 || ! $ended_code =~ ^(2|69|71|77)$ ]] || return
         pause=$((SECONDS - began < 60 ? 2 * pause + 1 : 1))
         ((pause < 10)) || pause=10
-        say "the gateway ended with exit code $ended_code; it restarts in $pause s, and the enclave keeps its key"
+        say "the gateway exited with code $ended_code; restarting it in $pause s, and the enclave keeps its key"
     done
 }
 
-(($# == 0)) || refuse 2 "takes no arguments; settings come from the environment"
+(($# == 0)) || refuse 2 "this script takes no arguments; use environment variables for settings"
 made='' ended='' ended_code=0 code=0 enclave='' gateway='' told='' brought_up=''
 # Set this first: signals without a trap do not end the first process of a container.
 stopping=false
@@ -247,7 +247,7 @@ keep_gateway
 ! $stopping || stop_both
 if [[ $ended == "$enclave" ]]; then
     stop_and_wait "$gateway"
-    finish "$ended_code" "the enclave ended with exit code $ended_code; the gateway was stopped"
+    finish "$ended_code" "the enclave exited with code $ended_code; the gateway was stopped"
 fi
 stop_and_wait "$enclave"
-finish "$ended_code" "the gateway ended with exit code $ended_code; the enclave was stopped"
+finish "$ended_code" "the gateway exited with code $ended_code; the enclave was stopped"

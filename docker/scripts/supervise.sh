@@ -19,7 +19,7 @@ explain() {
         say "The kernel killed a process, because the container ran out of memory." \
             "Raise mem_limit and memswap_limit in the compose file, or --memory and --memory-swap of docker run."
     elif (($1 == 137)); then
-        say "A process was killed with SIGKILL from outside the container. Look for the sender in the machine's log."
+        say "A process was killed with SIGKILL from outside the container. Check the host's log to see what sent it."
     elif (($1 == 126 || $1 == 127)); then
         say "A program or a library is missing; the line above names it." \
             "Check the container's command, and build the image again with \"make docker-build\"."

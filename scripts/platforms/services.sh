@@ -166,7 +166,7 @@ test_upgrade() {
     before=$(both MainPID)
     clean "the next version installs as an upgrade" "$(dpkg --force-confold -i "$next" >/tmp/log 2>&1 || cat /tmp/log)"
     equal "… and says that the previous build still runs" 2 \
-        "$(grep -c 'still runs the previous build' /tmp/log)"
+        "$(grep -c 'is still running the previous build' /tmp/log)"
     equal "enclave and gateway were not restarted" "$before" "$(both MainPID)"
     equal "the upgrade keeps the settings" NETWORK_TEST_URL= "$(tail -n 1 /etc/renclave/renclave.conf)"
     systemctl restart renclave-enclave renclave-host

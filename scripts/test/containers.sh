@@ -138,7 +138,7 @@ test_as_root() {
         setpriv --bounding-set=-setuid,-setgid --inh-caps=-setuid,-setgid "$start"
     # On a machine, another user may have one of the two user ids.
     sed '$a other:x:10001:10001::/:/bin/sh' /etc/passwd >"$folder/passwd"
-    ends "it does not run as another user" 77 'user id 10001, which renclave-enclave needs, belongs to other' \
+    ends "it does not run as another user" 77 'renclave-enclave needs user ID 10001, but it belongs to other' \
         unshare --mount sh -c 'mount --bind "$1" /etc/passwd && exec "$2"' - "$folder/passwd" "$start"
     # The signal arrives after the last check for one, and before the wait.
     printf '%s\n' 'set -T' "trap '[[ \$BASH_COMMAND != \"wait -n\"* ]] || kill -TERM \$\$' DEBUG" >"$folder/late"

@@ -90,7 +90,7 @@ TABLE
     renclave network up --interface tap1 >/dev/null
     ip link property add dev tap1 altname tap0
     remember
-    network "down ignores an alternative name of another interface" 0 "There is no tap0" down
+    network "down ignores an alternative name of another interface" 0 "tap0 doesn't exist" down
     unchanged "… and everything is as before"
     renclave network down --interface tap1 >/dev/null
 }
@@ -101,9 +101,9 @@ test_missing() {
     network "without CAP_NET_ADMIN, up says so" 1 CAP_NET_ADMIN up
     network "… and so does down" 1 CAP_NET_ADMIN down
     through=(hiding /dev/net)
-    network "without /dev/net/tun, up says so" 1 "/dev/net/tun does not exist" up
+    network "without /dev/net/tun, up says so" 1 "/dev/net/tun doesn't exist" up
     through=(hiding "/usr/sbin /sbin")
-    network "without nft, up --nat says so" 1 "nft, which is not installed" up --nat
+    network "without nft, up --nat says so" 1 "nft, which isn't installed" up --nat
     through=(with_fixed_settings)
     network "with a read-only /proc/sys, up --nat says so" 1 "--sysctl net.ipv4.ip_forward=1" up --nat
     unchanged "… and everything is as before"
@@ -129,7 +129,7 @@ test_nat() {
     shows "status sees the guest" '.guest_attached and .ready'
     equal "the host reaches the guest" 192.168.100.1 "$("${page[@]}" 192.168.100.2)"
     equal "without NAT, the guest does not reach the external machine" "" "$(at guest "${none[@]}" 198.51.100.2)"
-    network "up --nat adds NAT" 0 "net.ipv4.ip_forward switched on" up --nat
+    network "up --nat adds NAT" 0 "net.ipv4.ip_forward enabled" up --nat
     equal "… and the guest reaches it, with the host's address" 198.51.100.1 "$(at guest "${page[@]}" 198.51.100.2)"
     network "a second up --nat changes nothing" 0 "and NAT; nothing was changed" up --nat
     through=("${unprivileged[@]}")
@@ -155,7 +155,7 @@ test_nat() {
         "$root/packaging/systemd/nftables.service.d/renclave.conf" | sort -u)
     network "the packages' addition to nftables.service restores the rules" 0 "rules restored" "$renew"
     equal "… as they were" "" "$(everything | diff "$folder/with-nat" -)"
-    network "down removes everything, even with a guest" 0 "net.ipv4.ip_forward switched off, as it was before" down
+    network "down removes everything, even with a guest" 0 "net.ipv4.ip_forward disabled, as it was before" down
     unchanged "… and everything is as before"
 }
 

@@ -42,7 +42,7 @@ export class Connection {
       if (isExpected && (status === 200 || options.expect === "jsonrpc")) return body as Result;
       if (status !== 200 && "reason" in body) throw refusal(body);
     }
-    throw new Unavailable(`The response from ${this.#origin}, with status ${status}, is not a signer's.`);
+    throw new Unavailable(`The response from ${this.#origin} (status ${status}) didn't come from a signer.`);
   }
 
   async #exchange(route: string, { body, query = {}, waitMs = 0, signal }: CallOptions) {
@@ -67,7 +67,7 @@ export class Connection {
       // The original error isn't kept as the cause, because some runtimes put the URL into it.
       const code = isObject(error) && isObject(error.cause) ? error.cause.code : undefined;
       const cause = controller.signal.aborted ? "timed out" : typeof code === "string" ? code : "connection failed";
-      throw new Unavailable(`The signer at ${this.#origin} gave no response: ${cause}.`);
+      throw new Unavailable(`The signer at ${this.#origin} didn't respond: ${cause}.`);
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
@@ -93,7 +93,7 @@ function parseJson(text: string): unknown {
 
 function forJson(_name: string, value: unknown): unknown {
   if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
-    throw new TypeError("A number above 2^53 loses digits. Use a bigint or a string.");
+    throw new TypeError("Numbers above 2^53 lose precision. Use a bigint or a string.");
   }
   return typeof value === "bigint" ? value.toString() : value;
 }

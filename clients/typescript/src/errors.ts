@@ -11,7 +11,7 @@ export class RenclaveError extends Error {
   static readonly reasons: readonly string[] = [];
   override readonly name: string = "RenclaveError";
   /** The package's own advice. Unlike `message`, it never quotes other people. */
-  readonly nextStep: string = "Tell the operator. If you ask for a payment again, use the same id.";
+  readonly nextStep: string = "Contact the operator. If you retry a payment, use the same ID.";
   readonly reason: string | undefined;
   readonly field: string | undefined;
   readonly hint: string | undefined;
@@ -43,7 +43,7 @@ export class InvalidRequest extends RenclaveError {
     "unlisted_machine", "other_level", "own_machine", "unknown_proposal", "proposal_closed", "inbox_full",
   ];
   override readonly name = "InvalidRequest";
-  override readonly nextStep = "Correct the request. For a payment, keep its id.";
+  override readonly nextStep = "Fix the request and retry. For a payment, use the same ID.";
 }
 
 /** The signer rejects the token in the URL, or the gateway or the enclave rejects the signer's credentials. */
@@ -53,7 +53,7 @@ export class NotAuthorized extends RenclaveError {
   ];
   override readonly name = "NotAuthorized";
   override readonly nextStep =
-    "Ask the operator to check the signer's URL, its token and its caller. For a payment, keep its id.";
+    "Ask the operator to check the signer's URL, token and caller. If you retry a payment, use the same ID.";
 }
 
 /** No rule permits it. */
@@ -61,7 +61,7 @@ export class NotPermitted extends RenclaveError {
   static override readonly reasons = ["not_permitted"];
   override readonly name = "NotPermitted";
   override readonly nextStep =
-    "Do not repeat it, split it or try other terms. Tell a person: only the members can change the rules.";
+    "Do not retry, split the request or try other terms. Tell a person: only the members can change the rules.";
 }
 
 /** A budget has too little left. */
@@ -69,7 +69,7 @@ export class OverBudget extends RenclaveError {
   static override readonly reasons = ["over_budget"];
   override readonly name = "OverBudget";
   override readonly nextStep =
-    "Wait until the budget has enough, then ask again; for a payment, with the same id. Or tell a person.";
+    "Retry when the budget has enough left, or tell a person. For a payment, use the same ID.";
   readonly budget = text(this.details.budget);
   readonly left = text(this.details.left);
   /** Undefined if the whole limit is too little, or if the time isn't known. */
@@ -90,7 +90,7 @@ export class Rejected extends RenclaveError {
   static override readonly reasons = ["rejected"];
   override readonly name = "Rejected";
   override readonly nextStep =
-    "Do not ask again, unless a person tells you to. Then keep the id of a payment, and change its note.";
+    "Do not retry unless a person tells you to. To retry a payment, use the same ID and change its note.";
 }
 
 /** The enclave is locked or frozen, or lacks valid rules or the grant for their budgets. */
@@ -100,14 +100,14 @@ export class SigningStopped extends RenclaveError {
   ];
   override readonly name = "SigningStopped";
   override readonly nextStep =
-    "Tell a person: the members must act. Afterwards, ask again; for a payment, with the same id.";
+    "Tell a person: the members must act before signing can resume. Then retry. For a payment, use the same ID.";
 }
 
 /** The wallet cannot pay the amount and the fee. */
 export class InsufficientFunds extends RenclaveError {
   static override readonly reasons = ["insufficient_funds"];
   override readonly name = "InsufficientFunds";
-  override readonly nextStep = "Ask a person to fund the wallet. Then ask again with the same id.";
+  override readonly nextStep = "Ask a person to fund the wallet. Then retry with the same ID.";
 }
 
 /** The node expects the transaction to fail, as when the wallet has too few tokens. */
@@ -115,7 +115,7 @@ export class NodeRefused extends RenclaveError {
   static override readonly reasons = ["node_refused"];
   override readonly name = "NodeRefused";
   override readonly nextStep =
-    "Check the balance. If it is short, ask a person to fund the wallet. Then ask again with the same id.";
+    "Check the balance. If it's too low, ask a person to fund the wallet. Then retry with the same ID.";
 }
 
 /** The id belongs to a payment with another chain, sender, recipient or amount. */
@@ -123,7 +123,7 @@ export class IdConflict extends RenclaveError {
   static override readonly reasons = ["id_conflict"];
   override readonly name = "IdConflict";
   override readonly nextStep =
-    "Look up the payment with this id. Use a new id only if you mean to make a second payment.";
+    "Look up the existing payment with this ID. Use a new ID only if you intend to make a second payment.";
 }
 
 /** The payment has ended: it is `failed`, `cancelled` or `replaced`. */
@@ -131,14 +131,15 @@ export class PaymentClosed extends RenclaveError {
   static override readonly reasons = ["payment_closed"];
   override readonly name = "PaymentClosed";
   override readonly nextStep =
-    "It is never paid under this id. Find out why it ended. If it is still owed, use a new id.";
+    "This payment will never be made under this ID. Find out why it was closed. If it's still owed, use a new ID.";
 }
 
 /** The signer's journal has no such payment. */
 export class UnknownPayment extends RenclaveError {
   static override readonly reasons = ["unknown_payment"];
   override readonly name = "UnknownPayment";
-  override readonly nextStep = "Check the id. If a call to pay got no response, repeat that call with the same id.";
+  override readonly nextStep =
+    "Check the payment ID. If a call to pay got no response, retry that call with the same ID.";
 }
 
 /** The signer's journal didn't write this event cursor, because the journal was lost or restored. */
@@ -154,8 +155,8 @@ export class OutcomeUnknown extends RenclaveError {
   static override readonly reasons: readonly string[] = ["outcome_unknown"];
   override readonly name: string = "OutcomeUnknown";
   override readonly nextStep: string =
-    "It may be paid, so never pay it under a new id or in another way. Look up its state, or repeat the call with " +
-    "the same id, which is safe. If the outcome stays unknown, tell the operator.";
+    "The payment may have gone through, so never pay it under a new ID or by other means. Look up its state, or " +
+    "retry with the same ID, which is safe. If the outcome is still unknown, contact the operator.";
 }
 
 /** `wait` timed out, and the payment can still be mined. */
@@ -163,7 +164,7 @@ export class StillPending extends OutcomeUnknown {
   static override readonly reasons = [];
   override readonly name = "StillPending";
   override readonly nextStep =
-    "It can still be paid, so never pay it under a new id or in another way. Wait for it again.";
+    "The payment can still go through, so never pay it under a new ID or by other means. Keep waiting for it.";
 }
 
 /** The signer's journal needs attention, or a server has failed. */
@@ -179,7 +180,7 @@ export class ForgedAnswer extends RenclaveError {
   static override readonly reasons = ["forged_answer"];
   override readonly name = "ForgedAnswer";
   override readonly nextStep =
-    "Stop, and tell the operator: this gateway cannot be trusted. Do not pay under a new id.";
+    "Stop and contact the operator: this gateway cannot be trusted. Do not pay under a new ID.";
 }
 
 /** The signer, the gateway, the enclave or the node is busy or unreachable. */
@@ -191,7 +192,7 @@ export class Unavailable extends RenclaveError {
   ];
   override readonly name = "Unavailable";
   override readonly nextStep =
-    "Wait a few seconds, then ask again; for a payment, with the same id. If it lasts, tell the operator.";
+    "Retry in a few seconds. For a payment, use the same ID. If the problem persists, contact the operator.";
 }
 
 const KINDS: readonly (typeof RenclaveError)[] = [
@@ -203,7 +204,7 @@ const KINDS: readonly (typeof RenclaveError)[] = [
 /** The error for the body of a refusal. */
 export function refusal(body: Details): RenclaveError {
   const Kind = KINDS.find((kind) => kind.reasons.includes(text(body.reason) ?? "")) ?? RenclaveError;
-  return new Kind(text(body.error) ?? "It is refused.", body);
+  return new Kind(text(body.error) ?? "The request was refused.", body);
 }
 
 /** The refusal inside an error from viem or ethers, which wrap the errors of a provider in their own. */

@@ -36,7 +36,7 @@ export function createProvider(
     if (method === "wallet_sendTransaction") throw rpcError(METHOD_NOT_FOUND, `${method} is not supported.`);
     if (paymentId === undefined) return forward(connection, method, params);
     if (WITHOUT_JOURNAL.test(method)) {
-      const message = `${method} would bypass the payment id. Use the signer's address as the account.`;
+      const message = `${method} would bypass the payment ID. Use the signer's address as the account.`;
       throw withCode(new InvalidRequest(message, { reason: "not_supported" }), METHOD_NOT_FOUND);
     }
     try {
@@ -72,7 +72,7 @@ function withId(params: unknown, paymentId: string | undefined, note: string | u
   if (!isObject(transaction)) throw rpcError(INVALID_PARAMS, "eth_sendTransaction requires a transaction.");
   const id = transaction.payment_id ?? paymentId;
   if (id === undefined) {
-    const message = "The transaction has no payment id. Send it through signer.provider({ paymentId }).";
+    const message = "The transaction has no payment ID. Send it through signer.provider({ paymentId }).";
     throw withCode(new InvalidRequest(message, { reason: "missing_field", field: "payment_id" }), INVALID_PARAMS);
   }
   if (paymentId !== undefined && id !== paymentId) {

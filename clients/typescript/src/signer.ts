@@ -101,7 +101,7 @@ export class Signer {
   /** @param url What the signer printed. Default: the environment variable RENCLAVE_SIGNER. */
   constructor(url?: string, { wallet, timeoutMs = 60_000 }: SignerOptions = {}) {
     url ??= (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env.RENCLAVE_SIGNER;
-    if (!url) throw new TypeError("No signer is named. Set RENCLAVE_SIGNER to the URL that renclave signer printed.");
+    if (!url) throw new TypeError("Missing signer URL. Set RENCLAVE_SIGNER to the URL that renclave signer printed.");
     this.#connection = new Connection(url, timeoutMs);
     this.#wallet = wallet;
   }
@@ -252,13 +252,13 @@ export class Signer {
       earlier = await this.payment(id);
     } catch (error) {
       if ([UnknownPayment, InvalidRequest, NotAuthorized].some((kind) => error instanceof kind)) return;
-      throw new OutcomeUnknown(`${refused.message} The id cannot be looked up: ${(error as Error).message}`);
+      throw new OutcomeUnknown(`${refused.message} Couldn't look up the payment: ${(error as Error).message}`);
     }
     // On Solana and Tron, a refused payment stays `waiting` until its transaction has expired.
     const awaitsExpiry = familyOf(earlier.chain) !== "ethereum" && earlier.state === "waiting" && !earlier.goes_on;
     if (awaitsExpiry && earlier.reason === refused.reason && !earlier.transaction_id) return;
     if (earlier.state === "rejected" || ENDED_UNPAID.includes(earlier.state)) return;
-    throw new OutcomeUnknown(`${refused.message} But the payment with this id is ${earlier.state}.`);
+    throw new OutcomeUnknown(`${refused.message} But the payment with this ID is ${earlier.state}.`);
   }
 }
 
@@ -278,7 +278,7 @@ function checked({ id, to, amount, chain, note, from: _from, ...unknown }: Payme
 
 function requireId(id: unknown): void {
   if (typeof id !== "string" || id === "") {
-    throw new TypeError('The id must be a string that is the same for each repeat, such as "invoice-4711".');
+    throw new TypeError('The ID must be a string that stays the same on every retry, such as "invoice-4711".');
   }
 }
 

@@ -44,7 +44,7 @@ export function createSolanaSigner(
     paymentId,
     async signTransactions(transactions, config) {
       if (paymentId !== undefined && transactions.length > 1) {
-        throw new TypeError("A payment id names one transaction. Create a signer for each payment.");
+        throw new TypeError("A payment ID can cover only one transaction. Create a signer for each payment.");
       }
       const signatures = [];
       for (const { messageBytes } of transactions) {

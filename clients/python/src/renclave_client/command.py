@@ -16,12 +16,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(
         prog="renclave-mcp", description="Let an agent pay within its rules, over MCP on standard input and output.",
         epilog="Set RENCLAVE_SIGNER to the URL that renclave signer printed.")
-    parser.add_argument("--wallet", metavar="NAME", help="Use this wallet of the rules. (default: the signer's first)")
+    parser.add_argument("--wallet", metavar="NAME", help="Use this named wallet. (default: the signer's first)")
     options = parser.parse_args()
     try:
         from .mcp_server import server
     except ImportError as error:
-        sys.exit(f"renclave-mcp needs the extra \"mcp\" ({error}). Install it:\n"
+        sys.exit(f"renclave-mcp requires the \"mcp\" extra ({error}). Install it:\n"
                  f"    {shlex.quote(sys.executable)} -m pip install 'mcp>=2.4,<3'")
     try:
         signer = Signer(wallet=options.wallet, timeout=TIMEOUT_SECONDS)

@@ -45,7 +45,7 @@ class Connection:
                 content = response.read()
         except (OSError, http.client.HTTPException) as error:
             cause = getattr(error, "strerror", None) or type(error).__name__
-            raise Unavailable(f"The signer at {self.origin} gave no response: {cause}.") from None
+            raise Unavailable(f"The signer at {self.origin} didn't respond: {cause}.") from None
         try:
             answer = json.loads(content)
         except ValueError:
@@ -54,12 +54,12 @@ class Connection:
             return answer
         if isinstance(answer, dict) and "reason" in answer:
             raise refusal(answer)
-        raise Unavailable(f"The response from {self.origin}, with status {response.status}, is not a signer's.")
+        raise Unavailable(f"The response from {self.origin} (status {response.status}) didn't come from a signer.")
 
 
 def _for_json(value: object) -> object:
     if isinstance(value, float):
-        raise TypeError("A float can lose digits of an amount. Use an int in the smallest unit, or a text.")
+        raise TypeError("A float can lose precision. Pass the amount as a string, or as an int in the smallest unit.")
     if isinstance(value, bytes):
         return "0x" + bytes(value).hex()
     if isinstance(value, Mapping):

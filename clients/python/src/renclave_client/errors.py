@@ -13,7 +13,7 @@ class RenclaveError(Exception):
     """
 
     reasons: ClassVar[tuple[str, ...]] = ()
-    next_step: ClassVar[str] = "Tell the operator. If you ask for a payment again, use the same id."
+    next_step: ClassVar[str] = "Contact the operator. If you retry a payment, use the same ID."
 
     def __init__(self, message: str, details: Mapping[str, Any] | None = None) -> None:
         super().__init__(message)
@@ -31,7 +31,7 @@ class RenclaveError(Exception):
 class InvalidRequest(RenclaveError):
     """The request is malformed, or does not fit the wallet or the signer. `field` names the wrong field, if present."""
 
-    next_step = "Correct the request. For a payment, keep its id."
+    next_step = "Fix the request and retry. For a payment, use the same ID."
     reasons = (
         "bad_request", "invalid_json", "duplicate_key", "unknown_field", "missing_field", "wrong_type", "out_of_range",
         "bad_encoding", "not_found", "method_not_allowed", "body_too_large", "headers_too_large",
@@ -55,21 +55,23 @@ class InvalidRequest(RenclaveError):
 class NotAuthorized(RenclaveError):
     """The signer does not take the token in the URL, or the gateway or the enclave does not take the signer's."""
 
-    next_step = "Ask the operator to check the signer's URL, its token and its caller. For a payment, keep its id."
+    next_step = "Ask the operator to check the signer's URL, token and caller. If you retry a payment, use the same ID."
     reasons = ("token_required", "bad_token", "wrong_role", "caller_required", "bad_caller", "bad_origin")
 
 
 class NotPermitted(RenclaveError):
     """No rule permits it."""
 
-    next_step = "Do not repeat it, split it or try other terms. Tell a person: only the members can change the rules."
+    next_step = (
+        "Do not retry, split the request or try other terms. Tell a person: only the members can change the rules."
+    )
     reasons = ("not_permitted",)
 
 
 class OverBudget(RenclaveError):
     """A budget has too little left. `retry_after_ms` is None if its whole limit is too little, or if not known."""
 
-    next_step = "Wait until the budget has enough, then ask again; for a payment, with the same id. Or tell a person."
+    next_step = "Retry when the budget has enough left, or tell a person. For a payment, use the same ID."
     reasons = ("over_budget",)
 
     def __init__(self, message: str, details: Mapping[str, Any] | None = None) -> None:
@@ -93,49 +95,53 @@ class ApprovalRequired(RenclaveError):
 class Rejected(RenclaveError):
     """An approver has rejected it, or it has waited too long for approvals."""
 
-    next_step = "Do not ask again, unless a person tells you to. Then keep the id of a payment, and change its note."
+    next_step = "Do not retry unless a person tells you to. To retry a payment, use the same ID and change its note."
     reasons = ("rejected",)
 
 
 class SigningStopped(RenclaveError):
     """The enclave is locked or frozen, or lacks valid rules or the grant for their budgets."""
 
-    next_step = "Tell a person: the members must act. Afterwards, ask again; for a payment, with the same id."
+    next_step = (
+        "Tell a person: the members must act before signing can resume. Then retry. For a payment, use the same ID."
+    )
     reasons = ("frozen", "no_grant", "rules_required", "rules_expired", "older_rules", "wrong_state")
 
 
 class InsufficientFunds(RenclaveError):
     """The wallet cannot pay the amount and the fee."""
 
-    next_step = "Ask a person to fund the wallet. Then ask again with the same id."
+    next_step = "Ask a person to fund the wallet. Then retry with the same ID."
     reasons = ("insufficient_funds",)
 
 
 class NodeRefused(RenclaveError):
     """The node expects the transaction to fail, as when the wallet has too few tokens."""
 
-    next_step = "Check the balance. If it is short, ask a person to fund the wallet. Then ask again with the same id."
+    next_step = "Check the balance. If it's too low, ask a person to fund the wallet. Then retry with the same ID."
     reasons = ("node_refused",)
 
 
 class IdConflict(RenclaveError):
     """The id belongs to a payment with another sender, receiver or amount."""
 
-    next_step = "Look up the payment with this id. Use a new id only if you mean to make a second payment."
+    next_step = "Look up the existing payment with this ID. Use a new ID only if you intend to make a second payment."
     reasons = ("id_conflict",)
 
 
 class PaymentClosed(RenclaveError):
     """The payment has ended: it is `failed`, `cancelled` or `replaced`."""
 
-    next_step = "It is never paid under this id. Find out why it ended. If it is still owed, use a new id."
+    next_step = (
+        "This payment will never be made under this ID. Find out why it was closed. If it's still owed, use a new ID."
+    )
     reasons = ("payment_closed",)
 
 
 class UnknownPayment(RenclaveError):
     """The signer's journal has no such payment."""
 
-    next_step = "Check the id. If a call to pay got no response, repeat that call with the same id."
+    next_step = "Check the payment ID. If a call to pay got no response, retry that call with the same ID."
     reasons = ("unknown_payment",)
 
 
@@ -150,8 +156,8 @@ class OutcomeUnknown(RenclaveError):
     """The payment may be made. This is no `Unavailable`, so that code which gives up on that does not pay elsewhere."""
 
     next_step = (
-        "It may be paid, so never pay it under a new id or in another way. Look up its state, or repeat the call "
-        "with the same id, which is safe. If the outcome stays unknown, tell the operator."
+        "The payment may have gone through, so never pay it under a new ID or by other means. Look up its state, or "
+        "retry with the same ID, which is safe. If the outcome is still unknown, contact the operator."
     )
     reasons: ClassVar[tuple[str, ...]] = ("outcome_unknown",)
 
@@ -159,7 +165,9 @@ class OutcomeUnknown(RenclaveError):
 class StillPending(OutcomeUnknown):
     """The time of `wait` is over, and the payment can still be mined."""
 
-    next_step = "It can still be paid, so never pay it under a new id or in another way. Wait for it again."
+    next_step = (
+        "The payment can still go through, so never pay it under a new ID or by other means. Keep waiting for it."
+    )
     reasons = ()
 
 
@@ -172,14 +180,14 @@ class OperatorNeeded(RenclaveError):
 class ForgedAnswer(RenclaveError):
     """The gateway's response is not the enclave's."""
 
-    next_step = "Stop, and tell the operator: this gateway cannot be trusted. Do not pay under a new id."
+    next_step = "Stop and contact the operator: this gateway cannot be trusted. Do not pay under a new ID."
     reasons = ("forged_answer",)
 
 
 class Unavailable(RenclaveError):
     """The signer, the gateway, the enclave or the node is busy or away."""
 
-    next_step = "Wait a few seconds, then ask again; for a payment, with the same id. If it lasts, tell the operator."
+    next_step = "Retry in a few seconds. For a payment, use the same ID. If the problem persists, contact the operator."
     reasons = (
         "gateway_unavailable", "node_unavailable", "nonce_pending", "busy", "rate_limited", "request_timeout",
         "enclave_unavailable", "enclave_timeout", "audit_unavailable", "entropy_failed", "out_of_secure_memory",
@@ -192,4 +200,4 @@ KINDS = {reason: kind for kind in RenclaveError.__subclasses__() for reason in k
 
 def refusal(body: Mapping[str, Any]) -> RenclaveError:
     """The exception for the body of a refusal."""
-    return KINDS.get(str(body.get("reason")), RenclaveError)(str(body.get("error", "It is refused.")), body)
+    return KINDS.get(str(body.get("reason")), RenclaveError)(str(body.get("error", "The request was refused.")), body)

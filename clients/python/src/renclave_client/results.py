@@ -21,7 +21,7 @@ class Result:
         try:
             return cls(**{name: value for name, value in renamed.items() if name in names})
         except TypeError:
-            raise Unavailable("The signer's response lacks a field.") from None
+            raise Unavailable("The signer's response is missing a field.") from None
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

@@ -40,7 +40,7 @@ class Signer:
     def __init__(self, url: str | None = None, *, wallet: str | None = None, timeout: float = 60) -> None:
         url = os.environ.get("RENCLAVE_SIGNER") if url is None else url
         if not url:
-            raise ValueError("No signer is named. Set RENCLAVE_SIGNER to the URL that renclave signer printed.")
+            raise ValueError("Missing signer URL. Set RENCLAVE_SIGNER to the URL that renclave signer printed.")
         self._connection, self._wallet = Connection(url, timeout), wallet
 
     def __repr__(self) -> str:
@@ -194,10 +194,10 @@ class Signer:
         except (UnknownPayment, InvalidRequest, NotAuthorized):
             return
         except RenclaveError as error:
-            raise OutcomeUnknown(f"{refused.message} The id cannot be looked up: {error.message}") from refused
+            raise OutcomeUnknown(f"{refused.message} Couldn't look up the payment: {error.message}") from refused
         is_this_refusal = awaits_expiry(earlier) and earlier.reason == refused.reason and not earlier.transaction_id
         if earlier.state not in ("rejected", *ENDED_UNPAID) and not is_this_refusal:
-            raise OutcomeUnknown(f"{refused.message} But the payment with this id is {earlier.state}.") from refused
+            raise OutcomeUnknown(f"{refused.message} But the payment with this ID is {earlier.state}.") from refused
 
 
 def family_of(chain: str | None) -> str:
@@ -214,9 +214,9 @@ def awaits_expiry(payment: Payment) -> bool:
 
 def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None) -> dict[str, object]:
     if not isinstance(amount, str):
-        raise TypeError('The amount must be a text with its symbol, such as "25.5 USDC".')
+        raise TypeError('The amount must be a string with a symbol, such as "25.5 USDC".')
     if not isinstance(id, str):
-        raise TypeError('The id must be a text that is the same for each repeat, such as "invoice-4711".')
+        raise TypeError('The ID must be a string that stays the same on every retry, such as "invoice-4711".')
     terms = {"id": id, "to": to, "amount": amount, "note": note, "chain": chain}
     return {name: value for name, value in terms.items() if value is not None}
 

@@ -63,7 +63,7 @@ yes
 {{- define "renclave.requireSameClaims" -}}
 {{- $live := include "renclave.liveVolumes" . -}}
 {{- if and $live (ne (contains "[audit]" $live) (eq (include "renclave.audited" .) "yes")) -}}
-{{- fail "Kubernetes can't add or remove the volumes of a running set: keep audit.enabled as it was, or follow \"Add the volumes to a release\" in docs/operating/kubernetes.md" -}}
+{{- fail "Kubernetes can't add or remove volumes on a running StatefulSet: keep audit.enabled as it was, or follow \"Add the volumes to a release\" in docs/operating/kubernetes.md" -}}
 {{- end -}}
 {{- end -}}
 
@@ -132,13 +132,13 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
 
 {{- define "renclave.requireServerValues" -}}
 {{- if not .Values.server -}}
-{{- fail "the mode server needs the values below server: use --values, not --reuse-values" -}}
+{{- fail "server mode requires the server.* values: use --values, not --reuse-values" -}}
 {{- else if not (include "renclave.audited" .) -}}
-{{- fail "the mode server signs nothing without an audit log: set audit.enabled=true" -}}
+{{- fail "server mode can't sign without an audit log: set audit.enabled=true" -}}
 {{- else if not (include "renclave.locked" .) -}}
-{{- fail "the mode server needs tokens: set tokens=create or tokens=existing" -}}
+{{- fail "server mode requires tokens: set tokens=create or tokens=existing" -}}
 {{- else if .Values.developmentRoot.existingSecret -}}
-{{- fail "in the mode server, each instance has its own root: remove developmentRoot" -}}
+{{- fail "in server mode, each instance has its own root: remove developmentRoot" -}}
 {{- end -}}
 {{- end -}}
 
