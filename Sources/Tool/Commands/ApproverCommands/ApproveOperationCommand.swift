@@ -18,15 +18,15 @@ import TextFormats
 struct ApproveOperationCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve-operation",
-        abstract: "Show what another person wants from the enclave, then sign it.",
+        abstract: "Review an operation that someone has requested, and approve it.",
         discussion: """
-            FILE is what renclave wallet sign, wallet export or seed derive made for the members, or the gateway's \
-            answer with approval_required. It may have been changed on its way, so compare what you see with the \
-            person who asks, in person or by phone.
-            The recipient of a phrase gets all money of the wallet. With --recipient, the command compares its \
+            FILE is the operation file from renclave wallet sign, wallet export or seed derive, or a gateway response \
+            with approval_required. It may have been tampered with in transit, so confirm what you see with the \
+            requester, in person or by phone.
+            Whoever receives a seed phrase gets all of the wallet's money. Pass --recipient to check the recipient's \
             fingerprint.
-            Without a share, name the key from renclave key generate with --key.
-            Prints the approval. If --output is a directory, the file is ALIAS.approval in it.
+            If you don't hold a share, pass your key from renclave key generate with --key.
+            Prints the approval. If --output is a directory, the approval is saved there as ALIAS.approval.
             """
     )
 
@@ -39,7 +39,7 @@ struct ApproveOperationCommand: ToolCommand {
     @OptionGroup var screen: ScreenOptions
     @OptionGroup var target: OutputOptions
 
-    @Flag(help: "Approve without asking. Needs --manifest, and for a phrase --recipient.")
+    @Flag(help: "Approve without asking. Requires --manifest, and for a phrase export also --recipient.")
     var yes = false
 
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a secret.
@@ -47,7 +47,7 @@ struct ApproveOperationCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+            throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
     }
 
@@ -62,7 +62,7 @@ struct ApproveOperationCommand: ToolCommand {
         let (manifest, receiver) = (try own.manifest(in: session), operation.recipientFingerprint)
         guard !yes || manifest != nil && (receiver == nil || recipient.recipient != nil) else {
             let needs = receiver == nil ? "--manifest" : "--recipient and --manifest"
-            throw CommandFailure.misuse("--yes needs \(needs). Otherwise no one would check the operation.")
+            throw CommandFailure.misuse("--yes requires \(needs). Otherwise no one would check the operation.")
         }
         try recipient.check(receiver, in: session)
         if let manifest {
@@ -70,7 +70,7 @@ struct ApproveOperationCommand: ToolCommand {
                 throw CommandFailure.failed(
                     "The operation is for a different quorum key than the one in your manifest.")
             }
-            session.output.remark("The quorum key matches your own copy.")
+            session.output.remark("The quorum key matches the one in your manifest.")
         }
         let member = try person(for: operation, under: manifest, rules, in: session)
         let fileName = OperationFolder.approvalName(of: member.alias)
@@ -100,7 +100,8 @@ struct ApproveOperationCommand: ToolCommand {
 /// Who an approver expects to get a phrase.
 struct RecipientOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("Compare the recipient's fingerprint with the one that you were told.", valueName: "hex"))
+        help: ArgumentHelp(
+            "Check that the recipient has this fingerprint, which the requester gave you.", valueName: "hex"))
     var recipient: String?
 
     func validate() throws {
@@ -120,11 +121,11 @@ struct RecipientOptions: ParsableArguments {
         guard receiver != nil || recipient != nil else { return }
         guard let recipient else {
             return session.output.remark(
-                "Not compared: the recipient. Ask the person who needs the phrase for the fingerprint.")
+                "The recipient hasn't been verified. Ask the person who needs the phrase for their fingerprint.")
         }
         guard Hex.decode(recipient) == receiver else {
             throw .failed(
-                "The recipient is not the one that you were told. Do not approve this.",
+                "The recipient's fingerprint doesn't match --recipient. Do not approve this.",
                 hint: "Someone may have replaced the recipient. Tell the person who needs the phrase.")
         }
         session.output.remark("The recipient matches --recipient.")

@@ -19,8 +19,8 @@ extension CommandGroup {
 /// `renclave inbox …`
 struct InboxCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "inbox", abstract: "Read, approve and reject the payments, exports and rules that wait.",
-        discussion: "renclave inbox lists what waits, and with --all also what is decided.",
+        commandName: "inbox", abstract: "Review, approve and reject pending payments, exports and rules.",
+        discussion: "renclave inbox lists pending items. Add --all to include those that have been decided.",
         examples: [
             "renclave inbox",
             "renclave inbox show 4b441203",

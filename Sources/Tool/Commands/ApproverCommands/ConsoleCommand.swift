@@ -13,25 +13,25 @@ struct ConsoleCommand: ToolCommand {
     private static let standardPort: UInt16 = 8560
 
     static let configuration = CommandConfiguration(
-        commandName: "console", abstract: "Serve the page on which people approve with a passkey and watch the fleet.",
+        commandName: "console", abstract: "Serve the web console for passkey approvals and fleet monitoring.",
         discussion: """
-            Open the URL that it prints in a browser on this machine. With --write, host the file where only people \
-            you trust can change it: the server of the page can have anything approved.
+            Open the printed URL in a browser on this machine. If you use --write, host the file where only people you \
+            trust can change it: whoever serves the page can get anything approved.
             """,
         examples: ["renclave console", "renclave console --write index.html --url https://vault1.example.com:3000"])
 
     @Option(
         help: ArgumentHelp(
-            "The port on localhost. A passkey counts only on the port where it was made. (default: \(standardPort))",
+            "The port on localhost. A passkey works only on the port where it was created. (default: \(standardPort))",
             valueName: "number"))
     var port: UInt16?
 
     @Option(
-        help: ArgumentHelp("Write the page to a file for hosting, and serve nothing.", valueName: "file"),
+        help: ArgumentHelp("Write the page to a file for hosting, instead of serving it.", valueName: "file"),
         completion: .file())
     var write: String?
 
-    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
+    @Flag(help: "Write even if the file exists. The existing file is kept under another name.")
     var force = false
 
     @OptionGroup var gateway: GatewayOptions
@@ -39,7 +39,7 @@ struct ConsoleCommand: ToolCommand {
     func validate() throws {
         guard port != 0 else { throw ValidationError("--port must be from 1 to 65535.") }
         guard port == nil || write == nil else { throw ValidationError("Use either --port or --write.") }
-        guard !force || write != nil else { throw ValidationError("--force needs --write.") }
+        guard !force || write != nil else { throw ValidationError("--force requires --write.") }
         guard write.map(MemberFiles.isStandardInput) != true else {
             throw ValidationError("--write needs a file name.")
         }
@@ -54,7 +54,8 @@ struct ConsoleCommand: ToolCommand {
         try await GatewayClient.withClients(of: [address], in: session) { clients in
             try await ConsoleServer.run(on: port ?? Self.standardPort, gateway: clients[0]) { url in
                 try session.output.lines([url])
-                session.output.remark("Open this URL in a browser. It calls \(address.text). Ctrl-C stops it.")
+                session.output.remark(
+                    "Open this URL in a browser. The console connects to \(address.text). Press Ctrl-C to stop.")
             }
         }
         return .done
@@ -63,13 +64,16 @@ struct ConsoleCommand: ToolCommand {
     private func writePage(to path: String, calling address: GatewayAddress, in session: CommandSession) throws {
         guard let page = ConsolePage(calling: address) else {
             throw CommandFailure.misuse(
-                "A page cannot be limited to an IPv6 address, or to a name with an underscore.",
-                hint: "Give the gateway's name in --url.")
+                """
+                A hosted console can't be restricted to a gateway with an IPv6 address or an underscore in its \
+                hostname.
+                """,
+                hint: "Pass a hostname without underscores in --url.")
         }
         try FileBatch.write(page.bytes.span, to: path, mode: 0o644, force: force, remarkingOn: session.output)
-        session.output.remark("Wrote \(path.quoted). It calls \(address.text).")
+        session.output.remark("Wrote \(path.quoted). The page connects to \(address.text).")
         if !address.isEncrypted, !address.isLoopback {
-            session.output.remark("Warning: Browsers do not let a hosted page call http. Use https in --url.")
+            session.output.remark("Warning: Browsers don't let a hosted page connect over http. Use https in --url.")
         }
     }
 }

@@ -20,7 +20,7 @@ extension CommandGroup {
 /// `renclave payments …`
 struct PaymentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "payments", abstract: "List and cancel the payments of a signer, and repair its journal.",
+        commandName: "payments", abstract: "List and cancel a signer's payments, and repair its journal.",
         examples: [
             "renclave payments", "renclave payments show INV-0007", "renclave payments cancel INV-0007",
         ],
@@ -53,6 +53,6 @@ struct WalletCommand: ParsableCommand {
 /// `renclave caller …`
 struct CallerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "caller", abstract: "Create the key with which a program signs its calls.",
+        commandName: "caller", abstract: "Create the key that a program uses to sign its requests.",
         subcommands: [CallerCreateCommand.self])
 }

@@ -19,13 +19,13 @@ package struct RenclaveCommand: ParsableCommand {
         abstract: "Make payments within limits that your team approves.",
         discussion: """
             Wallet keys stay in an enclave, which signs only what the rules permit: who may pay whom, and how much a \
-            day. Larger payments can wait in the inbox until people approve them. Members are the people who guard \
-            the keys and set the rules together. Any one of them can freeze all signing.
+            day. Larger payments can wait in the inbox until people approve them. Members are the people who guard the \
+            keys and set the rules together. Any one of them can freeze all signing.
 
-            Commands reach the enclave through a gateway. Its address comes from --url, RENCLAVE_URL or your \
-            profile, else it is \(GatewayAddress.standard.text). For tokens and certificates, see renclave help profile.
+            Commands reach the enclave through a gateway. Its address comes from --url, RENCLAVE_URL or your profile, \
+            and defaults to \(GatewayAddress.standard.text). For tokens and certificates, see renclave help profile.
 
-            Exit status: 0 success, 1 refused or failed, 2 wrong usage.
+            Exit status: 0 success; 1 refused, failed or still waiting for approval; 2 incorrect usage.
             """,
         examples: [
             "renclave send 2500 USDC --to Northwind --id INV-0007", "renclave budget show",

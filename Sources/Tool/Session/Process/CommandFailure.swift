@@ -24,11 +24,14 @@ package struct CommandFailure: Error, Equatable {
     /// One sentence.
     package let sentence: String
     package let details: [Detail]
+    /// Whether nothing is wrong, and the request only needs approvals. It is then shown as a status, not as an error.
+    package let isWaitingForApproval: Bool
 
-    private init(_ status: CommandStatus, _ sentence: String, _ details: [Detail]) {
+    private init(_ status: CommandStatus, _ sentence: String, _ details: [Detail], isWaiting: Bool = false) {
         self.status = status
         self.sentence = sentence
         self.details = details
+        isWaitingForApproval = isWaiting
     }
 
     /// Wrong usage.
@@ -39,6 +42,13 @@ package struct CommandFailure: Error, Equatable {
     /// The command failed.
     package static func failed(_ sentence: String, hint: String? = nil) -> Self {
         Self(.failed, sentence, hint.map { [Detail(label: "hint", text: $0)] } ?? [])
+    }
+
+    /// The request is waiting for approvals. The exit status is that of a failure, because there is no result yet.
+    ///
+    /// - Parameter steps: what to do next, one line each.
+    package static func waitingForApproval(_ sentence: String, next steps: [String]) -> Self {
+        Self(.failed, sentence, steps.map { Detail(label: "next", text: $0) }, isWaiting: true)
     }
 
     /// The gateway refused; the details come from it.

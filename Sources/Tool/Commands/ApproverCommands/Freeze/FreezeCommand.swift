@@ -13,13 +13,15 @@ import TextFormats
 /// `renclave freeze`
 struct FreezeCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "freeze", abstract: "Stop all signing and all exports, as one member alone.",
+        commandName: "freeze", abstract: "Stop all signing and exports. Any one member can do this.",
         discussion: """
-            It stops this instance and its peers until members run renclave unfreeze. It stops only enclaves that \
-            receive it: compare the list with your instances. Against a hostile host, stop the machines.
-            Your freeze is saved first, and goes with your share to any enclave that you unlock.
-            Servers store it even while they are locked. The exit status is 1 until each machine has signed.
-            An approver with may_freeze names their key with --key FILE.
+            Stops this instance and its peers until members run renclave unfreeze. Only enclaves that receive the \
+            freeze stop, so check that the output lists all your instances. If a host is compromised, shut down the \
+            machines.
+            Your freeze is saved locally first, and is sent with your share to any enclave that you unlock.
+            Servers store the freeze even while they are locked. The exit status is 1 until every machine has \
+            confirmed it.
+            If you are an approver with may_freeze, pass your key with --key FILE.
             """,
         examples: ["renclave freeze", "renclave freeze --key dora.secret --quorum treasury.quorum"])
 
@@ -48,11 +50,11 @@ struct FreezeCommand: ToolCommand {
         if let failure = freeze.recordingFailure {
             throw CommandFailure.failed(
                 "The freeze was sent, but can't be recorded. \(failure.sentence)",
-                hint: "Restore that file or move it away. Then run renclave freeze again.")
+                hint: "Restore that file or move it elsewhere. Then run renclave freeze again.")
         }
         guard !outcome.isComplete else { return .done }
         session.output.remark(
-            "Your freeze is saved, and stops any enclave that you unlock. Tell the other members now.")
+            "Your freeze is saved, and will stop any enclave that you unlock. Tell the other members now.")
         return .failed
     }
 
@@ -61,20 +63,24 @@ struct FreezeCommand: ToolCommand {
             outcome.receipt.confirmed.map { "Frozen: \($0)" } + outcome.receipt.behind.map { "NOT FROZEN: \($0)" })
         guard !outcome.isComplete else {
             output.remark(
-                "Only these enclaves have signed for it. Run the command with --url for any other, or stop its machine."
+                """
+                Only the enclaves listed above have confirmed the freeze. If you have others, run this command \
+                with --url for each one, or shut down its machine.
+                """
             )
             return output.remark("To resume, members run: renclave unfreeze")
         }
         if let failure = refusal ?? outcome.proof.failure { output.remark("Warning: \(failure.sentence)") }
         if outcome.lacksManifest {
             output.remark(
-                "Warning: The machines have a newer manifest than your quorum file, so others may exist and still "
-                    + "sign. Get the newest quorum file from a member, and run the command again.")
+                "Warning: The machines have a newer manifest than your quorum file, so there may be other "
+                    + "machines that are still signing. Get the latest quorum file from a member, and run the "
+                    + "command again.")
         }
         guard !outcome.missingMachines.isEmpty else { return }
         output.remark(
-            "Warning: The freeze is not stored on \(outcome.missingMachines.joined(separator: ", ")). "
-                + "A machine that is off, or has no state yet, can start without it. Run the command again when it "
-                + "responds and has a state, or keep it stopped.")
+            "Warning: The freeze is not stored on \(outcome.missingMachines.joined(separator: ", ")). A "
+                + "machine that is off, or has no stored state yet, can start up unfrozen. Run the command again "
+                + "once the machine responds and has stored state, or keep it shut down.")
     }
 }

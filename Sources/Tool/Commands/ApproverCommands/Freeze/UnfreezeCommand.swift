@@ -16,17 +16,18 @@ struct UnfreezeCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "unfreeze", abstract: "End a freeze, together with other members.",
         discussion: """
-            It shows who froze, and signs that signing may resume under the active rules. As many members as are \
-            needed run it, and the last one ends the freeze. Ask the person who froze first. If a key was stolen, \
+            Shows who froze signing, and signs your approval to resume under the active rules. The freeze ends once \
+            enough members have run this command. Talk to the person who froze signing first. If a key was stolen, \
             change the rules before you resume.
-            If you do not reach the gateway, ask a member who does to run the command with --file, and to send you \
-            that file. Run it with the same option, and send the file back.
+            If you can't reach the gateway, ask a member who can to run the command with --file and send you that \
+            file. Run the command with the same option, and send the file back.
             """,
         examples: ["renclave unfreeze", "renclave unfreeze --file resume.jsonl"])
 
     @Option(
         help: ArgumentHelp(
-            "Also collect resumptions in this file, for members who don't reach the gateway.", valueName: "file"),
+            "Also collect approvals to resume in this file, for members who can't reach the gateway.", valueName: "file"
+        ),
         completion: .file())
     var file: String?
 
@@ -38,7 +39,9 @@ struct UnfreezeCommand: ToolCommand {
     var yes = false
 
     func validate() throws {
-        guard file.map(MemberFiles.isStandardInput) != true else { throw ValidationError("--file must name a file.") }
+        guard file.map(MemberFiles.isStandardInput) != true else {
+            throw ValidationError("--file must be a file name.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -68,14 +71,17 @@ struct UnfreezeCommand: ToolCommand {
         let resumption = try sign(for: statuses, under: manifest, in: session)
         try file?.save(resumption, beside: runs)
         guard isOnline else {
-            try session.output.lines(["Signed in \(file?.path ?? ""). Send it to a member who reaches the gateway."])
+            try session.output.lines([
+                "Saved your signature in \(file?.path ?? ""). Send the file to a member who can reach the gateway."
+            ])
             return .done
         }
         try await exchange.leave(resumption: resumption)
         let result = try await exchange.resume(with: file?.resumptions ?? [resumption], at: statuses)
         try session.output.lines([exchange.words(result)])
         if case .resumed = result, statuses.holder == nil, statuses.contains(where: { !$0.budgets.isEmpty }) {
-            session.output.remark("Note: The budgets have no grant. Members run: renclave budget grant")
+            session.output.remark(
+                "Note: The budgets can't be spent until they have a grant. Members run: renclave budget grant")
         }
         return .done
     }
@@ -93,7 +99,7 @@ struct UnfreezeCommand: ToolCommand {
             guard let file, !file.runs.isEmpty, !failure.details.contains(where: { $0.label == "reason" }) else {
                 throw failure
             }
-            session.output.remark("Note: \(failure.sentence) This is the freeze as \(file.path) shows it.")
+            session.output.remark("Note: \(failure.sentence) Showing the freeze as recorded in \(file.path).")
             return (file.runs, false)
         }
     }
@@ -106,13 +112,16 @@ struct UnfreezeCommand: ToolCommand {
         let needed = max(try memory.highestInForce, runs.map(\.lowestMissingVersion).min() ?? 0)
         guard rules.version >= needed, runs.contains(where: { $0.lowestMissingVersion == 0 }) else {
             throw CommandFailure.failed(
-                "Signing can resume only under version \(needed) of the rules or later, which no enclave holds.",
+                """
+                Signing can resume only under version \(needed) of the rules or later, and no enclave has those \
+                rules loaded.
+                """,
                 hint: "Load the rules first: renclave unlock, or renclave rules load FILE")
         }
         for freeze in open { session.output.remark("Frozen \(TerminalText.printable(freeze.words))") }
         session.output.remark(
             rules == .noRules
-                ? "The key has no rules yet." : "Signing resumes under version \(rules.version) of the rules.")
+                ? "No rules have been loaded yet." : "Signing will resume under version \(rules.version) of the rules.")
         let approved = try memory.highestWithProposals
         if approved > rules.version {
             session.output.remark("Warning: You have approved version \(approved), which is NOT loaded.")

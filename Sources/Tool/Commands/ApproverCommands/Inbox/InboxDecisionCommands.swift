@@ -16,15 +16,16 @@ import TextFormats
 /// `renclave inbox approve`
 struct InboxApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "approve", abstract: "Show an operation or a proposal that waits, and approve it.",
+        commandName: "approve", abstract: "Review and approve a pending request or proposal.",
         discussion: """
-            You sign the text that you see, with the hashes that --whole adds. The enclave makes the same text from \
-            the transaction, so the approval of a false text fits nothing. Only the gateway vouches for who has \
-            approved, and for its warnings.
-            Without a share, name the key from renclave key generate with --key FILE, or with --as NAME if \
+            You sign the text that you see, plus the hashes that --whole shows. The enclave rebuilds the same text \
+            from the transaction, so an approval of a forged text is useless. Warnings and the list of who has \
+            approved come from the gateway and aren't verified.
+            If you have already approved a request, the command says so and signs nothing.
+            If you don't hold a share, pass your key from renclave key generate with --key FILE, or use --as NAME if \
             NAME.secret is in this directory.
-            For a proposal, a member reads what it changes against the rules in force, and also approves or renews \
-            the grant for its budgets. The last approval loads it. If that fails, run the command again.
+            For a proposal, a member reviews the changes to the active rules, and also approves or renews the grant \
+            for its budgets. The last approval loads the new rules. If loading fails, run the command again.
             """,
         examples: [
             "renclave inbox approve 4b441203",
@@ -35,7 +36,7 @@ struct InboxApproveCommand: ToolCommand {
     @OptionGroup var recipient: RecipientOptions
     @OptionGroup var reading: ProposalOptions
 
-    @Flag(help: "With --yes: approve also if the payment may have been signed before.")
+    @Flag(help: "With --yes, approve even if the payment may already have been signed.")
     var despiteWarning = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -87,51 +88,83 @@ struct InboxApproveCommand: ToolCommand {
 
     private func approve(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws
     {
+        try entry.check(against: manifest, at: session.clock())
+        if let member = decision.knownMember(under: manifest, in: session), Self.isOpen(entry),
+            entry.hasApproval(by: member.name, key: member.key)
+        {
+            return try reportEarlierApproval(of: entry, by: member.name, in: session)
+        }
         try decision.show(entry, whole: reading.whole, under: manifest, in: session)
         let receiver = entry.text.recipientFingerprint
         guard !decision.yes || receiver == nil || recipient.recipient != nil else {
-            throw CommandFailure.misuse("--yes needs --recipient. Otherwise no one would check who gets the phrase.")
+            throw CommandFailure.misuse("--yes requires --recipient. Otherwise no one would check who gets the phrase.")
         }
         try recipient.check(receiver, in: session)
         guard !decision.yes || entry.warning == nil || despiteWarning else {
             throw CommandFailure.failed(
-                "This request has a warning, so --yes does not approve it: it may pay a second time.",
+                "--yes doesn't approve this request, because it has a warning: the payment may be made twice.",
                 hint: "If that is intended, or the first transaction can never be mined, add --despite-warning.")
         }
         let person =
             entry.text.isForMembers
             ? try decision.member.read(for: manifest.manifestSet, in: session)
             : try await decision.person(under: manifest, in: session)
+        if Self.isOpen(entry), entry.hasApproval(by: person.alias, key: person.pair.publicKey) {
+            return try reportEarlierApproval(of: entry, by: person.alias, in: session)
+        }
         try Confirmation.ask(RecipientOptions.question(for: receiver), isGiven: decision.yes, in: session)
         let after = try await decision.send(entry, as: person, rejectingFor: nil, in: session).entry
-        let next = after.state == .approved ? " The caller gets its answer when it asks again." : ""
+        let next = after.state == .approved ? " The caller gets the result when it retries." : ""
         try session.output.lines([
             "Approved as \(person.alias.quoted). It has \(after.count()) of \(entry.text.needed) approvals.\(next)"
         ])
+        guard !after.hasApproval(by: person.alias, key: person.pair.publicKey) else { return }
+        session.output.remark(
+            "Warning: The approval that the gateway has stored in your name doesn't verify, so it may not count. "
+                + "If the request is still waiting after the caller retries, run this command again.")
+    }
+
+    private static func isOpen(_ entry: InboxEntry) -> Bool { entry.state == .waiting || entry.state == .approved }
+
+    /// Signs and sends nothing, so a gateway gains nothing by leading the command here.
+    private func reportEarlierApproval(of entry: InboxEntry, by name: String, in session: CommandSession) throws {
+        if recipient.recipient != nil { try recipient.check(entry.text.recipientFingerprint, in: session) }
+        if let warning = entry.warning { session.output.remark("Warning from the gateway: \(warning.quoted)") }
+        let progress = "It has \(entry.count()) of \(entry.text.needed) approvals."
+        var lines = ["You have already approved request \(entry.name) as \(name.quoted). \(progress)"]
+        if entry.state == .approved {
+            lines.append("The caller gets the result when it retries.")
+        } else {
+            let names = entry.remainingApprovers.map(\.quoted).joined(separator: ", ")
+            let others = names.isEmpty ? "" : " Can still approve: \(names)."
+            lines.append("It needs \(entry.text.needed - entry.count()) more.\(others)")
+        }
+        try session.output.lines(lines)
     }
 }
 
 /// `renclave inbox reject`
 struct InboxRejectCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reject", abstract: "Show an operation or a proposal that waits, and reject it.",
+        commandName: "reject", abstract: "Review and reject a pending request or proposal.",
         discussion: """
-            Any member can reject, and any approver of the rule. The gateway then refuses the caller. A rejection \
-            takes no approval back: against a hostile gateway, use renclave freeze.
-            A proposal is dropped with a member's token. Its approvals stay valid too.
+            Any member can reject a request, and so can any of the rule's approvers. The gateway then refuses the \
+            caller's request. Rejecting doesn't revoke existing approvals, so if the gateway is compromised, use \
+            renclave freeze.
+            Dropping a proposal requires a member's token. Its existing approvals also stay valid.
             """,
         examples: [#"renclave inbox reject 4b441203 --reason "wrong address""#])
 
     @OptionGroup var decision: InboxDecisionOptions
 
-    @Option(help: ArgumentHelp("Why, for the caller and the other approvers.", valueName: "text"))
+    @Option(help: ArgumentHelp("The reason, shown to the caller and the other approvers.", valueName: "text"))
     var reason: String
 
     func validate() throws {
         var object = JSONObject()
         object.write(InboxCalls.reason, reason)
         guard (try? JSONBody(object.finished(), Fields([InboxCalls.reason]))[InboxCalls.reason]) != nil else {
-            throw ValidationError("--reason must be one line of visible text, with 1 to 256 bytes.")
+            throw ValidationError("--reason must be one line of visible text, 1 to 256 bytes long.")
         }
     }
 
@@ -158,42 +191,53 @@ struct InboxRejectCommand: ToolCommand {
         }
         try session.output.lines(["Dropped as \(name.quoted)."])
         guard !after.approvals.isEmpty else { return }
-        session.output.remark("Note: This takes no approval back. They stay valid until a higher version is loaded.")
+        session.output.remark(
+            """
+            Note: Dropping a proposal doesn't revoke its approvals. They stay valid until a later version of the rules \
+            is loaded.
+            """)
     }
 
     private func reject(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws {
         try decision.show(entry, whole: true, under: manifest, in: session)
         let person = try await decision.person(under: manifest, in: session)
-        try Confirmation.ask("Reject this?", isGiven: decision.yes, in: session)
+        try Confirmation.ask("Reject this request?", isGiven: decision.yes, in: session)
         let peers = try await decision.send(entry, as: person, rejectingFor: reason, in: session).peers
-        try session.output.lines(["Rejected as \(person.alias.quoted). The caller gets your reason when it asks again."]
+        try session.output.lines(["Rejected as \(person.alias.quoted). The caller sees your reason when it retries."]
         )
         guard let peers else { return }
         let count = "\(peers.stored) of \(peers.all) \(peers.all == 1 ? "peer" : "peers") stored the rejection."
         guard peers.stored < peers.all else { return session.output.remark(count) }
-        let risk = "The others get it when they return. If they can't reach a gateway that has it, they can still sign."
+        let risk = """
+            The other peers get it when they are back online. If they can't reach a gateway that has the rejection, \
+            they can still sign the request.
+            """
         guard peers.stored == 0 else { return session.output.remark("Warning: \(count) \(risk)") }
         throw CommandFailure.failed(
-            "\(count) \(risk)", hint: "Keep this gateway running until a peer is back. To be certain: renclave freeze")
+            "\(count) \(risk)",
+            hint: """
+                Keep this gateway running until a peer is back online. To be certain that nothing is signed, run: \
+                renclave freeze
+                """)
     }
 }
 
 /// Which entry is decided, and by whom.
 struct InboxDecisionOptions: ParsableArguments {
-    @Argument(help: "The id of the request or the proposal, or its first digits.")
+    @Argument(help: "The request or proposal ID, or its first few digits.")
     var id: String
 
     @OptionGroup var member: OwnKeyOptions
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
 
-    @Flag(help: "Do not ask. Needs the whole id, which stands for the text.")
+    @Flag(help: "Don't ask for confirmation. Requires the full ID, which identifies the exact text.")
     var yes = false
 
     func validate() throws {
         try InboxIdentifier.requireDigits(id)
         guard !yes || id.count == InboxIdentifier.digits else {
-            throw ValidationError("--yes needs the whole id. Otherwise the gateway could choose what you sign.")
+            throw ValidationError("--yes requires the full ID. Otherwise the gateway could choose what you sign.")
         }
     }
 
@@ -204,8 +248,8 @@ struct InboxDecisionOptions: ParsableArguments {
         guard let present = all.last else {
             throw CommandFailure.misuse(
                 QuorumOptions.missing.sentence,
-                hint: "With an invitation, renclave status shows how to get the file. "
-                    + "Without a share, ask a member for a copy. It holds no secret.")
+                hint: "If you have an invitation, renclave status shows how to get the file. If you don't hold a "
+                    + "share, ask a member for a copy. It contains no secrets.")
         }
         return (present, all)
     }
@@ -223,8 +267,19 @@ struct InboxDecisionOptions: ParsableArguments {
         if whole { page.addWhole(entry) } else { page.addBrief(entry) }
         for line in page.lines + [""] { session.output.remark(line) }
         guard entry.state != .signed, entry.state != .rejected else {
-            throw CommandFailure.failed("This request is already \(entry.state.rawValue).")
+            throw CommandFailure.failed("This request has already been \(entry.state.rawValue).")
         }
+    }
+
+    /// The member who runs the command, if that is known without opening a secret key.
+    func knownMember(
+        under manifest: CheckedManifest, in session: CommandSession
+    ) -> (name: String, key: QuorumPublicKey)? {
+        let members = manifest.manifestSet
+        guard member.key == nil, let name = try? member.name(among: members, in: session),
+            let index = members.index(ofAlias: name)
+        else { return nil }
+        return (name, members.keys[index])
     }
 
     /// A member, or a person without a share.

@@ -12,13 +12,13 @@ import Session
 /// `renclave inbox invite`
 struct InboxInviteCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "invite", abstract: "Print the link and QR code with which a person sets up a passkey.",
+        commandName: "invite", abstract: "Print a link and QR code for setting up a passkey.",
         discussion: """
-            The gateway needs the same address in CONSOLE_URL. On a server, use renclave server invite --console \
-            instead.
+            The gateway's CONSOLE_URL must be set to the same address. On a server, use renclave server invite \
+            --console instead.
             """)
 
-    @Argument(help: "The person's name, as the rules will have it.")
+    @Argument(help: "The person's name, as it will appear in the rules.")
     var name: String
 
     @Option(help: ArgumentHelp("Where the console is hosted.", valueName: "url"))
@@ -26,7 +26,7 @@ struct InboxInviteCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The gateway's API_TOKENS_FILE, if it has one. The link then has a new token.", valueName: "file"),
+            "The gateway's API_TOKENS_FILE, if it has one. The link then includes a new token.", valueName: "file"),
         completion: .file())
     var tokens: String?
 
@@ -38,7 +38,10 @@ struct InboxInviteCommand: ToolCommand {
         let invitation = try ConsoleInvitation(name, console: console)
         let token = try tokens.map { try TokenList.create(invitation.tokenName, .approver, inFile: $0, in: session) }
         try invitation.show(token: token, on: session.output)
-        if token == nil { session.output.remark("The link has no token. If the gateway needs one, add --tokens FILE.") }
+        if token == nil {
+            session.output.remark(
+                "The link doesn't include an access token. If the gateway requires one, add --tokens FILE.")
+        }
         return .done
     }
 }

@@ -13,11 +13,12 @@ import Session
 /// `renclave inbox`
 struct InboxListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List what waits for approvals, the oldest first.",
-        discussion: "The list is reported by the gateway. renclave inbox show has the whole text that you would sign.",
+        commandName: "list", abstract: "List the items that are waiting for approval, oldest first.",
+        discussion:
+            "The list comes from the gateway. To see the full text that you would sign, use renclave inbox show.",
         examples: ["renclave inbox list --all"])
 
-    @Flag(help: "Also list what is decided or stale.")
+    @Flag(help: "Also list decided and stale items.")
     var all = false
 
     @Flag(help: "Print one JSON object: requests and proposals, as in GET /inbox and GET /proposals.")
@@ -44,10 +45,11 @@ struct InboxListCommand: ToolCommand {
         for entry in shown { page.addOverview(of: entry) }
         for proposal in proposed { page.addOverview(of: proposal) }
         let more =
-            entries.count + proposals.count > shown.count + proposed.count ? " --all also lists what is decided." : ""
+            entries.count + proposals.count > shown.count + proposed.count ? " Add --all to list decided items." : ""
         let tasks = try await otherTasks(in: session)
         let parts = [page.lines, LabelledLines(tasks.flatMap(\.rows)).lines].filter { !$0.isEmpty }
-        try session.output.lines(parts.isEmpty ? ["Nothing waits.\(more)"] : Array(parts.joined(separator: [""])))
+        try session.output.lines(
+            parts.isEmpty ? ["Nothing is waiting for approval.\(more)"] : Array(parts.joined(separator: [""])))
         if shown.contains(where: { $0.state == .waiting }) || proposed.contains(where: { $0.state == .waiting }) {
             Self.remarkOnDeciding("ID", to: session.output)
         }

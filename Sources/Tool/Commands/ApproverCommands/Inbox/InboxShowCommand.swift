@@ -15,15 +15,15 @@ import Session
 /// `renclave inbox show`
 struct InboxShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show all of a request or a proposal, and decide nothing.",
+        commandName: "show", abstract: "Show a request or proposal in full, without deciding on it.",
         discussion: """
-            It needs no key, and also shows what is decided. It checks that the id is the hash of the text and, with \
-            your quorum file, that the text names your quorum key. A proposal needs that file. The state of a \
-            request, and who has approved it, are reported by the gateway.
+            Doesn't require a key, and also works for decided items. Checks that the ID is the hash of the text and, \
+            if you have a quorum file, that the text refers to your quorum key. Showing a proposal requires a quorum \
+            file. A request's state and who has approved it come from the gateway.
             """,
         examples: ["renclave inbox show 4b441203"])
 
-    @Argument(help: "The id of the request or the proposal, or its first digits.")
+    @Argument(help: "The request or proposal ID, or its first few digits.")
     var id: String
 
     @Flag(help: "For a proposal: show every condition of every rule, not only a summary or the changes.")
@@ -55,12 +55,12 @@ struct InboxShowCommand: ToolCommand {
     private func show(_ entry: InboxEntry, under manifest: CheckedManifest?, in session: CommandSession) throws {
         guard entry.isNamedByItsText else {
             throw CommandFailure.failed(
-                "The gateway shows another text than the one with the id \(entry.name).",
+                "The text that the gateway returned doesn't match the request ID \(entry.name).",
                 hint: "Do not trust this gateway. Tell the members.")
         }
         if let manifest, entry.text.quorumKey != manifest.quorumKey.fingerprint {
             throw CommandFailure.failed(
-                "The request is for another quorum key than the one in your quorum file.",
+                "The request is for a different quorum key than the one in your quorum file.",
                 hint: "Check --url and --quorum.")
         }
         guard !json else { return try printObject(in: session) { entry.write(to: &$0) } }

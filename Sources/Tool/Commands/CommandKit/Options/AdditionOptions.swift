@@ -11,8 +11,8 @@ package struct AdditionOptions: ParsableArguments {
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Add what members sent: a line that begins with renclave:, or a file with one, with an approval, or with "
-                + "another copy of the quorum file.",
+            "Add what other members sent you: a line that begins with renclave:, or a file that contains such "
+                + "a line, an approval, or another copy of the quorum file.",
             valueName: "line-or-file"),
         completion: .file())
     package var add: [String] = []
@@ -32,7 +32,10 @@ package struct AdditionOptions: ParsableArguments {
             case .change(let approvals):
                 guard let change = file.change?.change else { continue }
                 file.add(ApprovedChange(change), approvals)
-            case .grant: throw .failed("This line approves a grant.", hint: "Give it to renclave budget grant --add.")
+            case .grant:
+                throw .failed(
+                    "This line is an approval of a budget grant, which this command doesn't accept.",
+                    hint: "Pass it to renclave budget grant --add.")
             case .share(let share): shares.append(share)
             }
         }

@@ -14,7 +14,8 @@ package enum InboxIdentifier {
     /// Refuses what can't be an id or its beginning.
     package static func requireDigits(_ id: String) throws {
         guard (1...Self.digits).contains(id.utf8.count), id.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
-            throw ValidationError("The id has up to \(Self.digits) hexadecimal digits. renclave inbox lists the ids.")
+            throw ValidationError(
+                "The ID must be 1 to \(Self.digits) hexadecimal digits. To list the IDs, run: renclave inbox")
         }
     }
 }
@@ -39,6 +40,10 @@ extension Array where Element: Equatable {
     /// Refuses different values of an option that has only one. The parser alone would silently take the last.
     package func requireOneValue(of option: String) throws {
         guard contains(where: { $0 != first }) else { return }
-        throw ValidationError("\(option) is given several times, but this command takes one. Run it once for each.")
+        throw ValidationError(
+            """
+            \(option) was passed more than once, but this command accepts only one value. Run the command once for \
+            each.
+            """)
     }
 }

@@ -15,7 +15,7 @@ import TextFormats
 package struct CallerOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Sign as the caller with this key, NAME.pem. (default: RENCLAVE_CALLER, else the one from renclave join)",
+            "Sign requests with this caller key, NAME.pem. (default: RENCLAVE_CALLER, or the key from renclave join)",
             valueName: "file"),
         completion: .file())
     package var caller: String?
@@ -40,7 +40,11 @@ package struct CallerOptions: ParsableArguments {
     ) throws -> CallerKey.Signer? {
         guard let file = file(in: session) else { return nil }
         guard let quorumKey = try manifest()?.quorumKey.fingerprint else {
-            throw CommandFailure.misuse("A caller signs for one quorum key. Name your quorum file with --manifest.")
+            throw CommandFailure.misuse(
+                """
+                Signing as a caller requires your quorum file, which identifies the quorum key. Pass it with \
+                --manifest.
+                """)
         }
         let key = try CommandFailure.explaining { try CallerKey(file: file, in: session) }
         return { [clock = session.clock] in try key.authorization(of: $0, $1, quorumKey: quorumKey, at: clock()) }

@@ -9,8 +9,8 @@ package import Session
 package struct ComparisonOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "In a script: eight words, or a wallet's address, as their owner read them to you. Repeat it for more. For "
-                + "several members, write NAME=WORDS.",
+            "For scripts: the eight words or wallet address that the owner read to you. Can be repeated. For "
+                + "several members, use NAME=WORDS.",
             valueName: "text"))
     package var words: [String] = []
 
@@ -32,7 +32,7 @@ package struct ComparisonOptions: ParsableArguments {
         if isAlone { own.words += words.filter { !$0.contains("=") } }
         guard words.isEmpty || !own.words.isEmpty else {
             throw .misuse(
-                "No --words option is for \(name.quoted).", hint: "Add --words \("\(name)=THE WORDS".shellWord)")
+                "--words is missing for \(name.quoted).", hint: "Add --words \("\(name)=THE WORDS".shellWord)")
         }
         return own
     }
@@ -55,12 +55,15 @@ package struct ComparisonOptions: ParsableArguments {
         guard words.isEmpty else {
             guard !words.contains(where: isSame) else { return }
             throw .failed(
-                "No --words option matches the \(shown.noun) of \(subject) at the gateway. Nothing was changed.",
-                hint: "Add --words with the \(shown.noun) that \(source). If you did, find out who replaced it.")
+                "--words doesn't match the \(shown.noun) that the gateway has for \(subject). Nothing was changed.",
+                hint: """
+                    Add --words with the \(shown.noun) that \(source). If you already did, something may have been \
+                    replaced at the gateway: find out by whom.
+                    """)
         }
         guard session.input.isTerminal else {
             throw .misuse(
-                "You must compare the \(shown.noun) of \(subject), but there is no terminal.",
+                "You must confirm the \(shown.noun) of \(subject), but there is no terminal to ask in.",
                 hint: "Add --words with the \(shown.noun) that \(source).")
         }
         session.output.remark("Compare the \(shown.noun) of \(subject), in person or by phone:")

@@ -12,14 +12,17 @@ package struct EnclaveProofOptions: ParsableArguments {
     @Option(
         name: [.long, .customLong("quorum")],
         help: ArgumentHelp(
-            "Your quorum file or manifest. (default, except in seed generate: RENCLAVE_QUORUM, else your profile's)",
+            """
+            Your quorum file or manifest. (default, except in seed generate: RENCLAVE_QUORUM, or the one in your \
+            profile)
+            """,
             valueName: "file"),
         completion: .file())
     package var manifest: String?
 
     @OptionGroup package var accepted: AttestationOptions
 
-    @Flag(help: "Accept an answer that may be anyone's: nothing is verified. For experiments only.")
+    @Flag(help: "Accept the response without verifying who sent it. For experiments only.")
     package var insecureDevelopment = false
 
     /// All files that are read.
@@ -31,7 +34,8 @@ package struct EnclaveProofOptions: ParsableArguments {
     /// Refuses options that are invalid, or that contradict each other.
     package func validate() throws {
         guard !insecureDevelopment || !accepted.isGiven else {
-            throw ValidationError("--insecure-development verifies nothing. Do not combine it with --root or --policy.")
+            throw ValidationError(
+                "--insecure-development skips all verification, so it can't be combined with --root or --policy.")
         }
     }
 
@@ -39,10 +43,10 @@ package struct EnclaveProofOptions: ParsableArguments {
     package func demand(in session: CommandSession) throws(CommandFailure) {
         guard !insecureDevelopment, try path(in: session) == nil else { return }
         throw .misuse(
-            "Name your quorum file with --quorum or in RENCLAVE_QUORUM, or your own copy of the manifest with "
-                + "--manifest, so that the enclave can be verified.",
-            hint: "With an invitation, renclave status shows how to get the file. "
-                + "For experiments, --insecure-development verifies nothing.")
+            "A quorum file is required to verify the enclave. Pass it with --quorum or set RENCLAVE_QUORUM, or "
+                + "pass your own copy of the manifest with --manifest.",
+            hint: "If you have an invitation, renclave status shows how to get the file. For experiments only, "
+                + "--insecure-development skips all verification.")
     }
 
     /// An experiment may be with another enclave than that of the user's own quorum file.
@@ -57,7 +61,7 @@ package struct EnclaveProofOptions: ParsableArguments {
     package func read(
         in session: CommandSession
     ) throws(CommandFailure) -> (manifest: CheckedManifest?, trust: EnclaveTrust?) {
-        if insecureDevelopment { session.output.remark("Warning: Nothing is verified. Others may know this phrase.") }
+        if insecureDevelopment { session.output.remark("Warning: Verification is off. Others may know this phrase.") }
         guard let manifest = try path(in: session) else { return (nil, nil) }
         let offered = try OfferedManifest.read(manifest, in: session)
         let own = try offered.checked()

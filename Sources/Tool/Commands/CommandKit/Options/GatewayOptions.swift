@@ -12,7 +12,7 @@ import TextFormats
 package struct GatewayOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The gateway's address. (default: \(GatewayAddress.variable), else your profile's, else "
+            "The gateway's address. (default: \(GatewayAddress.variable), then your profile, then "
                 + "\(GatewayAddress.standard.text))",
             valueName: "url"
         )

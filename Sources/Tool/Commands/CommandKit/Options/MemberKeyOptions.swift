@@ -32,11 +32,11 @@ package struct MemberKeyOptions: ParsableArguments {
         in session: CommandSession
     ) throws(CommandFailure) -> MemberKey {
         guard let index = members.index(ofAlias: alias) else {
-            throw .failed("There is no \(alias.quoted) in the \(role) of this manifest.")
+            throw .failed("\(alias.quoted) isn't in this manifest's \(role).")
         }
         let pair = try KeyFile.read(key, passphraseFile: passphraseFile, in: session)
         guard pair.publicKey == members.keys[index] else {
-            throw .failed("This manifest has another key for \(alias.quoted) in its \(role).")
+            throw .failed("Your key doesn't match the key for \(alias.quoted) in this manifest's \(role).")
         }
         return pair
     }

@@ -19,7 +19,7 @@ package struct NewSecretOptions: ParsableArguments {
     @Flag(help: "Ask for a passphrase, twice, without showing it.")
     package var passphrasePrompt = false
 
-    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
+    @Flag(help: "Write even if the file exists. The existing file is kept under another name.")
     package var force = false
 
     /// Refuses options that are invalid, or that contradict each other.
@@ -46,8 +46,8 @@ package struct NewSecretOptions: ParsableArguments {
         guard !isRefused else { return nil }
         guard file != nil || session.input.isTerminal else {
             session.output.remark(
-                "Warning: The secret key has no passphrase, because there is no terminal to type one. Add "
-                    + "--passphrase-file, or --no-passphrase if you do not want one.")
+                "Warning: The secret key has no passphrase, because there is no terminal to prompt for one. "
+                    + "Add --passphrase-file, or --no-passphrase if you do not want one.")
             return nil
         }
         return try passphrase(file: file, prompt: true, in: session)
@@ -72,7 +72,7 @@ package struct NewSecretOptions: ParsableArguments {
     /// Refuses an existing file that may not be replaced, before the command asks for or writes anything.
     package static func demandRoom(for path: String, force: Bool) throws(CommandFailure) {
         if MemberFiles.isStandardInput(path) {
-            throw .misuse("Name a file to write to. This command cannot write to standard output (-).")
+            throw .misuse("Specify a file to write to. This command cannot write to standard output (-).")
         }
         if MemberFiles.isDirectory(path) { throw .failed("\(path) is a directory. Nothing was written.") }
         if !force, MemberFiles.exists(path) { throw .alreadyThere(path) }

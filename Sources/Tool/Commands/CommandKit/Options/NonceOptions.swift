@@ -27,10 +27,13 @@ package struct StateOptions: StateChoice, ParsableArguments {
 package struct NonceOptions: NonceChoices, ParsableArguments {
     @OptionGroup package var place: StateOptions
 
-    @Flag(help: "Allow former members, a lower nonce, another manifest with the same nonce, and another quorum key.")
+    @Flag(
+        help:
+            "Allow former members, a lower nonce, a different manifest with the same nonce, and a different quorum key."
+    )
     package var rollback = false
 
-    @Flag(help: "Allow a different quorum key for a namespace that you know.")
+    @Flag(help: "Allow a different quorum key for a namespace that you have used before.")
     var newQuorumKey = false
 
     package var state: String? { place.state }

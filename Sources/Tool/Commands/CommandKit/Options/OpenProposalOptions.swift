@@ -13,7 +13,8 @@ import TextFormats
 package struct OpenProposalOptions: ParsableArguments {
     @Flag(
         inversion: .prefixedNo,
-        help: "Say that the proposals that you approved were never loaded, so older rules may return. (default: ask)")
+        help:
+            "Confirm that the proposals you approved were never loaded, so older rules may be restored. (default: ask)")
     var skipProposals: Bool?
 
     /// Lets the member's record have the version that must go with their share.
@@ -27,20 +28,22 @@ package struct OpenProposalOptions: ParsableArguments {
                 + open.reportedState(of: rules)
             guard skipProposals != nil || session.input.isTerminal else {
                 throw CommandFailure.failed(
-                    "\(finding) No share was given.",
-                    hint: "If it was never loaded, add --skip-proposals. Otherwise add --no-skip-proposals.")
+                    "\(finding) Your share wasn't sent.",
+                    hint: "If the proposal was never loaded, add --skip-proposals. Otherwise add --no-skip-proposals.")
             }
             session.output.remark(finding)
             // A lower one may have been loaded all the same.
             if skipProposals ?? wasNeverLoaded(in: session) { continue }
             try open.keep(rules)
-            return session.output.remark("An enclave that you unlock accepts no rules below version \(rules.version).")
+            return session.output.remark(
+                "Any enclave that you unlock will refuse rules older than version \(rules.version).")
         }
     }
 
     private func wasNeverLoaded(in session: CommandSession) -> Bool {
-        session.output.remark("A gateway could hide it to bring older rules back. If in doubt, ask the other members.")
-        let question = "Was it never loaded, so that the rules before it may return?"
+        session.output.remark(
+            "A gateway could hide that it was loaded, to bring back older rules. If in doubt, ask the other members.")
+        let question = "Are you sure that this proposal was never loaded, and that the earlier rules may be restored?"
         return (try? Confirmation.ask(question, isGiven: false, in: session)) != nil
     }
 

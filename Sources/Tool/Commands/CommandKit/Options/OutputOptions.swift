@@ -13,7 +13,7 @@ package struct OutputOptions: ParsableArguments {
     )
     package var output: String?
 
-    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
+    @Flag(help: "Write even if the file exists. The existing file is kept under another name.")
     package var force = false
 
     /// Refuses options that are invalid, or that contradict each other.

@@ -21,7 +21,7 @@ package struct QuorumFileArgument: ParsableArguments {
         guard let path = try QuorumOptions.ownPath(in: session) else {
             throw .misuse(
                 "You don't have a verified quorum file yet.",
-                hint: "Name the file. Or, if you joined with an invitation, run: renclave approve")
+                hint: "Specify the quorum file. Or, if you joined with an invitation, run: renclave approve")
         }
         return path
     }

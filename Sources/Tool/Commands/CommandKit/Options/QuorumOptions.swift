@@ -14,14 +14,14 @@ package struct QuorumOptions: ParsableArguments {
     @Option(
         name: [.long, .customLong("manifest")],
         help: ArgumentHelp(
-            "Your quorum file or manifest. (default: \(variable), else your profile's)", valueName: "file"),
+            "Your quorum file or manifest. (default: \(variable), or the one in your profile)", valueName: "file"),
         completion: .file())
     package var quorum: String?
 
     /// The error for a command that requires a quorum file and has none.
     package static var missing: CommandFailure {
         .misuse(
-            "Name your quorum file with --quorum or in \(variable), so that the enclave can be verified.",
+            "A quorum file is required to verify the enclave. Pass it with --quorum or set \(variable).",
             hint: "If you have an invitation, renclave status shows how to get the file.")
     }
 

@@ -12,7 +12,7 @@ import TextFormats
 
 /// How much of an operation a command shows.
 package struct ScreenOptions: ParsableArguments {
-    @Flag(help: "Show long texts and data uncut.")
+    @Flag(help: "Show long text and data in full.")
     package var whole = false
 
     /// Shows what a signature would do.
@@ -41,7 +41,7 @@ extension OfferedOperation {
     ///
     /// - Parameter rules: the member's own copy, for symbols, names and methods. The file is not trusted with those.
     package func lines(by rules: SigningRules? = nil, isWhole: Bool = false) -> [String] {
-        let head = [("Quorum key", Hex.encode(quorumKey)), ("Valid to", end.text)]
+        let head = [("Quorum key", Hex.encode(quorumKey)), ("Expires", end.text)]
         let rows =
             rules?.screen(of: operation.use, isWhole: isWhole) ?? Screen.rows(of: operation.use, isWhole: isWhole)
         return LabelledLines(screen: head + rows).lines

@@ -12,21 +12,22 @@ package struct SeedOpenCommand: ToolCommand {
     /// The name and the help page.
     package static let configuration = CommandConfiguration(
         commandName: "open",
-        abstract: "Decrypt an answer of the enclave, and check that it is from there.",
+        abstract: "Decrypt a response, and verify that it came from the enclave.",
         discussion: """
-            FILE is the answer of POST /generate-seed to a request with "recipient", and --key its secret key. The \
-            answer's proof is compared with --request and with the key in an attestation document, which is verified: \
-            the tool reads --document, or asks the gateway for a new one. The document must be of an enclave with \
-            exactly the manifest in your own quorum file. Without --root and --policy, the trusted root is that of \
-            AWS Nitro Enclaves.
-            renclave seed derive makes the key and the request, and opens the answer, in one step.
+            FILE is the response to a POST /generate-seed request with "recipient", and --key is the recipient's \
+            secret key. The response's proof is checked against --request and the key in a verified attestation \
+            document. The tool reads that document from --document, or fetches a new one from the gateway. It must \
+            come from an enclave with exactly the manifest in your own quorum file. Without --root or --policy, the \
+            AWS Nitro Enclaves root is trusted.
+
+            renclave seed derive creates the key, sends the request and decrypts the response in one step.
             """
     )
 
-    @Argument(help: ArgumentHelp("The answer, or - for standard input.", valueName: "file"), completion: .file())
+    @Argument(help: ArgumentHelp("The response, or - for standard input.", valueName: "file"), completion: .file())
     package var file: String
 
-    @Option(help: ArgumentHelp("The secret key of the recipient.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("The recipient's secret key.", valueName: "file"), completion: .file())
     package var key: String
 
     @Option(help: ArgumentHelp("Read the passphrase of the key from a file.", valueName: "file"), completion: .file())
@@ -37,7 +38,8 @@ package struct SeedOpenCommand: ToolCommand {
     package var request: String?
 
     @Option(
-        help: ArgumentHelp("The enclave's attestation document, in any form.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("The enclave's attestation document, in any format.", valueName: "file"), completion: .file()
+    )
     package var document: String?
 
     @OptionGroup var proof: EnclaveProofOptions
@@ -45,7 +47,7 @@ package struct SeedOpenCommand: ToolCommand {
     @Flag(help: "Show the entropy and, with a passphrase, the seed.")
     var showEntropy = false
 
-    @Flag(help: "Print the decrypted answer as one line of JSON, including the entropy.")
+    @Flag(help: "Print the decrypted response as one line of JSON, including the entropy.")
     package var json = false
 
     @OptionGroup package var gateway: GatewayOptions
@@ -56,13 +58,15 @@ package struct SeedOpenCommand: ToolCommand {
     /// Refuses options that are invalid, or that contradict each other.
     package func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+            throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
         guard request != nil || proof.insecureDevelopment else {
-            throw ValidationError("Name the file with the request that you sent with --request: the proof covers it.")
+            throw ValidationError(
+                "--request is required: pass the file with the request that you sent, because the proof covers it.")
         }
         guard document == nil || !proof.insecureDevelopment else {
-            throw ValidationError("--insecure-development verifies nothing. Do not combine it with --document.")
+            throw ValidationError(
+                "--insecure-development skips all verification, so it can't be combined with --document.")
         }
     }
 

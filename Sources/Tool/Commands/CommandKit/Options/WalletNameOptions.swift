@@ -21,7 +21,9 @@ package struct WalletFile {
         sealed = (try? json?.member("wallet")?.text()) ?? String(decoding: bytes.withoutLayout, as: UTF8.self)
         // A phrase or a key that was named by mistake must not reach the gateway.
         guard WalletSeal.isSealed(sealed) else {
-            throw .failed("This file is not a sealed wallet.", hint: "renclave wallet new or import creates one.")
+            throw .failed(
+                "This file is not a sealed wallet.",
+                hint: "Create one with renclave wallet new or renclave wallet import.")
         }
         do {
             identifier = try json?.member("wallet_id")?.hexBytes(count: SHA256.byteCount)
@@ -34,14 +36,17 @@ package struct WalletFile {
 /// Which wallet a command uses: a sealed one, or one that is derived from the quorum key.
 package struct WalletNameOptions: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("The file of a sealed wallet, or a wallet's name in the rules.", valueName: "wallet"),
+        help: ArgumentHelp("A sealed wallet file, or a wallet's name in the rules.", valueName: "wallet"),
         completion: .file())
     package var file: String?
 
-    @Option(name: .customLong("type"), help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
+    @Option(
+        name: .customLong("type"), help: ArgumentHelp("Use a derived wallet of this type instead.", valueName: "text"))
     var seedTypes: [String] = []
 
-    @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
+    @Option(
+        name: .customLong("data"),
+        help: ArgumentHelp("The seed data that identifies the derived wallet.", valueName: "text"))
     var allSeedData: [String] = []
 
     @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
@@ -58,7 +63,7 @@ package struct WalletNameOptions: ParsableArguments {
         try allSeedData.requireOneValue(of: "--data")
         let isDerived = seedType != nil && seedData != nil
         guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
-            throw ValidationError("Give a wallet's file or name, or a derived wallet with --type and --data.")
+            throw ValidationError("Specify a wallet file or name, or a derived wallet with --type and --data.")
         }
         if let seedType, let seedData { try WalletOptions.validate(type: seedType, data: seedData) }
     }

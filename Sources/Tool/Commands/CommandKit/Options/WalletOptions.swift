@@ -6,10 +6,12 @@ package import Protocol
 
 /// Which wallet a command derives from the quorum key.
 package struct WalletOptions: ParsableArguments {
-    @Option(name: .customLong("type"), help: ArgumentHelp("The type of the wallet (seed_type).", valueName: "text"))
+    @Option(name: .customLong("type"), help: ArgumentHelp("The wallet type (seed_type).", valueName: "text"))
     var seedTypes: [String]
 
-    @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type (seed_data).", valueName: "text"))
+    @Option(
+        name: .customLong("data"),
+        help: ArgumentHelp("The seed data that identifies the wallet (seed_data).", valueName: "text"))
     var allSeedData: [String]
 
     @Option(help: ArgumentHelp("Bits of entropy, for 12, 15, 18, 21 or 24 words.", valueName: "bits"))
@@ -30,10 +32,10 @@ package struct WalletOptions: ParsableArguments {
     /// Refuses a type or data that can't name a derived wallet.
     package static func validate(type seedType: String, data seedData: String) throws {
         guard Limits.seedTypeBytes.contains(seedType.utf8.count) else {
-            throw ValidationError("--type must have 1 to 128 bytes.")
+            throw ValidationError("--type must be 1 to 128 bytes long.")
         }
         guard Limits.seedDataBytes.contains(seedData.utf8.count) else {
-            throw ValidationError("--data must have at most 4096 bytes.")
+            throw ValidationError("--data must be at most 4096 bytes long.")
         }
     }
 

@@ -41,7 +41,7 @@ package enum BootAnswerFile {
             return try await judge()
         } catch let error as CommandFailure {
             if let path {
-                screen.remark("The enclave's answer is saved in \(path), but it was not accepted. Do not use it yet.")
+                screen.remark("The enclave's response is saved in \(path), but it wasn't accepted. Do not use it yet.")
             } else {
                 try print(answer, on: screen)
             }
@@ -51,7 +51,7 @@ package enum BootAnswerFile {
 
     /// Prints JSON unchanged on one line, and only the printable characters of anything else.
     private static func print(_ answer: GatewayAnswer, on screen: CommandOutput) throws(OutputError) {
-        screen.remark("The enclave's answer is not saved in a file. Keep the copy on standard output.")
+        screen.remark("The enclave's response wasn't saved to a file. Keep the copy printed on standard output.")
         try screen.json(answer.json ?? TerminalText.printable(String(decoding: answer.body, as: UTF8.self)))
     }
 }

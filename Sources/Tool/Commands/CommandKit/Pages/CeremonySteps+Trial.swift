@@ -37,7 +37,7 @@ extension CeremonySteps {
         guard let report = delivery.report, injection.state == Phase.applicationReady.rawValue else {
             throw CommandFailure.failed(
                 "The enclave accepted \(injection.received) of \(injection.threshold) shares and is in state "
-                    + "\(injection.state.quoted), without the manifest's quorum key.")
+                    + "\(injection.state.quoted), but doesn't have the manifest's quorum key.")
         }
         try tell(
             "\(report.state): quorum key \(report.fingerprint), key check \(report.keyCheck)",

@@ -12,10 +12,15 @@ extension ConsoleInvitation {
         if output.isTerminal, let code = QRCode(link) { try output.page(code.picture) }
         try output.lines([link])
         if token != nil {
-            output.remark("Give it only to \(name). Its token, \(tokenName), reads payments and rules until revoked.")
+            output.remark(
+                """
+                Send this link only to \(name). Its token, \(tokenName), can read payments and rules until it is \
+                revoked.
+                """)
         }
-        output.remark("\(name) opens it and creates a passkey. Then a member runs: renclave rules add approver \(name)")
-        output.remark("If \(name) is a member or an approver already, add --new-passkey.")
+        output.remark(
+            "\(name) opens the link and creates a passkey. Then a member runs: renclave rules add approver \(name)")
+        output.remark("If \(name) is already a member or an approver, add --new-passkey.")
     }
 }
 

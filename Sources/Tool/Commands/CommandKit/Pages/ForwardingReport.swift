@@ -41,8 +41,8 @@ package struct ForwardingReport: ForwardingProgress {
     /// Warns that only the gateway says that the target holds the key.
     package func remarkUnverified() {
         output.remark(
-            "Not verified: whether the enclave of \(target.text) holds the key. Only its gateway says so. "
-                + "Add --root or --policy.")
+            "Not verified: the gateway at \(target.text) reports that its enclave has the key, but this hasn't "
+                + "been checked. To verify it, add --root or --policy.")
     }
 
     /// Reports the outcome.

@@ -38,13 +38,15 @@ package struct InboxPage {
         // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
         rows += text.details.prefix { Self.walletLabels.contains($0.label) }.map { ($0.label, $0.text) }
         rows += text.summary.map { ($0.label, $0.text) }
-        if !text.details.isEmpty { rows.append(("Details", "left out here; renclave inbox show ID shows them")) }
+        if !text.details.isEmpty { rows.append(("Details", "not shown here; see renclave inbox show ID")) }
         if let identifier = text.paymentID { rows.append(("Payment id", ForeignText.quoted(identifier))) }
         if let note = text.note { rows.append(("Caller's note", ForeignText.quoted(note))) }
-        if let cause = entry.because { rows.append(("Why it waits", cause.text)) }
+        if let cause = entry.because { rows.append(("Held because", cause.text)) }
         rows += Self.progress(of: entry)
         if let warning = entry.warning { rows.append(("WARNING", warning)) }
-        if !entry.isNamedByItsText { rows.append(("WARNING", "The id is not that of this text. The gateway lies.")) }
+        if !entry.isNamedByItsText {
+            rows.append(("WARNING", "The ID doesn't match this text. Do not trust this gateway."))
+        }
         if !lines.isEmpty { lines.append("") }
         add("\(entry.name)  \(entry.state.rawValue)", rows)
     }
@@ -60,7 +62,7 @@ package struct InboxPage {
     package mutating func addBrief(_ entry: InboxEntry) {
         let (text, headline) = (entry.text, PaymentHeadline(of: entry.text))
         let lead: [Statement] = headline.map { [("Pay", $0.words)] } ?? []
-        let more: Statement = ("Not shown", "hashes and other technical details; --whole shows them")
+        let more: Statement = ("Not shown", "hashes and other technical details; add --whole to see them")
         add(
             headline?.title ?? "Request",
             lead + Self.terms(of: text, isWhole: false) + Self.progress(of: entry) + [more])
@@ -73,8 +75,8 @@ package struct InboxPage {
     private mutating func addContent(of entry: InboxEntry, details: [ApprovalText.Line]) {
         let text = entry.text
         let rows = Screen.rows(ofNote: text.note, paymentID: text.paymentID) + details.map { ($0.label, $0.text) }
-        if !rows.isEmpty { add("Details, whose labels a caller can choose", rows) }
-        if let cause = entry.because { add("Why it waits, reported by the gateway", [("", cause.text)]) }
+        if !rows.isEmpty { add("Details (the caller can choose these labels)", rows) }
+        if let cause = entry.because { add("Why it needs approval, reported by the gateway", [("", cause.text)]) }
         add("What it does", text.summary.map { ($0.label, $0.text) })
         if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
     }
@@ -98,7 +100,7 @@ package struct InboxPage {
         rows.append(Self.progress(proposal.approvals.map(\.given), needed: proposal.needed))
         rows += Self.drop(of: proposal)
         if !proposal.isNamedByItsDocument {
-            rows.append(("WARNING", "The id is not that of this document. The gateway lies."))
+            rows.append(("WARNING", "The ID doesn't match this document. Do not trust this gateway."))
         }
         if !lines.isEmpty { lines.append("") }
         add("\(proposal.name)  \(proposal.state.rawValue)", rows)
@@ -117,7 +119,7 @@ package struct InboxPage {
     private static func origin(of proposal: RulesProposal) -> [Statement] {
         let by = "\(ForeignText.quoted(proposal.proposer)), \(Moment(milliseconds: proposal.proposedAt).text)"
         let note: [Statement] = proposal.note.map { [("Their note", ForeignText.quoted($0))] } ?? []
-        return [("By, unchecked", by)] + note
+        return [("By (unverified)", by)] + note
     }
 
     private static func drop(of proposal: RulesProposal) -> [Statement] {
@@ -134,7 +136,7 @@ package struct InboxPage {
         var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
         if isWhole { rows += [("Quorum key", Hex.encode(text.quorumKey)), ("Hash", Hex.encode(text.hash))] }
         if let flexible = text.flexible {
-            let run = isWhole ? " by the run \(Hex.encode(flexible.run))," : ""
+            let run = isWhole ? " by enclave run \(Hex.encode(flexible.run))," : ""
             rows.append(("Flexible", "signed once,\(run) with any nonce or expiry"))
             if isWhole || flexible.identifier != text.paymentID {
                 rows.append(("Caller's id", ForeignText.quoted(flexible.identifier)))
@@ -147,7 +149,7 @@ package struct InboxPage {
 
     private static func progress(of entry: InboxEntry) -> [Statement] {
         let given = entry.signatures.map { $0.name + ($0.assertion == nil ? "" : " (passkey)") }
-        let missing = entry.approvers.filter { name in !entry.signatures.contains { $0.name == name } }
+        let missing = entry.remainingApprovers
         let names = given.isEmpty ? "" : ": " + given.joined(separator: ", ")
         var rows: [Statement] = [("Approvals", "\(entry.count()) of \(entry.text.needed)\(names)")]
         if entry.state == .waiting { rows.append(("Can approve", missing.joined(separator: ", "))) }
@@ -188,5 +190,21 @@ package struct InboxPage {
     private static func escaped(_ scalar: Unicode.Scalar) -> String {
         let stays = (0x20...0x7E).contains(scalar.value) || (0xC0...0x17F).contains(scalar.value)
         return stays ? String(scalar) : scalar.escaped(asASCII: true)
+    }
+}
+
+extension InboxEntry {
+    /// Whether the entry has an approval that counts, in this name and by this key. The gateway's list of names proves
+    /// nothing, so the stored signature is verified against the text.
+    package func hasApproval(by name: String, key: QuorumPublicKey) -> Bool {
+        let message = ApprovalText.approval(of: text.bytes)
+        return signatures.contains { given in
+            given.name == name && given.assertion == nil && (try? key.verify(given.signature, of: message)) != nil
+        }
+    }
+
+    /// The approvers who haven't approved yet, as the gateway reports them.
+    package var remainingApprovers: [String] {
+        approvers.filter { name in !signatures.contains { $0.name == name } }
     }
 }

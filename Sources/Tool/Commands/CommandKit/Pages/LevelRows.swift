@@ -21,7 +21,9 @@ extension LabelledLines {
     package mutating func addFormerMachines(in history: [CheckedManifest]) {
         let former = history.formerMachines
         guard !former.isEmpty else { return }
-        add("Has been on", "the server\(former.count == 1 ? "" : "s") \(former.names), where root could take the key")
+        add(
+            "Previously on",
+            "the server\(former.count == 1 ? "" : "s") \(former.names), where root could have copied the key")
     }
 
     /// The level, and the machines or the root, of the last manifest.
@@ -61,19 +63,19 @@ package struct ManifestDifference {
         if old.level != new.level {
             lines.append("THE LEVEL CHANGES. Before: \(old.level.words)")
         } else if before.pcr3 != after.pcr3 {
-            lines.append("another role. Before: PCR3 \(Hex.encode(before.pcr3))")
+            lines.append("a different role. Before: PCR3 \(Hex.encode(before.pcr3))")
         }
         if !old.level.isServer, !new.hasPlace(of: old) { lines.append("THE ROOT CHANGES. Before: \(old.rootWords)") }
         lines += old.machines.except(new.machines).map { "the machine \($0.name.quoted) is removed" }
         lines += new.machines.except(old.machines).map { "the machine \($0.name.quoted) is added" }
         if before.registers.prefix(3) != after.registers.prefix(3) || old.manifest.pivot != new.manifest.pivot {
-            lines.append("another build. Before: \(before.qosCommit.quoted)")
+            lines.append("a different build. Before: \(before.qosCommit.quoted)")
         }
         if old.manifestSet.set != new.manifestSet.set, new.manifestSet.set != new.shareSet.set {
-            lines.append("OTHER KEYS OR ANOTHER THRESHOLD APPROVE RELEASES")
+            lines.append("THE KEYS OR THE THRESHOLD FOR APPROVING RELEASES CHANGE")
         }
         if old.manifest.resolvers != new.manifest.resolvers || old.manifest.patchSet != new.manifest.patchSet {
-            lines.append("other resolvers or another patch set")
+            lines.append("different resolvers or a different patch set")
         }
         return lines
     }

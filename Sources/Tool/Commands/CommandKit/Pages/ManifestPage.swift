@@ -95,7 +95,7 @@ package struct ManifestPage {
     }
 
     private var recoveryKey: String {
-        guard offered.genesis != nil else { return "unknown: only the answer to a genesis can name one" }
+        guard offered.genesis != nil else { return "unknown: only a genesis response can include one" }
         let key = offered.recoveryKey.map(Self.fingerprint)
         return key.map { "\($0)  ITS HOLDER ALONE CAN RECOVER THE QUORUM KEY" } ?? evidence.noRecoveryKey
     }

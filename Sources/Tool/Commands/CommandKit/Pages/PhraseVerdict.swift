@@ -29,7 +29,7 @@ package enum PhraseVerdict: Equatable {
         case .invalid(_, "unknown_word", _, _) where looksShortened:
             return [
                 "not valid: the words are abbreviated",
-                "hint: Look up each full word in the BIP39 list. The first four letters are enough to find it.",
+                "hint: Look up each full word in the BIP39 word list. The first four letters are enough to find it.",
             ]
         case .invalid(let wordCount, let reason, let position, let hint):
             let flaw = Self.flaw(reason, wordCount: wordCount, position: position)
@@ -40,7 +40,7 @@ package enum PhraseVerdict: Equatable {
     private static func flaw(_ reason: String, wordCount: Int, position: Int?) -> String {
         switch reason {
         case "unknown_word":
-            (position.map { "word \($0 + 1)" } ?? "a word") + " is not in the list"
+            (position.map { "word \($0 + 1)" } ?? "a word") + " is not in the word list"
         case "bad_checksum":
             "the checksum does not match; a word or the order of the words is wrong"
         case "bad_word_count":
@@ -65,7 +65,7 @@ extension PhraseVerdict {
         }
         let position = try body[keys.position].map { Int($0) }
         guard position.map({ $0 < wordCount }) ?? true else {
-            throw .outOfRange(keys.position.name, expected: "the place of a word")
+            throw .outOfRange(keys.position.name, expected: "the position of a word")
         }
         self = .invalid(
             wordCount: wordCount,

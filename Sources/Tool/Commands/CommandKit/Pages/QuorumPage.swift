@@ -127,7 +127,7 @@ extension LabelledLines {
     package mutating func addCreators(_ machines: [Machine]) throws(CommandFailure) {
         for machine in machines {
             add("Created on", "\(machine.name.quoted), APPROVED BY TOO FEW OF THESE MEMBERS")
-            addBelow("It can have kept the key. Go on only if earlier members confirm its words:")
+            addBelow("That machine may have kept the key. Continue only if earlier members confirm its words:")
             addBelow(try machine.words().text)
         }
     }
@@ -151,7 +151,7 @@ package struct MemberDifference {
         lines += before.filter { member in !after.contains { $0.alias == member.alias } }
             .map { "\($0.alias.quoted) leaves" }
         if old.threshold != new.threshold {
-            lines.append("\(new.threshold) members are needed, instead of \(old.threshold)")
+            lines.append("\(new.threshold) members are required, instead of \(old.threshold)")
         }
         return lines
     }

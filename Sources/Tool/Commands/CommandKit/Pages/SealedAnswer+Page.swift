@@ -36,7 +36,7 @@ extension PlainKey {
 
     /// Prints the key, or JSON with it. `wallet import --key-file` reads both.
     package func give(json isJSON: Bool, to output: CommandOutput) throws {
-        output.remark("Anyone who reads this key can take all that \(address) has on \(network):")
+        output.remark("Anyone who sees this key can take everything that \(address) holds on \(network):")
         guard isJSON else { return try output.lines([revealed()]) }
         let fields = JSONValue.fields([
             "private_key": .string(revealed()), "chain": .string(network.name), "address": .string("\(address)"),

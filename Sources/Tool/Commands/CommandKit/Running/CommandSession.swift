@@ -79,8 +79,8 @@ extension CommandSession {
     /// Says how to use an invitation that a profile has taken.
     package func remarkOnKept(_ invitation: Invitation, in profile: Profile) {
         let address = invitation.address.text
-        let use = profile.gateways.first == invitation ? "now call \(address)" : "can also use --url \(address)"
-        output.remark("Your commands \(use). Delete the invitation: its token is secret.")
+        let use = profile.gateways.first == invitation ? "now connect to \(address)" : "can also use --url \(address)"
+        output.remark("Your commands \(use). Delete the invitation, because it contains a secret token.")
         if Profiles(in: self).names.count > 1 {
             output.remark(
                 "You have several profiles. To use this one, set \(Profiles.variable)=\(profile.name.shellWord).")

@@ -32,7 +32,7 @@ extension ParsableCommand {
             session.output.failure(failure)
             return failure.status
         } catch is OutputError {
-            session.output.failure(.failed("The answer could not be written to standard output."))
+            session.output.failure(.failed("Couldn't write the result to standard output."))
             return .failed
         } catch {
             return report(error, to: session.output)
@@ -62,8 +62,11 @@ extension ParsableCommand {
         // The shortest phrase has 12 words; no correct command line has nearly as many.
         guard words.count(where: { $0.allSatisfy(\.isLetter) }) < 12 else {
             throw .misuse(
-                "The arguments look like a seed phrase, and other users and the shell's history can see them.",
-                hint: "Delete it from the history, then run: renclave seed validate"
+                """
+                The arguments look like a seed phrase. Arguments are visible to other users and are saved in your \
+                shell history.
+                """,
+                hint: "Delete the phrase from your shell history, then run: renclave seed validate"
             )
         }
     }

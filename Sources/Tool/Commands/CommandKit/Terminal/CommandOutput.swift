@@ -88,10 +88,16 @@ package struct CommandOutput: Reporter {
         toStandardError(text.hasSuffix("\n") ? text : text + "\n")
     }
 
-    /// Writes why the command failed.
+    /// Writes why the command failed, or that its request is waiting for approval.
     ///
     /// - Parameter subject: what failed, if the command handles several things.
     package func failure(_ failure: CommandFailure, of subject: String? = nil) {
+        if failure.isWaitingForApproval {
+            let heading = subject.map { "\($0) is waiting for approval" } ?? "Waiting for approval"
+            remark("\(heading): \(failure.sentence)")
+            for step in failure.details { remark("  \(step.text)") }
+            return
+        }
         remark("Error: \(subject.map { "\($0): " } ?? "")\(failure.sentence)")
         for detail in failure.details {
             remark("  \(detail.label): \(detail.text)")

@@ -14,7 +14,7 @@ package enum Confirmation {
         guard isGiven || session.input.isTerminal else {
             throw .misuse(
                 "This command asks for confirmation, but there is no terminal.",
-                hint: "In a script that has checked everything itself, add --yes."
+                hint: "To skip the confirmation in a script that does its own checks, add --yes."
             )
         }
     }

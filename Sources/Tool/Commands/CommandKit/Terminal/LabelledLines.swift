@@ -79,6 +79,6 @@ extension LabelledLines {
     package init(screen rows: [Statement]) {
         self.init(rows)
         widestLabel = Screen.labelColumns
-        if Screen.isCut(rows) { add("CUT", "This is not all that is signed. To see all, add --whole.") }
+        if Screen.isCut(rows) { add("CUT", "Part of what will be signed isn't shown. To see everything, add --whole.") }
     }
 }

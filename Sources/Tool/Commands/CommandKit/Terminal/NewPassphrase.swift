@@ -50,7 +50,7 @@ package enum NewPassphrase {
         let first = try read(.terminal, prompt: "Passphrase (not shown): ", in: session)
         let second = try read(.terminal, prompt: "Repeat the passphrase: ", in: session)
         let areEqual = first.withBytes { first in second.withBytes { ConstantTime.equal(first, $0) } }
-        guard areEqual else { throw .failed("The two passphrases differ. Nothing was changed.") }
+        guard areEqual else { throw .failed("The passphrases don't match. Nothing was changed.") }
         return first
     }
 

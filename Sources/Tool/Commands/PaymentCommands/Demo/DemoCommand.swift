@@ -11,13 +11,14 @@ struct DemoCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo", abstract: "Watch renclave sign a payment, stop a thief and wait for your approval.",
         discussion: """
-            It starts a development enclave and a gateway in a temporary folder, and shows each command that it runs. \
-            It uses none of your keys or settings, calls no chain, and removes everything at the end.
+            Starts a development enclave and a gateway in a temporary directory, and shows each command that it runs. \
+            The demo doesn't use your keys or settings, doesn't connect to any chain, and removes everything at the \
+            end.
 
-            At a terminal, you approve a payment in the console. To run it through: renclave demo </dev/null
+            In a terminal, you approve a payment in the console. To run without prompts: renclave demo </dev/null
             """)
 
-    @Flag(help: "Show every command, and all that it prints.")
+    @Flag(help: "Show every command and its full output.")
     var verbose = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -33,7 +34,8 @@ struct DemoCommand: ToolCommand {
             throw error
         }
         try shell.close()
-        try screen.paragraph("The processes have ended, and the folder is removed. Nothing was sent to a chain.")
+        try screen.paragraph(
+            "The demo has stopped its processes and removed its directory. Nothing was sent to a chain.")
         return .done
     }
 
@@ -41,7 +43,7 @@ struct DemoCommand: ToolCommand {
         for payment in DemoPayment.all { try payment.write(remarkingOn: session.output) }
         let port = try DemoShell.freePort()
         guard let address = GatewayAddress("http://127.0.0.1:\(port)") else {
-            throw CommandFailure.failed("The system offers no port on 127.0.0.1.")
+            throw CommandFailure.failed("No port is available on 127.0.0.1.")
         }
         let hasVisitor = session.input.isTerminal && session.output.isTerminal
         // This client has none of the user's tokens and profiles.

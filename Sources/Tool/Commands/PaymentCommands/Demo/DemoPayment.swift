@@ -32,7 +32,9 @@ struct DemoPayment {
     func write(remarkingOn output: CommandOutput) throws {
         guard let network = Network(named: "ethereum"),
             let token = KnownChain.find(network, chainID: Self.chainID)?.token("USDC")
-        else { throw CommandFailure.failed("The tool does not know USDC on Base.") }
+        else {
+            throw CommandFailure.failed("This build of renclave doesn't include USDC on Base, which the demo needs.")
+        }
         let units = (0..<token.decimals).reduce(dollars) { amount, _ in amount * 10 }
         let arguments = [receiver.dropFirst(2).lowercased(), String(units, radix: 16)].map { digits in
             String(repeating: "0", count: 64 - digits.count) + digits

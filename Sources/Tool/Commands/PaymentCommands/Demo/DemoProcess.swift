@@ -30,8 +30,8 @@ struct DemoPrograms {
         let paths = folders.map { Directory.path(of: name, in: $0) }
         guard let path = paths.first(where: { FileManager.default.isExecutableFile(atPath: $0) }) else {
             throw .failed(
-                "The demo needs \(name), which is neither beside renclave nor in PATH.",
-                hint: "Install the package renclave-server. In the sources, run: make demo")
+                "The demo needs \(name), which isn't in the same directory as renclave or in PATH.",
+                hint: "Install the renclave-server package. In a source checkout, run: make demo")
         }
         return path
     }

@@ -32,8 +32,8 @@ struct DemoScreen {
 
     /// The first lines.
     func opening() throws(OutputError) {
-        try write("This demo runs real processes in a temporary folder, with a key for trials.")
-        if !isVerbose { try write("It shortens what the commands print; renclave demo --verbose shows all.") }
+        try write("This demo runs real processes in a temporary directory, with a trial key.")
+        if !isVerbose { try write("Command output is shortened. To see all of it, run: renclave demo --verbose") }
     }
 
     func heading(_ text: String) throws(OutputError) {

@@ -65,7 +65,7 @@ final class DemoShell {
                 unsafe bind(descriptor, general, length) == 0 && getsockname(descriptor, general, &length) == 0
             }
         }
-        guard isBound else { throw .system("The demo finds no free port on 127.0.0.1", errno) }
+        guard isBound else { throw .system("The demo can't find a free port on 127.0.0.1", errno) }
         return UInt16(bigEndian: address.sin_port)
     }
 
@@ -149,14 +149,14 @@ extension DemoShell {
 
     private func finish(_ arguments: [String], refusedWith refusal: String?) async throws -> [String] {
         let process = try start(programs.tool, arguments)
-        try await wait(for: "the command to end") { process.hasEnded() }
+        try await wait(for: "the command to finish") { process.hasEnded() }
         let lines = process.lines
         guard let refusal else {
-            guard process.hasSucceeded else { throw unexpected(process, "The last command has failed.") }
+            guard process.hasSucceeded else { throw unexpected(process, "The last command failed.") }
             return lines
         }
         guard !process.hasSucceeded, lines.contains(where: { $0.contains(refusal) }) else {
-            throw unexpected(process, "The last command was not refused as the demo expects.")
+            throw unexpected(process, "The demo expected the last command to be refused, but got a different result.")
         }
         return lines
     }
@@ -182,7 +182,7 @@ extension DemoShell {
         let deadline = ContinuousClock.now + Self.patience
         while try await !isDone() {
             guard ContinuousClock.now < deadline else {
-                throw CommandFailure.failed("The demo has waited too long for \(subject).")
+                throw CommandFailure.failed("The demo timed out waiting for \(subject).")
             }
             try await pause(.milliseconds(10))
         }
@@ -193,7 +193,7 @@ extension DemoShell {
         try await Task.sleep(for: time)
         try StopSignals.check()
         if let server = servers.first(where: { $0.hasEnded() }) {
-            throw unexpected(server, "\(server.name) has ended.")
+            throw unexpected(server, "\(server.name) exited unexpectedly.")
         }
     }
 }

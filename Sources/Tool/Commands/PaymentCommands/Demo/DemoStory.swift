@@ -9,8 +9,8 @@ import Session
 /// The steps of the demo. Each is done by the commands that it shows.
 struct DemoStory {
     private static let members = ["alice", "bob", "carol"]
-    /// A part of the refusal of a payment that needs approvals.
-    private static let waits = "It waits in the inbox"
+    /// How the status of a payment that needs approvals begins.
+    private static let waits = "Waiting for approval: "
 
     let shell: DemoShell
     let screen: DemoScreen
@@ -31,14 +31,14 @@ struct DemoStory {
         try await stopThief()
         try screen.heading("5. A large payment waits until two people have approved it.")
         let passkey = try await payLargeAmount()
-        try screen.heading("6. The thief could still take what the budget has left. One member alone stops that.")
+        try screen.heading("6. The thief could still take what's left of the budget. Any one member can stop that.")
         try await shell.renclave("freeze --as carol --yes", showing: ["Frozen"])
         try await sign(.smallTheft, refusedWith: "reason: frozen", showing: ["Pay ", "Error: "])
         try screen.heading("7. The enclave has signed a log of all this.")
         try await shell.renclave(
             "audit verify audit.jsonl --head", showing: ["All ", "Signatures", "Rejections", "Refusals"])
         guard passkey != nil else { return }
-        try screen.paragraph("Your device still has the passkey for localhost. You can delete it.")
+        try screen.paragraph("The demo's passkey for localhost is still on your device. You can delete it.")
     }
 
     private func startInstance() async throws {
@@ -67,7 +67,7 @@ struct DemoStory {
         try shell.export(["RENCLAVE_QUORUM": "demo.quorum"])
         try await shell.renclave("wallet new hot.wallet")
         try await shell.renclave(
-            "rules new --chain base --token USDC --daily 20000 --wallet hot.wallet", showing: ["Limit ", "All else "])
+            "rules new --chain base --token USDC --daily 20000 --wallet hot.wallet", showing: ["Limit ", "Otherwise "])
         try await shell.renclave("rules add receiver Northwind", DemoPayment.supplier)
         try await approveRules()
     }
@@ -92,15 +92,17 @@ struct DemoStory {
         // A visitor who has chosen a member's name approves in that name, and a person counts once.
         let others = Self.members.filter { $0 != passkey?.name }
         let request = try await askForApprovals(of: .large)
-        if visitor == nil { try screen.comment("Two members approve. At a terminal, you approve with a passkey.") }
+        if visitor == nil {
+            try screen.comment("Two members approve. In an interactive terminal, you would approve with a passkey.")
+        }
         try await approve(request, as: others[0])
         let decided = try await visitor?.decide(request, hasPasskey: passkey != nil, at: gateway)
         switch decided?.state {
         case .rejected:
-            try screen.comment("You have rejected it in the console, so the program gets no signature.")
+            try screen.comment("You rejected the payment in the console, so the program doesn't get a signature.")
             try await sign(.large, refusedWith: "rejected", showing: ["Error: "])
             return passkey
-        case .approved: try screen.comment("You have approved it in the console. The program asks again.")
+        case .approved: try screen.comment("You approved the payment in the console. The program retries.")
         default: try await approve(request, as: others[1])
         }
         try await sign(.large, showing: ["Signed."])
@@ -124,8 +126,8 @@ struct DemoStory {
 
     /// - Returns: the id of the request in the inbox.
     private func askForApprovals(of payment: DemoPayment) async throws -> String {
-        let lines = try await sign(payment, refusedWith: Self.waits, showing: ["Pay ", "The budget ", "Error: "])
-        return try Self.identifier(after: Self.waits + " as ", in: lines)
+        let lines = try await sign(payment, refusedWith: Self.waits, showing: ["Pay ", "The budget ", Self.waits])
+        return try Self.identifier(after: "renclave inbox approve ", in: lines)
     }
 
     @discardableResult
@@ -143,6 +145,6 @@ struct DemoStory {
                 return String(line[range.upperBound...].prefix { $0.isHexDigit })
             }
         }
-        throw .failed("The last command has printed no id.")
+        throw .failed("The last command didn't print an ID.")
     }
 }

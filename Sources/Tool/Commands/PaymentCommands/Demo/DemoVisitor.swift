@@ -20,7 +20,7 @@ struct DemoVisitor {
         try screen.request(
             "Open \(console.lines.first { $0.hasPrefix("http") } ?? "")",
             "Choose \"Set one up\", enter your name, and choose \"Create passkey\".",
-            "No passkey, or no browser on this machine? Press Enter to go on without.")
+            "No passkey, or no browser on this machine? Press Enter to continue without one.")
         return try await waitUnlessSkipped { try await gateway.offeredPasskey() }
     }
 

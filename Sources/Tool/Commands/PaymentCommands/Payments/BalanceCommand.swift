@@ -11,10 +11,10 @@ import TextFormats
 /// `renclave balance`
 struct BalanceCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "balance", abstract: "Show what your wallets hold, and what is in flight.",
+        commandName: "balance", abstract: "Show wallet balances and payments in flight.",
         discussion: """
-            With nodes, it shows the first address of every wallet that the rules name, and needs no caller. \
-            Otherwise it shows the wallets of the running signer in RENCLAVE_SIGNER. The assets are those in the rules.
+            With nodes, shows the first address of every wallet in the rules, and doesn't require a caller. Otherwise, \
+            shows the wallets of the running signer in RENCLAVE_SIGNER. Only assets in the rules are shown.
             """,
         examples: ["renclave balance --node base=URL --node solana=URL", "renclave balance --json"])
 
@@ -36,7 +36,7 @@ struct BalanceCommand: ToolCommand {
             try session.output.json(json.line)
         } else if balances.isEmpty {
             session.output.remark(
-                "The rules name no wallet on these chains. To name one: renclave rules add wallet FILE")
+                "The rules have no wallets on these chains. To add one, run: renclave rules add wallet FILE")
         } else {
             let headings = ["WALLET", "CHAIN", "BALANCE", "IN FLIGHT", "ADDRESS"]
             try session.output.lines(([headings] + balances.map(Self.cells)).inColumns)
@@ -51,7 +51,7 @@ struct BalanceCommand: ToolCommand {
         guard !chains.isEmpty else {
             guard let signer = try source.running.client(in: session) else {
                 throw CommandFailure.misuse(
-                    "Name the nodes, or a running signer.",
+                    "Specify nodes or a running signer to read balances from.",
                     hint: "Add --node CHAIN=URL for each chain, or set \(SignerURLOptions.variable).")
             }
             do { return try await signer.balances() } catch let refusal as SignerRefusal { throw refusal.failure }

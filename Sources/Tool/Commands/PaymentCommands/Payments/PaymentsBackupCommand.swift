@@ -10,10 +10,10 @@ import TextFormats
 /// `renclave payments backup`
 struct PaymentsBackupCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Copy a signer's journal, also while the signer runs.",
+        commandName: "backup", abstract: "Back up a signer's journal, even while the signer is running.",
         discussion: """
-            The copy is checked, and marked as a backup. A signer that starts from it signs nothing until you run \
-            renclave payments recover.
+            The copy is verified and marked as a backup. A signer that starts from a backup doesn't sign anything \
+            until you run renclave payments recover.
             """,
         examples: ["renclave payments backup payments-backup.sqlite --force"])
 
@@ -21,7 +21,8 @@ struct PaymentsBackupCommand: ToolCommand {
     var file: String
 
     @Option(
-        help: ArgumentHelp("The folder or URL of the journal. (default: a signer's)", valueName: "place"),
+        help: ArgumentHelp(
+            "The journal's directory or URL. (default: the signer's default location)", valueName: "place"),
         completion: .directory)
     var state: String?
 
@@ -30,11 +31,11 @@ struct PaymentsBackupCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         guard let location = try JournalOptions.location(named: state, in: session) else {
-            throw CommandFailure.misuse("Name the journal's folder with --state.")
+            throw CommandFailure.misuse("Specify the journal's directory with --state.")
         }
         let journal = try JournalReader(at: location)
         guard force || !MemberFiles.exists(file) else {
-            throw CommandFailure.failed("The file \(file.quoted) exists.", hint: "Add --force to replace it.")
+            throw CommandFailure.failed("The file \(file.quoted) already exists.", hint: "Add --force to replace it.")
         }
         let count = try journal.backUp(to: file)
         try session.output.lines(["Copied \(count) \(count == 1 ? "payment" : "payments") to \(file.quoted)."])

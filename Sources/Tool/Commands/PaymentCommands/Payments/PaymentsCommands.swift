@@ -10,7 +10,7 @@ import TextFormats
 /// `renclave payments`
 struct PaymentsListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the payments in a signer's journal, the newest first.",
+        commandName: "list", abstract: "List the payments in a signer's journal, newest first.",
         examples: ["renclave payments list --limit 10", "renclave payments list --only mined --json"])
 
     @Option(help: ArgumentHelp("List only the payments in this state.", valueName: "state"))
@@ -44,7 +44,7 @@ struct PaymentsListCommand: ToolCommand {
             return .done
         }
         let table = [ReportedPayment.headings] + payments.map(\.cells)
-        try session.output.lines(payments.isEmpty ? ["There are no such payments."] : table.inColumns)
+        try session.output.lines(payments.isEmpty ? ["No matching payments."] : table.inColumns)
         if payments.count == limit, let last = payments.last {
             session.output.remark("For older payments, add --before \(last.number).")
         }
@@ -60,7 +60,7 @@ struct PaymentsShowCommand: ToolCommand {
         commandName: "show", abstract: "Show one payment.",
         examples: ["renclave payments show INV-0007"])
 
-    @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
+    @Argument(help: ArgumentHelp("The payment ID or transaction hash.", valueName: "id"))
     var id: String
 
     @Flag(help: "Print the payment as one line of JSON.")
@@ -69,7 +69,7 @@ struct PaymentsShowCommand: ToolCommand {
     @OptionGroup var source: JournalSourceOptions
 
     func validate() throws {
-        guard !id.isEmpty else { throw ValidationError("The id is empty.") }
+        guard !id.isEmpty else { throw ValidationError("The payment ID can't be empty.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -86,15 +86,16 @@ struct PaymentsShowCommand: ToolCommand {
 /// `renclave payments cancel`
 struct PaymentsCancelCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cancel", abstract: "Cancel a payment that is not yet mined.",
+        commandName: "cancel", abstract: "Cancel a payment that hasn't been mined yet.",
         discussion: """
-            On an EVM chain, a signed payment can only be outbid, by a transaction that pays nothing. That costs a \
-            fee, needs "also":["cancel"] in the rules, and can come too late. On Solana and Tron, the signer stops \
-            sending it, and it is cancelled if it expires before it is mined.
+            On an EVM chain, a signed payment can only be cancelled by replacing it with a higher-fee transaction that \
+            pays nothing. This costs a fee, requires "also":["cancel"] in the rules, and may come too late. On Solana \
+            and Tron, the signer stops sending the transaction, and the payment is cancelled if it expires before it \
+            is mined.
             """,
         examples: ["renclave payments cancel INV-0007"])
 
-    @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
+    @Argument(help: ArgumentHelp("The payment ID or transaction hash.", valueName: "id"))
     var id: String
 
     @Flag(help: "Cancel without asking.")
@@ -106,7 +107,7 @@ struct PaymentsCancelCommand: ToolCommand {
     @OptionGroup var signer: SignerAccessOptions
 
     func validate() throws {
-        guard !id.isEmpty else { throw ValidationError("The id is empty.") }
+        guard !id.isEmpty else { throw ValidationError("The payment ID can't be empty.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -127,10 +128,10 @@ struct PaymentsCancelCommand: ToolCommand {
 /// `renclave payments confirm`
 struct PaymentsConfirmCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "confirm", abstract: "Let a signer take new ids, although its journal differs from the chain.",
+        commandName: "confirm", abstract: "Let a signer accept new IDs when its journal doesn't match the chain.",
         discussion: SignerAccessOptions.doubt)
 
-    @Flag(help: "What becomes of transactions that the node lacks.")
+    @Flag(help: "What to do with transactions that the node doesn't have.")
     var lacking: LackingTransactions?
 
     @Flag(help: "Confirm without asking.")
@@ -144,17 +145,17 @@ struct PaymentsConfirmCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         if !yes { session.output.remark(SignerAccessOptions.doubt) }
-        try Confirmation.ask("Have you checked that?", isGiven: yes, in: session)
+        try Confirmation.ask("Have you checked this?", isGiven: yes, in: session)
         let answer = try await signer.withClient(in: session) {
             try await $0.confirm(lacking: lacking, remarkingOn: session.output)
         }
         let lines = answer.list("confirmed").map {
-            "Confirmed for \($0.text("address") ?? "an address"), which takes new ids again. "
-                + "The cause was: \($0.text("doubt") ?? "")"
+            "Confirmed for \($0.text("address") ?? "an address"), which now accepts new payment IDs again. The "
+                + "cause was: \($0.text("doubt") ?? "")"
         }
         try json
             ? session.output.json(answer.line)
-            : session.output.lines(lines.isEmpty ? ["Nothing needs a confirmation."] : lines)
+            : session.output.lines(lines.isEmpty ? ["There is nothing to confirm."] : lines)
         return .done
     }
 }
@@ -162,17 +163,24 @@ struct PaymentsConfirmCommand: ToolCommand {
 extension LackingTransactions: EnumerableFlag {
     static func help(for value: Self) -> ArgumentHelp? {
         switch value {
-        case .resend: "Send this node the transactions that went to another one. Never after a rehearsal on a fork."
+        case .resend:
+            """
+            Resend to this node the transactions that were sent to another one. Never use this after a rehearsal on a \
+            fork.
+            """
         case .reset:
-            "Give up the transactions that the node lacks, after a reset or a rehearsal. Never if it only lags."
+            """
+            Abandon the transactions that the node doesn't have, after a chain reset or a rehearsal. Never use \
+            this if the node is only lagging.
+            """
         }
     }
 }
 
 extension SignerClient {
     static let expiryRemark =
-        "Waiting until the transactions from before the restore have expired. That takes minutes, and requires nodes "
-        + "that keep their transaction history."
+        "Waiting for transactions from before the restore to expire. This takes several minutes, and requires "
+        + "nodes that keep their transaction history."
 
     /// Waits out the expiry on Solana and Tron.
     func confirm(lacking: LackingTransactions? = nil, remarkingOn output: CommandOutput) async throws -> JSONValue {

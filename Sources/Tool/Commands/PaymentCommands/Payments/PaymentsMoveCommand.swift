@@ -9,28 +9,28 @@ import Signer
 /// `renclave payments move`
 struct PaymentsMoveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "move", abstract: "Move a signer's journal from its folder to PostgreSQL.",
+        commandName: "move", abstract: "Move a signer's journal from its directory to PostgreSQL.",
         discussion: """
             Stop the signer first. The command compares every row of the copy with the original. It leaves the file \
             in place, marked as a backup, so that no signer sends from it by mistake.
             """,
         examples: ["renclave payments move --to postgresql://signer@db.internal/payments"])
 
-    @Option(help: ArgumentHelp("The database, which must have no journal yet.", valueName: "url"))
+    @Option(help: ArgumentHelp("The destination database, which must not already contain a journal.", valueName: "url"))
     var to: String
 
     @Option(
-        help: ArgumentHelp("The folder of the journal. (default: a signer's)", valueName: "directory"),
+        help: ArgumentHelp("The journal's directory. (default: the signer's default location)", valueName: "directory"),
         completion: .directory)
     var state: String?
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         guard let url = PostgresURL(to) else { throw CommandFailure.misuse("--to \(PostgresURL.rule).") }
         guard let location = try JournalOptions.location(named: state, in: session) else {
-            throw CommandFailure.misuse("Name the journal's folder with --state.")
+            throw CommandFailure.misuse("Specify the journal's directory with --state.")
         }
         let count = try JournalReader(at: location).move(to: url)
-        try session.output.lines(["Moved and checked \(count) \(count == 1 ? "payment" : "payments")."])
+        try session.output.lines(["Moved and verified \(count) \(count == 1 ? "payment" : "payments")."])
         session.output.remark("Now start the signer with the database's URL in RENCLAVE_SIGNER_STATE.")
         return .done
     }

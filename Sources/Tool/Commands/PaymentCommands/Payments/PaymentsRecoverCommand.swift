@@ -20,8 +20,9 @@ struct PaymentsRecoverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover", abstract: "Rebuild a lost or outdated journal from the audit log.",
         discussion: """
-            It verifies the log, asks the node about each signed transaction, and lists what it cannot settle. It \
-            sends nothing. Without files, it fetches the logs from the gateway, which needs a member's token.
+            Verifies the audit log, looks up each signed transaction on the node, and lists the payments that it can't \
+            resolve. It doesn't send any transactions. If you pass no files, it fetches the logs from the gateway, \
+            which requires a member's token.
             """,
         examples: ["renclave payments recover", "renclave payments recover audit.jsonl.1 audit.jsonl"])
 
@@ -29,7 +30,7 @@ struct PaymentsRecoverCommand: ToolCommand {
     private static let mostSurveys = 1000
 
     @Argument(
-        help: ArgumentHelp("Copies of the gateways' AUDIT_FILE, earlier files first.", valueName: "file"),
+        help: ArgumentHelp("Copies of the gateways' AUDIT_FILE, oldest first.", valueName: "file"),
         completion: .file())
     var files: [String] = []
 
@@ -51,8 +52,9 @@ struct PaymentsRecoverCommand: ToolCommand {
             var obstacles = try await readLogs(into: &log, in: session)
             if log.hasOtherPayers {
                 session.output.remark(
-                    "Warning: The log has payments on Solana or Tron from addresses that this signer doesn't serve. "
-                        + "If they use this journal, recover it with their wallets and nodes too.")
+                    "Warning: The audit log contains Solana or Tron payments from addresses that this signer "
+                        + "doesn't serve. If those addresses use this journal, also run the recovery with their "
+                        + "wallets and nodes.")
             }
             var conflicts: Set<String> = []
             for page in log.pages(of: SignerClient.recoveryPage) + [[]] {
@@ -63,7 +65,7 @@ struct PaymentsRecoverCommand: ToolCommand {
                 }
             }
             obstacles += conflicts.sorted().map {
-                "The audit log has the id \($0.shown) for another payment than the journal."
+                "The audit log and the journal have different payments with the ID \($0.shown)."
             }
             if obstacles.isEmpty {
                 obstacles = try await client.recover([], isComplete: true).list("obstacles").map { obstacle in
@@ -79,7 +81,7 @@ struct PaymentsRecoverCommand: ToolCommand {
     /// Stops the signer. A gateway can have a lost request signed late, so the log is read only after its expiry.
     private func begin(at client: SignerClient, in session: CommandSession) async throws -> [LoggedPayments.Account] {
         var answer = try await client.recover([])
-        session.output.remark("The signer makes no payments until this recovery is complete.")
+        session.output.remark("The signer won't make any payments until this recovery is complete.")
         if answer.member("awaits_expiry") == .bool(true) { session.output.remark(SignerClient.expiryRemark) }
         while answer.member("awaits_expiry") == .bool(true) {
             try await Task.sleep(for: .seconds(1))
@@ -108,10 +110,15 @@ struct PaymentsRecoverCommand: ToolCommand {
             do {
                 heads = [try await gateway.auditHead()]
                 if !files.isEmpty, try await gateway.runs(of: manifest.quorumKey).count > 1 {
-                    gaps.append("Copies can't show that the logs of a fleet are complete. Run this without files.")
+                    gaps.append(
+                        "Copied files can't prove that a fleet's logs are complete. Run this command without files.")
                 }
             } catch {
-                gaps.append("The enclave did not tell its last entry. \((error as? CommandFailure)?.sentence ?? "")")
+                gaps.append(
+                    """
+                    The enclave didn't report its latest audit log entry. \
+                    \((error as? CommandFailure)?.sentence ?? "")
+                    """)
             }
             var reader = AuditLogReader(attestation, expecting: heads)
             func take(_ line: AuditLine) throws {
@@ -131,7 +138,7 @@ struct PaymentsRecoverCommand: ToolCommand {
             }
             if !reader.check.missing.isEmpty {
                 let end = log.lastTime.map { "end at \(Moment(milliseconds: $0).text)" } ?? "are empty"
-                gaps.append("The logs \(end), and the enclave has later entries.")
+                gaps.append("The logs \(end), but the enclave has later entries.")
             }
             return gaps
         }
@@ -166,20 +173,21 @@ struct PaymentsRecoverCommand: ToolCommand {
             return try session.output.json(result.line)
         }
         let signed = "\(log.count) signed \(log.count == 1 ? "transaction" : "transactions")"
-        var lines = ["The audit log has \(signed) of this signer's addresses. Nothing was sent."]
+        var lines = ["The audit log contains \(signed) from this signer's addresses. Nothing was sent."]
         if !unsettled.isEmpty {
             lines.append("Not settled:")
             lines += unsettled.map { "  \(($0.handle ?? "").quoted) \($0.words)" }
         }
         if obstacles.isEmpty, unsettled.contains(where: { $0.state == .outcomeUnknown }) {
-            lines.append("The journal has every id, but some outcomes are unknown. Those ids won't be paid again.")
+            lines.append(
+                "The journal has every payment ID, but some outcomes are unknown. Those IDs won't be paid again.")
         } else if obstacles.isEmpty {
-            lines.append("The journal is complete. Send your lists again: only the ids that are not paid will be paid.")
+            lines.append("The journal is complete. Send your lists again: only unpaid IDs will be paid.")
         } else {
             lines += ["The journal may still be incomplete."] + obstacles.map { "  \($0)" }
             lines.append(
-                "Run this again with complete logs. If you are sure that it lacks no paid id, run: "
-                    + "renclave payments confirm\(signer.repeated)")
+                "Run this again with complete logs. If you are sure that no paid ID is missing from the "
+                    + "journal, run: renclave payments confirm\(signer.repeated)")
         }
         try session.output.lines(lines)
     }

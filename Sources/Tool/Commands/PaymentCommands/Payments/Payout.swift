@@ -122,7 +122,8 @@ struct Payout {
             }
             guard open[newest] == nil else {
                 throw CommandFailure.failed(
-                    "The signer's journal has lost a payment that it had.", hint: "Does it still use the same --state?")
+                    "A payment that was recorded earlier is now missing from the signer's journal.",
+                    hint: "Check that the signer is still using the same --state.")
             }
         }
     }
@@ -150,8 +151,10 @@ struct Payout {
             payment.state != .stuck && payment.explanation != nil && before?.explanation != payment.explanation
         if isNews || hasProgress { return tell(payment, of: plan.items[place]) }
         if !plan.isList, let new = payment.transaction, new != before?.transaction {
-            let cause = payment.json.member("nonce") == nil ? "Its transaction has expired" : "Its price is raised"
-            output.remark("\(cause). The transaction \(new) takes the place of the one before.")
+            let cause =
+                payment.json.member("nonce") == nil
+                ? "The payment's transaction expired" : "The payment's fee was raised"
+            output.remark("\(cause). Transaction \(new) replaces the previous one.")
         }
     }
 
@@ -172,7 +175,7 @@ struct Payout {
         guard let cause = payment.explanation, payment.json.text("reason") != "nonce_pending",
             toldCauses.insert(cause).inserted
         else { return }
-        output.remark("\(subject(item)) \(payment.words) Other rows may be held up by the same.")
+        output.remark("\(subject(item)) \(payment.words) Other rows may be delayed for the same reason.")
     }
 
     private func line(for payment: ReportedPayment, of item: PayoutPlan.Item) -> String {
@@ -222,7 +225,7 @@ struct Payout {
             switch each {
             case .notAsked: continue
             case .refused(let refusal):
-                let line = "\(subject(item)) is refused (\(refusal.reason)). \(refusal.sentence)"
+                let line = "\(subject(item)) was refused (\(refusal.reason)). \(refusal.sentence)"
                 switch refusal.hint {
                 case let hint? where plan.isList: lines.append("\(line) Hint: \(hint)")
                 case let hint?: lines += [line, "  hint: \(hint)"]
@@ -240,7 +243,7 @@ struct Payout {
         if plan.isList { lines.append(counts) }
         let wasOver = plan.items.allSatisfy { !$0.isDue && $0.entry.payment?.isOpen == false }
         guard wasOver else { return lines }
-        return lines + [isComplete ? "This was paid before. Nothing was paid now." : "Nothing was paid now."]
+        return lines + [isComplete ? "Already paid. Nothing was paid this time." : "Nothing was paid this time."]
     }
 
     var json: JSONValue {

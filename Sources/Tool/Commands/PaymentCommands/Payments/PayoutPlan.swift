@@ -69,13 +69,17 @@ struct PayoutPlan {
         }
         if let sender = item.row.sender, !isSame(sender, item.entry.from) {
             return
-                "It names the sender \(sender.shown), but \(item.entry.from) would pay. Choose the sender with --from."
+                """
+                The row specifies the sender \(sender.shown), but the payment would come from \(item.entry.from). \
+                Choose the sender with --from.
+                """
         }
         guard item.entry.forecast != nil, let token = item.row.token, !isSame(token, item.entry.token ?? "") else {
             return nil
         }
-        return "It names \(token.isEmpty ? "no token" : "the token \(token.shown)"), but in the rules "
-            + "\(item.entry.amount.shown) is \(item.entry.token.map { "of the token \($0)" } ?? "of the chain's coin")."
+        return "The row specifies \(token.isEmpty ? "no token" : "the token \(token.shown)"), but under the rules "
+            + "\(item.entry.amount.shown) refers to "
+            + "\(item.entry.token.map { "the token \($0)" } ?? "the chain's coin")."
     }
 
     /// The signer's errors repeat no value, so the value takes the place of the field's name here.
@@ -138,11 +142,13 @@ struct PayoutPlan {
         if isList { addList(to: &page) } else if let item = items.first { add(item, to: &page) }
         for chain in chains { add(chain: chain, to: &page) }
         for budget in checked.json.list("budgets") {
-            let left = budget.text("left").map { "\($0) left of" } ?? "NO GRANT for"
+            let left = budget.text("left").map { "\(Self.grouped($0)) left of" } ?? "NO GRANT for"
+            let (limit, needed) = (
+                Self.grouped(budget.text("limit") ?? "?"), Self.grouped(budget.text("needed") ?? "?")
+            )
             page.add(
                 "Budget",
-                "\((budget.text("name") ?? "").quoted): \(left) \(budget.text("limit") ?? "?"); "
-                    + "this needs \(budget.text("needed") ?? "?")")
+                "\((budget.text("name") ?? "").quoted): \(left) \(limit); this needs \(needed)")
         }
         addForecasts(to: &page)
         return page.lines
@@ -153,15 +159,16 @@ struct PayoutPlan {
         page.add("From", "\(chain.text("from") ?? "?") on \(name?.description ?? "an unknown chain")")
         let totals = checked.json.list("totals").filter { $0.text("chain") == chain.text("chain") }
         for total in totals {
-            let (amount, balance) = (total.text("amount") ?? "?", total.text("balance") ?? "?")
-            let text = isList ? "\(amount), of a balance of \(balance)" : balance
+            let amount = Self.grouped(total.text("amount") ?? "?")
+            let balance = Self.grouped(total.text("balance") ?? "?")
+            let text = isList ? "\(amount) (balance: \(balance))" : balance
             page.add(isList ? "Total" : "Balance", text + (Self.isShort(total) ? ": NOT ENOUGH" : ""))
         }
         if hasWork, !totals.isEmpty { page.add("Fees", Self.fees(on: chain)) }
     }
 
     private func add(_ item: Item, to page: inout LabelledLines) {
-        page.add("Pay", item.entry.amount)
+        page.add("Pay", Self.grouped(item.entry.amount))
         page.add("To", item.receiver)
         page.add("Id", item.row.id.quoted)
         if let note = item.row.note { page.add("Note", note.quoted) }
@@ -173,14 +180,20 @@ struct PayoutPlan {
         let earlier = Dictionary(grouping: items.filter { !$0.isDue }) { $0.entry.payment?.state.rawValue ?? "" }
         let counts = earlier.map { "; \($0.value.count) already \($0.key)" }.sorted().joined()
         page.add("Payments", "\(due) of \(items.count) to pay\(counts)")
-        if !otherColumns.isEmpty { page.add("Not read", otherColumns.map(\.shown).joined(separator: ", ")) }
+        if !otherColumns.isEmpty { page.add("Ignored columns", otherColumns.map(\.shown).joined(separator: ", ")) }
+    }
+
+    /// Adds thousands separators to the number with which a text such as `20000 USDC` begins.
+    private static func grouped(_ amount: String) -> String {
+        let whole: Substring = amount.prefix { $0.isASCII && $0.isNumber }
+        return String(whole).withThousands + String(amount[whole.endIndex...])
     }
 
     private static func fees(on chain: JSONValue) -> String {
         guard let fees = chain.member("fees"), let amount = fees.text("amount") else {
             return "unknown: the node expects a payment to fail"
         }
-        let warning = Self.isShort(fees) ? ", but ONLY \(fees.text("balance") ?? "less") is left for them" : ""
+        let warning = Self.isShort(fees) ? ", but ONLY \(fees.text("balance") ?? "less") is left for fees" : ""
         return "up to about \(amount)\(warning)"
     }
 

@@ -13,20 +13,22 @@ import Wallets
 struct SignerAccessOptions: ParsableArguments {
     /// What a person vouches for with `payments confirm`.
     static let doubt =
-        "If the journal is lost, restored or another one, ids that were paid could be paid again. renclave payments "
-        + "recover finds them in the audit log. Confirm only if none of the ids that you will send was paid "
-        + "without this journal."
+        "If the journal was lost, restored or replaced, IDs that were already paid could be paid again. "
+        + "renclave payments recover finds them in the audit log. Confirm only if none of the IDs that you will "
+        + "send was paid without being recorded in this journal."
 
     @OptionGroup var running: SignerURLOptions
 
     @Option(
-        help: ArgumentHelp("With --node: the file or the name of the wallet that pays.", valueName: "wallet"),
+        help: ArgumentHelp("With --node, the file or name of the wallet to pay from.", valueName: "wallet"),
         completion: .file())
     var wallet: String?
 
     @OptionGroup var derived: DerivedWalletsOptions
 
-    @Option(help: ArgumentHelp("The path of the address that pays. (default: m/44h/60h/0h/0/0)", valueName: "path"))
+    @Option(
+        help: ArgumentHelp(
+            "The derivation path of the address to pay from. (default: m/44h/60h/0h/0/0)", valueName: "path"))
     var path: String?
 
     @OptionGroup var node: NodeOptions
@@ -43,10 +45,14 @@ struct SignerAccessOptions: ParsableArguments {
 
     func validate() throws {
         guard running.signer == nil || !isForOwnSigner else {
-            throw ValidationError("A signer from --signer has its own node, wallet, caller, journal and fees.")
+            throw ValidationError(
+                """
+                --signer can't be combined with node, wallet, caller, journal or fee options. A running signer has its \
+                own.
+                """)
         }
         guard (wallet == nil ? 0 : 1) + derived.seedData.count <= 1 else {
-            throw ValidationError("Name one wallet: with --wallet, or with --type and --data.")
+            throw ValidationError("Specify only one wallet, either with --wallet or with --type and --data.")
         }
     }
 
@@ -98,9 +104,9 @@ struct SignerAccessOptions: ParsableArguments {
 
     private func options(in session: CommandSession) async throws -> SignerOptions {
         let missing = CommandFailure.misuse(
-            "Name a running signer, or a node and a wallet.",
-            hint: "Set \(SignerURLOptions.variable), and give no option for a node, a wallet, a caller or a journal. "
-                + "Or add --node URL and --wallet FILE.")
+            "Specify a running signer, or a node and a wallet.",
+            hint: "Set \(SignerURLOptions.variable), and omit all node, wallet, caller and journal options. Or add "
+                + "--node URL and --wallet FILE.")
         guard namesWallet, let address = ListenAddress("127.0.0.1:0") else { throw missing }
         var options = SignerOptions(
             wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session),
@@ -138,7 +144,7 @@ struct JournalSourceOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Read the journal in this folder or database. (default: a signer's, unless "
+            "Read the journal in this directory or database. (default: the signer's default location, unless "
                 + "\(SignerURLOptions.variable) is set)", valueName: "place"),
         completion: .directory)
     var state: String?
@@ -159,7 +165,7 @@ struct JournalSourceOptions: ParsableArguments {
             }
         }
         guard let location = try JournalOptions.location(named: state, in: session) else {
-            throw CommandFailure.misuse("Name a signer with --signer, or its journal with --state.")
+            throw CommandFailure.misuse("Specify a signer with --signer, or its journal with --state.")
         }
         return try await orJournal(JournalReader(at: location))
     }

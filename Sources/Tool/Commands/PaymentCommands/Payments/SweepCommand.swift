@@ -17,9 +17,11 @@ struct SweepCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "sweep", abstract: "Move customers' deposits into one of your wallets.",
         discussion: """
-            For a token, it first tops up a deposit that can't pay its fee. After any failure, run the same command \
-            again: no step is paid twice. If a signer already sends for the wallet in --gas-from, name it in --signer.
-            The rules for it come from renclave rules add deposits.
+            When sweeping a token, the command first tops up any deposit wallet that can't pay its fee. After any \
+            failure, run the same command again: no step is paid twice. If a running signer already sends from the \
+            --gas-from wallet, pass it with --signer.
+
+            To create the rules for sweeping, run renclave rules add deposits.
             """,
         examples: [
             "renclave sweep USDC --data 42 --to hot --gas-from hot --node base=URL",
@@ -36,11 +38,11 @@ struct SweepCommand: ToolCommand {
 
     private var type: String { types.first ?? "deposit" }
 
-    @Option(help: ArgumentHelp("The seed data of a deposit wallet. Repeat it for more.", valueName: "text"))
+    @Option(help: ArgumentHelp("The seed data of a deposit wallet. Can be repeated.", valueName: "text"))
     var data: [String] = []
 
     @Option(
-        help: ArgumentHelp("A file with the seed data of one wallet in each line.", valueName: "file"),
+        help: ArgumentHelp("A file with the seed data of one wallet per line.", valueName: "file"),
         completion: .file())
     var file: String?
 
@@ -50,7 +52,7 @@ struct SweepCommand: ToolCommand {
     @Option(help: ArgumentHelp("The name of the wallet that pays the top-ups.", valueName: "wallet"))
     var gasFrom: String?
 
-    @Option(help: ArgumentHelp("Leave smaller deposits where they are.", valueName: "amount"))
+    @Option(help: ArgumentHelp("Skip deposits smaller than this amount.", valueName: "amount"))
     var min = "0"
 
     @Option(help: ArgumentHelp("The chain, if there are nodes for several.", valueName: "name"))
@@ -70,7 +72,9 @@ struct SweepCommand: ToolCommand {
 
     func validate() throws {
         try types.requireOneValue(of: "--type")
-        guard !data.isEmpty || file != nil else { throw ValidationError("Name the deposits with --data or --file.") }
+        guard !data.isEmpty || file != nil else {
+            throw ValidationError("Specify the deposit wallets with --data or --file.")
+        }
         for each in data { try WalletOptions.validate(type: type, data: each) }
     }
 
@@ -104,7 +108,7 @@ struct SweepCommand: ToolCommand {
         if let file {
             let bytes = try MemberFiles.read(file, "list of deposits", in: session)
             guard let text = String(validating: bytes.dropFirst(SavedText.markLength(bytes.span)), as: UTF8.self) else {
-                throw CommandFailure.failed("\(file.quoted) is not text in UTF-8. Nothing was swept.")
+                throw CommandFailure.failed("\(file.quoted) is not UTF-8 text. Nothing was swept.")
             }
             all += text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }.map(String.init)
             // The space would name another wallet, which is empty.
@@ -113,7 +117,7 @@ struct SweepCommand: ToolCommand {
             }) {
                 throw CommandFailure.failed(
                     "The line \(odd.quoted) begins or ends with a space. Nothing was swept.",
-                    hint: "Remove the space. If the seed data really has it, use --data.")
+                    hint: "Remove the space. If it really is part of the seed data, use --data.")
             }
         }
         for each in all { try WalletOptions.validate(type: type, data: each) }
@@ -129,7 +133,7 @@ struct SweepCommand: ToolCommand {
         if let chain { options.chains.removeAll { $0.chain == nil || $0.chain != ChainName(chain) } }
         guard options.chains.count == 1 else {
             throw .misuse(
-                "A sweep needs the node of one chain.",
+                "A sweep requires a node for exactly one chain.",
                 hint: "Add --node CHAIN=URL. If there are nodes for several chains, choose one with --chain.")
         }
         try journal.apply(to: &options, in: session)
@@ -144,11 +148,15 @@ struct SweepCommand: ToolCommand {
         func wallet(_ name: String) throws(CommandFailure) -> WalletSource {
             guard let wallet = rules.wallet(named: name), wallet.hasKeys(for: network) else {
                 throw .failed(
-                    "The rules name no wallet \(name.quoted) on \(network.name).",
-                    hint: "renclave wallet list shows them.")
+                    "The rules have no wallet named \(name.quoted) on \(network.name).",
+                    hint: "To list the wallets, run: renclave wallet list")
             }
             if let origin = wallet.origin, origin.type == type, deposits.contains(origin.data) {
-                throw .misuse("The wallet \(name) is among the deposits. Leave out \(origin.data.quoted).")
+                throw .misuse(
+                    """
+                    The wallet \(name) is one of the deposit wallets to sweep. Remove \(origin.data.quoted) from the \
+                    deposits.
+                    """)
             }
             return wallet
         }
@@ -177,9 +185,17 @@ struct SweepCommand: ToolCommand {
         case .empty: return nil
         case .pending, .failed:
             let last = (result.move ?? result.topUp).map { "\($0.handle?.quoted ?? "Its payment") \($0.words)" }
-            words = "Not swept. \(result.problem ?? last ?? "")"
+            words = Self.approvalStatus(of: result) ?? "Not swept. \(result.problem ?? last ?? "")"
         }
         return "\(result.data.quoted) (\(result.address)): \(words)"
+    }
+
+    /// nil unless the sweep is only waiting for approvals.
+    private static func approvalStatus(of result: SweepResult) -> String? {
+        guard result.state == .pending, result.problem == nil, let payment = result.move ?? result.topUp,
+            payment.state == .waiting, let request = payment.inboxRequest, let explanation = payment.explanation
+        else { return nil }
+        return "Waiting for approval: \(explanation) Approvers run: renclave inbox approve \(request.shellWord)"
     }
 
     private func report(_ results: [SweepResult], on output: CommandOutput) throws {
@@ -195,8 +211,8 @@ struct SweepCommand: ToolCommand {
             try output.json(JSONValue.fields(["sweeps": .array(list)]).line)
         } else if results.count != 1 {
             try output.lines([
-                "\(count(.swept)) swept, \(count(.sweptBefore)) swept before, \(count(.empty)) with nothing to sweep, "
-                    + "\(count(.pending, .failed)) not swept."
+                "\(count(.swept)) swept, \(count(.sweptBefore)) already swept, \(count(.empty)) with nothing "
+                    + "to sweep, \(count(.pending, .failed)) not swept."
             ])
         }
         if count(.pending) > 0 { output.remark("Timed out. To keep waiting, run the same command again.") }

@@ -12,14 +12,14 @@ import TextFormats
 /// `renclave profile …`
 struct ProfileCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "profile", abstract: "Keep the addresses, certificates and tokens of gateways.",
+        commandName: "profile", abstract: "Manage saved gateway addresses, certificates and tokens.",
         discussion: """
-            Commands use your only profile, or the one that has the gateway of --url. With several, choose one in \
-            \(Profiles.variable). Options and the other variables override a profile.
+            Commands use your only profile, or the profile that contains the gateway in --url. If you have several, \
+            choose one with \(Profiles.variable). Options and other environment variables override a profile.
 
-            Without a profile, the address comes from --url or RENCLAVE_URL, and a token from RENCLAVE_TOKEN_FILE or \
-            RENCLAVE_TOKEN. For https, RENCLAVE_CA_FILE names the authority, and RENCLAVE_CERT_FILE and \
-            RENCLAVE_KEY_FILE your own certificate.
+            Without a profile, the address comes from --url or RENCLAVE_URL, and the token from RENCLAVE_TOKEN_FILE or \
+            RENCLAVE_TOKEN. For https, set RENCLAVE_CA_FILE to the certificate authority, and RENCLAVE_CERT_FILE and \
+            RENCLAVE_KEY_FILE to your client certificate and key.
             """,
         subcommands: [ProfileAddCommand.self, ProfileListCommand.self, ProfileRemoveCommand.self])
 }
@@ -27,10 +27,10 @@ struct ProfileCommand: ParsableCommand {
 /// `renclave profile add`
 struct ProfileAddCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Keep an invitation in a profile, or name the profile's quorum file.",
+        commandName: "add", abstract: "Save an invitation in a profile, or set the profile's quorum file.",
         discussion: """
-            The first gateway stays the default. An invitation replaces an earlier one for the same address. It gives \
-            no trust in an enclave: that comes from the quorum file alone.
+            The first gateway stays the default. An invitation replaces an earlier one for the same address. An \
+            invitation doesn't establish trust in an enclave: only the quorum file does.
             """,
         examples: ["renclave profile add treasury payouts.invitation --quorum treasury.quorum"])
 
@@ -46,7 +46,7 @@ struct ProfileAddCommand: ToolCommand {
 
     func validate() throws {
         guard invitation != nil || quorum != nil else {
-            throw ValidationError("Name an invitation, --quorum, or both.")
+            throw ValidationError("Specify an invitation, --quorum, or both.")
         }
     }
 
@@ -80,7 +80,8 @@ struct ProfileListCommand: ToolCommand {
         if json {
             try session.output.json(JSONValue.fields(["profiles": .array(all.map(\.summary))]).line)
         } else if all.isEmpty {
-            session.output.remark("You have no profile. With an invitation, run: renclave profile add QUORUM FILE")
+            session.output.remark(
+                "You don't have a profile yet. If you have an invitation, run: renclave profile add QUORUM FILE")
         } else {
             try session.output.lines(Array(all.map(\.lines).joined(separator: [""])))
         }
@@ -92,7 +93,7 @@ struct ProfileListCommand: ToolCommand {
 struct ProfileRemoveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Remove a profile, or one of its gateways.",
-        discussion: "Your key and your quorum file stay.")
+        discussion: "Your key and your quorum file aren't deleted.")
 
     @Argument(help: "The name of the profile.")
     var name: String
@@ -109,14 +110,17 @@ struct ProfileRemoveCommand: ToolCommand {
             let rest = try profiles.change(name) { profile throws(CommandFailure) in
                 profile.gateways.removeAll { $0.isFor(address) }
                 guard !profile.gateways.isEmpty else {
-                    throw .misuse("This is the profile's last gateway.", hint: "Add another first, or leave out --url.")
+                    throw .misuse(
+                        "You can't remove the profile's only gateway.",
+                        hint: "Add another gateway first, or omit --url to remove the whole profile.")
                 }
             }
             try session.output.lines(rest.lines)
         } else {
             try profiles.remove(name)
         }
-        session.output.remark("Removed. A token stays valid until the gateway's administrator deletes its line.")
+        session.output.remark(
+            "Removed. The access token stays valid until the gateway's administrator deletes it from the token file.")
         return .done
     }
 }
@@ -126,7 +130,8 @@ extension Profile {
         var rows = LabelledLines()
         rows.add("Profile", name)
         for gateway in gateways { rows.add("Gateway", "\(gateway.address.text) as \(gateway.name) (\(gateway.role))") }
-        rows.add("Quorum file", quorum?.path ?? "none yet; renclave approve sets it, or renclave profile add --quorum")
+        rows.add(
+            "Quorum file", quorum?.path ?? "none yet; set it with renclave approve or renclave profile add --quorum")
         if let quorum { rows.add("Quorum key", Hex.encode(quorum.key)) }
         return rows.lines
     }

@@ -12,7 +12,7 @@ import Wallets
 /// `renclave bitcoin-signer`
 struct BitcoinSignerCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bitcoin-signer", abstract: "Sign for Bitcoin Core, as the program in its -signer.",
+        commandName: "bitcoin-signer", abstract: "Act as Bitcoin Core's external signer (-signer).",
         discussion: """
             Start the node with -signer="renclave bitcoin-signer WALLET --caller FILE --quorum FILE". The node adds \
             enumerate, getdescriptors, displayaddress or signtx, and their options.
@@ -20,33 +20,34 @@ struct BitcoinSignerCommand: ToolCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "The wallet's file or name, unless --type gives it; then the node's words.", valueName: "wallet"),
+            "The wallet's file or name (omit it if you use --type), followed by the node's arguments.",
+            valueName: "wallet"),
         completion: .file())
     var words: [String] = []
 
     @OptionGroup var derived: DerivedWalletsOptions
     @OptionGroup var access: WalletClientOptions
 
-    @Option(help: ArgumentHelp("From the node: the wallet that it expects.", valueName: "hex"))
+    @Option(help: ArgumentHelp("Set by the node: the fingerprint of the wallet that it expects.", valueName: "hex"))
     var fingerprint: String?
 
-    @Option(help: ArgumentHelp("From the node: main, test, testnet4, signet or regtest.", valueName: "name"))
+    @Option(help: ArgumentHelp("Set by the node: main, test, testnet4, signet or regtest.", valueName: "name"))
     var chain = "main"
 
-    @Option(help: ArgumentHelp("From the node: the account of getdescriptors.", valueName: "number"))
+    @Option(help: ArgumentHelp("Set by the node: the account for getdescriptors.", valueName: "number"))
     var account: UInt32 = 0
 
-    @Option(help: ArgumentHelp("From the node: the key of displayaddress.", valueName: "descriptor"))
+    @Option(help: ArgumentHelp("Set by the node: the key for displayaddress.", valueName: "descriptor"))
     var desc: String?
 
-    @Flag(help: "From the node: its words are on standard input.")
+    @Flag(help: "Set by the node: read its arguments from standard input.")
     var stdin = false
 
     private var fileCount: Int { derived.seedData.isEmpty ? 1 : 0 }
 
     func validate() throws {
         guard derived.seedData.count <= 1, words.count >= fileCount else {
-            throw ValidationError("Name one wallet: its file, its name, or a derived one with --type and --data.")
+            throw ValidationError("Specify one wallet: a file, a name, or a derived wallet with --type and --data.")
         }
         guard account < DerivationPath.hardened else { throw ValidationError("--account must be below 2^31.") }
     }
@@ -93,8 +94,8 @@ struct BitcoinSignerCommand: ToolCommand {
         if given == ["displayaddress"], let desc { return .address(descriptor: desc) }
         if given.count == 2, given[0] == "signtx" { return .sign(psbt: given[1].unquoted) }
         throw .misuse(
-            "Name a wallet, then enumerate, getdescriptors, displayaddress with --desc, or signtx and a PSBT.",
-            hint: "Bitcoin Core adds all but the wallet. Name this command in its -signer.")
+            "Specify a wallet, then enumerate, getdescriptors, displayaddress with --desc, or signtx and a PSBT.",
+            hint: "Set this command as Bitcoin Core's -signer. The node adds everything except the wallet.")
     }
 }
 

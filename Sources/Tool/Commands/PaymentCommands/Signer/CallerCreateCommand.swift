@@ -11,8 +11,11 @@ import TextFormats
 /// `renclave caller create`
 struct CallerCreateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "create", abstract: "Create the key of a caller, in NAME.pem.",
-        discussion: "Run it where the calling program runs. It prints the entry for \"callers\" in the rules.",
+        commandName: "create", abstract: "Create a caller key in NAME.pem.",
+        discussion: """
+            Run this on the machine where the calling program runs. It prints the entry to add to "callers" in the \
+            rules.
+            """,
         examples: ["renclave caller create payouts"])
 
     @Argument(help: "The caller's name in the rules.")
@@ -26,7 +29,7 @@ struct CallerCreateCommand: ToolCommand {
         let path = "\(name).pem"
         guard !MemberFiles.exists(path) else {
             throw CommandFailure.failed(
-                "\(path) already exists. Nothing was written.", hint: "Give a new key a new name.")
+                "\(path) already exists. Nothing was written.", hint: "Choose a different name for the new key.")
         }
         try session.output.json(CommandFailure.explaining { try CallerKey.create(name, in: session).entry() }.line)
         session.output.remark("The secret key is in \(path). Add the line above to \"callers\" in the rules.")

@@ -10,10 +10,13 @@ import Protocol
 struct DerivedWalletsOptions: ParsableArguments {
     @Option(
         name: .customLong("type"),
-        help: ArgumentHelp("The type of derived wallets: once for all, or once for each --data.", valueName: "text"))
+        help: ArgumentHelp(
+            "The derived wallet type. Pass it once for all wallets, or once for each --data.", valueName: "text"))
     var seedTypes: [String] = []
 
-    @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
+    @Option(
+        name: .customLong("data"),
+        help: ArgumentHelp("The seed data that identifies the derived wallet.", valueName: "text"))
     var seedData: [String] = []
 
     @Option(help: ArgumentHelp("Bits of entropy of derived wallets. (default: 256)", valueName: "bits"))
@@ -31,7 +34,10 @@ struct DerivedWalletsOptions: ParsableArguments {
     func validate() throws {
         guard seedTypes.count == seedData.count || seedTypes.count == 1 && !seedData.isEmpty,
             strength == nil || !seedData.isEmpty
-        else { throw ValidationError("A derived wallet needs --data, and --type once for all or once for each.") }
+        else {
+            throw ValidationError(
+                "Derived wallets require --data and --type. Pass --type once for all wallets, or once for each --data.")
+        }
         for name in names { try WalletOptions.validate(type: name.type, data: name.data) }
     }
 

@@ -13,24 +13,27 @@ struct JournalOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Keep the journal of payments in this folder, at this postgresql:// URL, or none. (default: "
+            "Where to keep the payment journal: a directory, a postgresql:// URL, or none. (default: "
                 + "\(stateVariable), or ~/.local/state/renclave/signer)", valueName: "place"),
         completion: .directory)
     var state: String?
 
     @Option(
         help: ArgumentHelp(
-            "The highest fee of a payment on EVM chains, such as \"0.02 ETH\". With it, approvals outlive the nonce.",
+            """
+            The maximum fee for a payment on EVM chains, such as "0.02 ETH". With this option, approvals stay \
+            valid if the nonce changes.
+            """,
             valueName: "amount"))
     var maxFee: String?
 
-    @Flag(help: "Raise the prices of a transaction that is not mined, within --max-fee and the rules.")
+    @Flag(help: "Raise the fee of a transaction that isn't being mined, within --max-fee and the rules.")
     var bump = false
 
-    @Option(help: ArgumentHelp("Send a transaction again this often, until it is mined.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How often to resend a transaction until it is mined.", valueName: "seconds"))
     var resendAfter = UInt32(defaults.resendAfter.components.seconds)
 
-    @Option(help: ArgumentHelp("With --bump, raise its prices this often.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("With --bump, how often to raise the fee.", valueName: "seconds"))
     var bumpAfter = UInt32(defaults.bumpAfter.components.seconds)
 
     @Option(help: ArgumentHelp("Report a payment as stuck after this time.", valueName: "seconds"))
@@ -38,15 +41,17 @@ struct JournalOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Treat an EVM transaction as final at this depth. (default: when the node calls its block finalized)",
+            "Treat an EVM transaction as final at this depth. (default: when the node reports its block as finalized)",
             valueName: "number"))
     var confirmations: UInt32?
 
     func validate() throws {
         guard maxFee.map({ FeeCap($0) != nil }) ?? true else { throw ValidationError("--max-fee \(FeeCap.rule).") }
-        guard !bump || maxFee != nil else { throw ValidationError("--bump needs --max-fee, which limits it.") }
+        guard !bump || maxFee != nil else {
+            throw ValidationError("--bump requires --max-fee, which limits how high the fee can go.")
+        }
         guard confirmations != 0 else { throw ValidationError("--confirmations must be at least 1.") }
-        guard state != "" else { throw ValidationError("--state must name a folder, or be none.") }
+        guard state != "" else { throw ValidationError("--state must be a directory, or none.") }
     }
 
     /// nil if there is no place for a journal.
@@ -66,12 +71,12 @@ struct JournalOptions: ParsableArguments {
 
     /// Call it after ``NodeOptions/apply(to:in:)``.
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
-        guard maxFee == nil || !options.chains.isEmpty else { throw .misuse("--max-fee needs --node.") }
+        guard maxFee == nil || !options.chains.isEmpty else { throw .misuse("--max-fee requires --node.") }
         options.maxFee = maxFee.flatMap(FeeCap.init)
         options.sending.state = try Self.location(named: state, in: session)
         options.sending.rulesDirectory = Self.usualFolder(in: session)
         if case .postgres = options.sending.state, options.chains.isEmpty {
-            throw .misuse("A journal in PostgreSQL needs --node.")
+            throw .misuse("A PostgreSQL journal requires --node.")
         }
         options.sending.bumps = bump
         options.sending.resendAfter = .seconds(resendAfter)

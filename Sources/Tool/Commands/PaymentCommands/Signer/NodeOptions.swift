@@ -16,21 +16,21 @@ package struct NodeOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "A node, as CHAIN=URL, such as base=URL, solana=URL or tron=URL. A bare URL is that of an EVM node. "
-                + "Repeat it for more chains, or for failover. (default: the URLs in \(urlVariable))",
+            "A node, as CHAIN=URL, such as base=URL, solana=URL or tron=URL. A URL without a chain is an EVM "
+                + "node. Repeat it for more chains, or for failover. (default: the URLs in \(urlVariable))",
             valueName: "url"))
     var node: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Send a node the headers in this file, each as \"Name: value\". The first file is for the first node, "
-                + "and so on. With several chains, give each as CHAIN=FILE. (default: the text of \(headerVariable), "
-                + "for the first node)",
+            "Send a node the headers in this file, each as \"Name: value\". The first file is for the first "
+                + "node, and so on. With several chains, pass each as CHAIN=FILE. (default: the value of "
+                + "\(headerVariable), for the first node)",
             valueName: "file"),
         completion: .file())
     var nodeHeaderFile: [String] = []
 
-    @Option(help: ArgumentHelp("How long to wait for each answer of the node.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long to wait for each response from the node.", valueName: "seconds"))
     var nodeTimeout: UInt16 = 20
 
     @Option(help: ArgumentHelp("Sign transactions only for this chain. (default: the node's)", valueName: "number"))
@@ -75,13 +75,13 @@ package struct NodeOptions: ParsableArguments {
         let namesEVM = named.contains { $0.network == .ethereum }
         guard !namesEVM || named.count == chains.count, !namesEVM || chainId == nil else {
             throw .misuse(
-                "If one EVM node has its chain's name, a bare URL and --chain-id are unclear.",
-                hint: "Give each node as --node CHAIN=URL.")
+                "If one EVM node is specified as CHAIN=URL, you can't also use --chain-id or a URL without a chain.",
+                hint: "Pass each node as --node CHAIN=URL.")
         }
         // The audit log and the rules can't tell their test networks apart.
         let others = named.map(\.network).filter { $0 != .ethereum }
         guard Set(others).count == others.count else {
-            throw .misuse("A signer serves only one network of Solana, and one of Tron.")
+            throw .misuse("A signer can serve only one Solana network and one Tron network.")
         }
         return chains
     }
@@ -96,7 +96,7 @@ package struct NodeOptions: ParsableArguments {
     private func chains(in session: CommandSession) throws(CommandFailure) -> [ChainNodes] {
         let inVariable = (session.environment(Self.urlVariable) ?? "").split(whereSeparator: \.isWhitespace)
         let given = node.isEmpty ? inVariable.map(String.init) : node
-        guard nodeHeaderFile.count <= given.count else { throw .misuse("--node-header-file needs --node.") }
+        guard nodeHeaderFile.count <= given.count else { throw .misuse("--node-header-file requires --node.") }
         let headers = try headerTexts(for: given.map { Self.parts(of: $0).name }, in: session)
         var chains: [ChainNodes] = []
         for (text, headerText) in zip(given, headers) {
@@ -104,8 +104,8 @@ package struct NodeOptions: ParsableArguments {
             let chain = name.flatMap { ChainName(String($0)) }
             guard name == nil || chain != nil else {
                 throw .misuse(
-                    "The name before a node's URL is not a chain that the signer pays on.",
-                    hint: "Use \(ChainName.examples). For Bitcoin and other chains, it only signs.")
+                    "The chain name before a node's URL isn't one that the signer can pay on.",
+                    hint: "Use \(ChainName.examples). For Bitcoin and other chains, the signer can sign but not send.")
             }
             guard var address = NodeAddress(url) else { throw .misuse("The node's URL \(NodeAddress.rule).") }
             if !node.isEmpty, address.hasPassword {
@@ -145,12 +145,12 @@ package struct NodeOptions: ParsableArguments {
 
     private static var unclearHeaders: CommandFailure {
         .misuse(
-            "With nodes of several chains, it is unclear which node gets the headers.",
-            hint: "Give them as --node-header-file CHAIN=FILE, and not in \(headerVariable).")
+            "There are nodes for several chains, so it's unclear which node should get the headers.",
+            hint: "Pass them as --node-header-file CHAIN=FILE, not in \(headerVariable).")
     }
 
     private func headerText(in nodeHeaderFile: String, _ session: CommandSession) throws(CommandFailure) -> String {
-        let content = "list of the node's headers"
+        let content = "node header file"
         MemberFiles.warnIfOpenToOthers(nodeHeaderFile, content, in: session)
         let bytes = try MemberFiles.read(nodeHeaderFile, content, isNamed: false, in: session)
         return String(decoding: bytes.dropFirst(SavedText.markLength(bytes.span)), as: UTF8.self)

@@ -19,10 +19,10 @@ import WebhookSigning
 /// `renclave signer`
 struct SignerCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "signer", abstract: "Serve wallets to programs that speak JSON-RPC or Web3Signer's REST.",
+        commandName: "signer", abstract: "Serve wallets to programs over JSON-RPC or the Web3Signer REST API.",
         discussion: """
-            Run it beside the program, and give the program the URL that it prints. Anyone with that URL can sign what \
-            the rules permit the caller. LOG_LEVEL and LOG_FORMAT set its log.
+            Run the signer alongside your program, and point the program at the URL that it prints. Anyone with that \
+            URL can sign whatever the rules permit for the caller. Configure logging with LOG_LEVEL and LOG_FORMAT.
             """,
         examples: [
             "renclave signer hot.wallet --caller payouts.pem --node http://127.0.0.1:8545",
@@ -34,7 +34,7 @@ struct SignerCommand: ToolCommand {
 
     @OptionGroup var wallets: SignerWalletOptions
 
-    @Option(help: ArgumentHelp("Where to listen. Port 0 takes a free one.", valueName: "address:port"))
+    @Option(help: ArgumentHelp("The address to listen on. Port 0 picks a free port.", valueName: "address:port"))
     var listen = "127.0.0.1:8550"
 
     @OptionGroup var node: NodeOptions
@@ -45,7 +45,7 @@ struct SignerCommand: ToolCommand {
     @Option(help: ArgumentHelp("The path of the first address. (default: m/44h/60h/0h/0/0)", valueName: "path"))
     var path: String?
 
-    @Option(help: "The result of eth_signTransaction. web3.py needs the object.")
+    @Option(help: "The result format of eth_signTransaction. web3.py requires object.")
     var result = SignerOptions.ResultForm.string
 
     @Option(
@@ -54,10 +54,10 @@ struct SignerCommand: ToolCommand {
         completion: .file())
     var tokenFile: String?
 
-    @Flag(help: "Put no token into the URL, so that every user of this machine can sign. Only on loopback.")
+    @Flag(help: "Omit the token from the URL, so that any user of this machine can sign. Allowed only on loopback.")
     var noToken = false
 
-    @Option(help: ArgumentHelp("If people must approve a call: how long it waits for them.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long a call waits if it needs approval.", valueName: "seconds"))
     var wait: UInt32 = 0
 
     @Flag(
@@ -68,17 +68,21 @@ struct SignerCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Post each change of a payment to this URL. (default: \(Self.webhookVariable))", valueName: "url"))
+            "Post each payment update to this URL. (default: \(Self.webhookVariable))", valueName: "url"))
     var webhook: String?
 
     @Option(
-        help: ArgumentHelp("The secret that signs those events, which is created if missing.", valueName: "file"),
+        help: ArgumentHelp(
+            "The file with the secret that signs webhook events. It is created if missing.", valueName: "file"),
         completion: .file())
     var webhookSecretFile: String?
 
     @Option(
         help: ArgumentHelp(
-            "Report in a metric each address with less than this, such as \"500 USDC\". Repeat it for more assets.",
+            """
+            Report in a metric each address whose balance is below this amount, such as "500 USDC". Repeat it for \
+            more assets.
+            """,
             valueName: "amount"))
     var lowBalance: [String] = []
 
@@ -97,7 +101,7 @@ struct SignerCommand: ToolCommand {
             try await Signer.run(options, client: client, logger: logger) { [tokenFile] url in
                 let shown = tokenFile == nil ? options.token.map { "\($0)/" } : "TOKEN/"
                 try session.output.lines(["\(url)/\(shown ?? "")"])
-                if let tokenFile { session.output.remark("Put the text of \(tokenFile.quoted) in place of TOKEN.") }
+                if let tokenFile { session.output.remark("Replace TOKEN with the contents of \(tokenFile.quoted).") }
             }
         }
         return .done
@@ -108,8 +112,8 @@ struct SignerCommand: ToolCommand {
             throw CommandFailure.misuse("--listen \(ListenAddress.rule).")
         }
         if !address.isLoopback {
-            guard !noToken else { throw CommandFailure.misuse("--no-token needs a loopback address in --listen.") }
-            session.output.remark("Warning: The signer has no TLS. Others on the network can read its token.")
+            guard !noToken else { throw CommandFailure.misuse("--no-token requires a loopback address in --listen.") }
+            session.output.remark("Warning: The signer doesn't use TLS. Others on the network can read its token.")
         }
         let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         var options = SignerOptions(
@@ -124,13 +128,16 @@ struct SignerCommand: ToolCommand {
             options.maxFee == nil
         {
             session.output.remark(
-                "Warning: Without --max-fee, a payment that waits loses its approvals to the next one.")
+                """
+                Warning: Without --max-fee, a payment that is waiting for approval loses its approvals if another \
+                payment uses its nonce.
+                """)
         }
         options.sending.requiresID = requireId
         options.webhook = try webhookTarget(hasNode: !options.chains.isEmpty, in: session)
         options.lowBalances = try lowBalance.map { try TypedAmount($0, in: "--low-balance") }
         guard lowBalance.isEmpty || !options.chains.isEmpty else {
-            throw CommandFailure.misuse("--low-balance needs --node.")
+            throw CommandFailure.misuse("--low-balance requires --node.")
         }
         options.result = result
         options.wait = .seconds(wait)
@@ -139,18 +146,18 @@ struct SignerCommand: ToolCommand {
 
     private func webhookTarget(hasNode: Bool, in session: CommandSession) throws(CommandFailure) -> WebhookTarget? {
         guard let url = webhook ?? session.environment(Self.webhookVariable).flatMap({ $0.isEmpty ? nil : $0 }) else {
-            guard webhookSecretFile == nil else { throw .misuse("--webhook-secret-file needs --webhook.") }
+            guard webhookSecretFile == nil else { throw .misuse("--webhook-secret-file requires --webhook.") }
             return nil
         }
         guard let file = webhookSecretFile, hasNode else {
-            throw .misuse("--webhook needs --node and --webhook-secret-file.")
+            throw .misuse("--webhook requires --node and --webhook-secret-file.")
         }
         guard NodeAddress(url) != nil else { throw .misuse("The webhook's URL \(NodeAddress.rule).") }
         if !MemberFiles.exists(file) {
             let line = Array("whsec_\(Base64.encode(try AttestationNonce.fresh()))\n".utf8)
             try FileBatch.write(line.span, to: file, mode: 0o600, force: false, remarkingOn: session.output)
         }
-        guard let secret = WebhookSecret(file: try MemberFiles.read(file, "webhook's secret", in: session)) else {
+        guard let secret = WebhookSecret(file: try MemberFiles.read(file, "webhook secret", in: session)) else {
             throw .misuse("The file in --webhook-secret-file \(WebhookSecret.rule).")
         }
         return WebhookTarget(url: url, secret: secret)
@@ -172,8 +179,8 @@ struct SignerCommand: ToolCommand {
             word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) })
         else {
             throw .misuse(
-                "The file in --token-file must hold 16 to 256 letters, digits, hyphens or underscores.",
-                hint: "Remove it, and the signer creates one.")
+                "The file in --token-file must contain 16 to 256 letters, digits, hyphens or underscores.",
+                hint: "Delete the file, and the signer will create a new one.")
         }
         return word
     }
@@ -209,7 +216,7 @@ extension SignerOptions.ResultForm: ExpressibleByArgument {}
 /// The wallets that the signer serves.
 struct SignerWalletOptions: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("The files of sealed wallets, or names in the rules.", valueName: "wallet"),
+        help: ArgumentHelp("Sealed wallet files, or wallet names in the rules.", valueName: "wallet"),
         completion: .file())
     var words: [String] = []
 
@@ -217,7 +224,7 @@ struct SignerWalletOptions: ParsableArguments {
 
     func validate() throws {
         guard words.count + derived.seedData.count > 0 else {
-            throw ValidationError("Give a wallet's file or name, or a derived wallet with --type and --data.")
+            throw ValidationError("Specify a wallet file or name, or a derived wallet with --type and --data.")
         }
     }
 }

@@ -9,7 +9,7 @@ import TextFormats
 /// The file of `wallet sign-batch`: a JSON list of requests, the body of `POST /sign/batch`, or JSON Lines.
 struct BatchFile {
     private static let forms =
-        "Write a JSON list of requests, the body of POST /sign/batch, or one request in each line."
+        "Use a JSON list of requests, the body of POST /sign/batch, or one request per line."
 
     /// At least one, and no more than a batch takes.
     let requests: [JSONNode]
@@ -29,7 +29,7 @@ struct BatchFile {
 
     private static var tooMany: CommandFailure {
         .failed(
-            "A batch has at most \(Limits.batchRequests.upperBound) requests. Nothing was signed.",
+            "A batch can contain at most \(Limits.batchRequests.upperBound) requests. Nothing was signed.",
             hint: "Split the list.")
     }
 
@@ -69,7 +69,7 @@ struct BatchFile {
     /// nil if the value is a single request.
     private static func list(in value: JSONNode, source: [UInt8]) throws(CommandFailure) -> JSONNode? {
         if value.kind == .array { return value }
-        guard value.kind == .object else { throw .failed("The file has no requests.", hint: forms) }
+        guard value.kind == .object else { throw .failed("The file doesn't contain any requests.", hint: forms) }
         guard let body = try? value.object(), let list = body[SignBatch.requests.name] else { return nil }
         guard list.kind == .array else { throw .failed("The field \"requests\" must be a JSON list.") }
         let known = [SignBatch.requests.name] + WalletCalls.sourceFields.all.map(\.name)
@@ -78,8 +78,8 @@ struct BatchFile {
         let own = try? JSONNode(parsing: source).object()
         for name in body.names where name != SignBatch.requests.name && !isSame(body[name], own?[name]) {
             throw .failed(
-                "The field \"\(name)\" beside \"requests\" does not agree with the command's wallet.",
-                hint: "Give the command the same wallet in the same way, or remove the field.")
+                "The top-level field \"\(name)\" in the file doesn't match the wallet on the command line.",
+                hint: "Specify the same wallet in the same way in both places, or remove the field.")
         }
         return list
     }

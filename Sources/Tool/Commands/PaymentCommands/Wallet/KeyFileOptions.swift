@@ -16,17 +16,17 @@ import Wallets
 struct KeyFileOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Import a single key from a file, or - for standard input: hexadecimal digits, a keystore, or Solana's "
-                + "keypair.", valueName: "file"), completion: .file())
+            "Import a single key from a file, or - for standard input: hexadecimal digits, a keystore, or a "
+                + "Solana keypair.", valueName: "file"), completion: .file())
     var keyFile: String?
 
     /// A text, so that an unknown name gets the list of importable chains.
     @Option(
-        help: "The chain of the key: an EVM chain such as base, tron or solana. An EVM key signs for all EVM chains.",
+        help: "The key's chain: tron, solana, or an EVM chain such as base. An EVM key signs for all EVM chains.",
         completion: .list(Network.importable.map(\.name)))
     var chain: String?
 
-    @Flag(help: "Confirm that a Solana key of 32 bytes is a secret seed, not an address.")
+    @Flag(help: "Confirm that a 32-byte Solana key is a secret seed, not an address.")
     var secretSeed = false
 
     @Option(
@@ -36,10 +36,11 @@ struct KeyFileOptions: ParsableArguments {
 
     func validate() throws {
         guard keyFile != nil || chain == nil && passwordFile == nil else {
-            throw ValidationError("--chain and --password-file need --key-file. A phrase has keys for all chains.")
+            throw ValidationError(
+                "--chain and --password-file require --key-file. A seed phrase has keys for all chains.")
         }
         guard !secretSeed || chain.flatMap({ ChainWord($0) })?.network.family.curve == .ed25519 else {
-            throw ValidationError("--secret-seed needs --key-file and --chain solana.")
+            throw ValidationError("--secret-seed requires --key-file and --chain solana.")
         }
     }
 
@@ -49,8 +50,8 @@ struct KeyFileOptions: ParsableArguments {
         let network = try network()
         guard MemberFiles.exists(keyFile) || Hex.decode(keyFile)?.count != ImportedKey.byteCount else {
             throw CommandFailure.misuse(
-                "--key-file takes a file, or - for standard input, and not the key itself.",
-                hint: "Your shell may have saved this key in its history. Remove it there.")
+                "--key-file expects a file name, or - for standard input, not the key itself.",
+                hint: "Your shell may have saved this key in its history. Delete it from there.")
         }
         let file = try MemberFiles.readSecret(keyFile, "key", in: session)
         do {
@@ -58,8 +59,8 @@ struct KeyFileOptions: ParsableArguments {
             let key = try written.key(on: network, isSecretSeed: secretSeed) { try password(in: session) }
             if secretSeed {
                 session.output.remark(
-                    "Warning: If \(key.address) isn't the address that your wallet app shows, the file had no secret "
-                        + "seed. Then delete the new wallet, and send nothing to it.")
+                    "Warning: If \(key.address) isn't the address that your wallet app shows, the file didn't "
+                        + "contain a secret seed. In that case, delete the new wallet and don't send anything to it.")
             }
             return key
         } catch let fault as KeyFault {
@@ -72,19 +73,21 @@ struct KeyFileOptions: ParsableArguments {
         if let network, Network.importable.contains(network) { return network }
         if let network { throw .failed("A single key for \(network) cannot be imported.", hint: KeyFault.sweeping) }
         throw .misuse(
-            "Name the key's chain with --chain: ethereum, tron or solana.",
-            hint: "ethereum stands for every EVM chain, such as Base.")
+            "Specify the key's chain with --chain: ethereum, tron or solana.",
+            hint: "Use ethereum for any EVM chain, such as Base.")
     }
 
     /// It may be empty, as those of many keystores on servers are.
     private func password(in session: CommandSession) throws(CommandFailure) -> SecretBytes {
         guard passwordFile != nil || session.input.isTerminal else {
-            throw .misuse("This keystore needs its password.", hint: "Use --password-file FILE, or a terminal.")
+            throw .misuse(
+                "This keystore requires a password.",
+                hint: "Pass --password-file FILE, or run the command in a terminal.")
         }
         let origin = passwordFile.map { SecretOrigin($0) } ?? .terminal
         do throws(SecretInputError) {
             do throws(SecretInputError) {
-                let given = try origin.read(prompt: "Password of the keystore (not shown): ", in: session)
+                let given = try origin.read(prompt: "Keystore password (not shown): ", in: session)
                 return try given.withBytes { given throws(SecretInputError) in try Self.line(in: given) }
             } catch .empty {
                 return try SecretBytes(locking: [UInt8]().span)

@@ -14,21 +14,22 @@ import TextFormats
 struct OperationApprovalOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "If members must approve: the folder for operation.json and their NAME.approval files.", valueName: "folder"
+            "Collect approvals as files: the directory for operation.json and the members' NAME.approval files.",
+            valueName: "folder"
         ),
         completion: .directory)
     var approvals: String?
 
-    @Flag(help: "If people must approve: wait until they have decided in the inbox.")
+    @Flag(help: "If approval is required, wait until the request is approved or rejected in the inbox.")
     var wait = false
 
-    @Option(help: ArgumentHelp("How long --wait waits. (default: \(usualSeconds))", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long to wait with --wait. (default: \(usualSeconds))", valueName: "seconds"))
     var timeout: UInt32?
 
     private static let usualSeconds: UInt32 = 3600
 
     func validate() throws {
-        guard wait || timeout == nil else { throw ValidationError("--timeout needs --wait.") }
+        guard wait || timeout == nil else { throw ValidationError("--timeout requires --wait.") }
         guard !wait || approvals == nil else { throw ValidationError("Use either --wait or --approvals.") }
     }
 
@@ -45,13 +46,20 @@ struct OperationApprovalOptions: ParsableArguments {
         guard let refusal = GatewayRefusal(exchange.answer), refusal.lacksApprovals else { return exchange }
         if let cause = refusal.cause { session.output.remark(cause) }
         guard let request = refusal.inboxRequest else {
-            throw CommandFailure.failed(refusal.sentence, hint: "Run the command again with --approvals FOLDER.")
+            throw CommandFailure.failed(
+                refusal.sentence,
+                hint: """
+                    The request isn't in the inbox. To collect approvals as files, run the command again with \
+                    --approvals FOLDER.
+                    """)
         }
         if let advice { session.output.remark(advice) }
-        throw CommandFailure.failed(
-            refusal.sentence,
-            hint: "Approvers run renclave inbox approve \(request). Then run this command again, or add --wait. "
-                + "For approvers who are offline, add --approvals FOLDER.")
+        throw CommandFailure.waitingForApproval(
+            refusal.error,
+            next: [
+                "Approvers run: renclave inbox approve \(request)",
+                "Then run this command again, or add --wait. For approvers who are offline, add --approvals FOLDER.",
+            ])
     }
 
     /// Sends the same body again until the answer is final.
@@ -68,19 +76,22 @@ struct OperationApprovalOptions: ParsableArguments {
                 throw CommandFailure.failed(error.sentence, hint: error.hint)
             }
             if refusal.lacksApprovals, refusal.error != told {
-                output.remark("Not yet: \(refusal.error)")
+                output.remark("Waiting for approval: \(refusal.error)")
                 if isFirst, let cause = refusal.cause { output.remark(cause) }
                 told = refusal.error
             }
             if isFirst, let request = wait.request {
                 if let advice { output.remark(advice) }
-                output.remark("Waiting for up to \(seconds) s. Approvers run: renclave inbox approve \(request)")
+                output.remark("Waiting up to \(seconds) s. Approvers run: renclave inbox approve \(request)")
             }
             guard let next = wait.nextAsking() else {
                 guard let request = wait.request else { break }
-                throw CommandFailure.failed(
-                    "The request \(request) was not decided within \(seconds) s. It stays in the inbox.",
-                    hint: "Run this command again, to wait on or to get the answer.")
+                throw CommandFailure.waitingForApproval(
+                    "No decision after \(seconds) s. The request stays in the inbox.",
+                    next: [
+                        "Approvers run: renclave inbox approve \(request)",
+                        "Run this command again to keep waiting, or to get the result.",
+                    ])
             }
             try await Task.sleep(until: next)
             // The inbox outlives a restart of the gateway, so the wait does too.
@@ -107,25 +118,27 @@ struct OperationApprovalOptions: ParsableArguments {
         }
         if let refusal = GatewayRefusal(exchange.answer), refusal.reason == "bad_approval" {
             throw CommandFailure.failed(
-                "The approvals in \(approvals) are for another operation, or their time is over.",
-                hint: "Use a new folder.")
+                "The approvals in \(approvals) are for a different operation, or have expired.",
+                hint: "Pass a new directory to --approvals.")
         }
         guard exchange.answer.status == 403, let wanted = try? OfferedOperation(exchange.answer.body) else {
             return exchange
         }
-        let sentence = "\(wanted.needed) members must approve this first, by \(wanted.end.text)."
+        let sentence =
+            "This needs \(wanted.needed) member \(wanted.needed == 1 ? "approval" : "approvals") by \(wanted.end.text)"
         if saved == nil {
             try Directory.make(approvals)
             try FileBatch.write(wanted.json.span, to: path, mode: 0o644, force: false, remarkingOn: session.output)
         } else if saved?.message != wanted.message {
             throw CommandFailure.failed(
-                "\(approvals) belongs to another operation.", hint: "Use a new folder for each one.")
+                "\(approvals) is already in use for a different operation.",
+                hint: "Use a new --approvals directory for each operation.")
         }
-        throw CommandFailure.failed(
-            "\(sentence) Approvals so far: \(given.count).",
-            hint:
-                "Each runs: renclave approve-operation \(path.shellWord) --output \(approvals.shellWord). Then "
-                + "run this command again."
-        )
+        throw CommandFailure.waitingForApproval(
+            "\(sentence) (\(given.count) so far).",
+            next: [
+                "Each member runs: renclave approve-operation \(path.shellWord) --output \(approvals.shellWord)",
+                "Then run this command again.",
+            ])
     }
 }

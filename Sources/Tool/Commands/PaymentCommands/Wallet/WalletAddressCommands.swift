@@ -18,7 +18,7 @@ import Wallets
 /// `renclave wallet address`
 struct WalletAddressCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "address", abstract: "Show addresses of a wallet, proven to be from the enclave.",
+        commandName: "address", abstract: "Show a wallet's addresses, verified to come from the enclave.",
         examples: [
             "renclave wallet address hot.wallet --chain ethereum",
             "renclave wallet address --type customer --data 42 --chain bitcoin --count 3",
@@ -41,7 +41,7 @@ struct WalletAddressCommand: ToolCommand {
         let source = try await wallet.read(through: access, in: session)
         let chain = try place.network(for: source)
         guard !source.isImportedKey || count ?? 1 == 1 else {
-            throw CommandFailure.failed("An imported key has only one address.", hint: "Leave out --count.")
+            throw CommandFailure.failed("An imported key has only one address.", hint: "Omit --count.")
         }
         let paths = try CommandFailure.explaining {
             try (place.path() ?? chain.defaultPath).following(count ?? 1, on: chain.family.curve)
@@ -74,7 +74,7 @@ struct WalletAddressCommand: ToolCommand {
 /// `renclave wallet account`
 struct WalletAccountCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "account", abstract: "Show the extended public key of an account, for a watch-only wallet.")
+        commandName: "account", abstract: "Show an account's extended public key, for a watch-only wallet.")
 
     @OptionGroup var wallet: WalletSourceOptions
     @OptionGroup var place: ChainOptions

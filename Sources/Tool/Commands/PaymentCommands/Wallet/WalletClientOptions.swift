@@ -22,7 +22,7 @@ struct WalletClientOptions: ParsableArguments {
     @OptionGroup var caller: CallerOptions
     @OptionGroup var accepted: AttestationOptions
 
-    @Flag(help: "Believe the gateway: nothing is verified. For experiments only.")
+    @Flag(help: "Trust the gateway, and skip all verification. For experiments only.")
     var insecureDevelopment = false
 
     @OptionGroup var gateway: GatewayOptions
@@ -74,7 +74,7 @@ struct WalletClientOptions: ParsableArguments {
 
     private func trust(in session: CommandSession) throws(CommandFailure) -> FollowedTrust? {
         guard !insecureDevelopment else {
-            session.output.remark("Warning: Nothing is verified. The gateway may have made up the answer.")
+            session.output.remark("Warning: Verification is off. The gateway could have forged this response.")
             return nil
         }
         let manifests = try own.manifests(in: session)
@@ -88,6 +88,6 @@ struct WalletClientOptions: ParsableArguments {
 
 /// How a wallet command prints its answer.
 struct AnswerFormatOptions: ParsableArguments {
-    @Flag(help: "Print the answer as one line of JSON.")
+    @Flag(help: "Print the response as one line of JSON.")
     var json = false
 }

@@ -22,7 +22,10 @@ import Wallets
 struct WalletNewCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "new", abstract: "Create a wallet whose phrase no one sees.",
-        discussion: "The file holds the wallet, sealed with the quorum key. The enclave keeps no copy, so back it up.",
+        discussion: """
+            The file contains the wallet, sealed with the quorum key. The enclave doesn't keep a copy, so back up the \
+            file.
+            """,
         examples: ["renclave wallet new hot.wallet --label payouts"])
 
     @OptionGroup var target: NewWalletOptions
@@ -51,8 +54,8 @@ struct WalletImportCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Seal an existing seed phrase or private key as a wallet.",
         discussion: """
-            It is encrypted to the attested enclave, so the gateway cannot read it. A phrase gives keys for all \
-            chains. A single key, from --key-file, keeps its address and signs only for --chain.
+            The secret is encrypted to the attested enclave, so the gateway cannot read it. A phrase provides keys for \
+            all chains. A single key, from --key-file, keeps its address and signs only for --chain.
             """,
         examples: [
             "renclave wallet import old.wallet",
@@ -74,11 +77,15 @@ struct WalletImportCommand: ToolCommand {
         guard !access.insecureDevelopment else {
             let secret = single.keyFile == nil ? "phrase" : "key"
             throw ValidationError(
-                "A \(secret) is sent only to a verified enclave. Name your quorum file with --quorum.")
+                """
+                A \(secret) can only be sent to a verified enclave. Omit --insecure-development, and pass your \
+                quorum file with --quorum.
+                """)
         }
         guard single.keyFile != nil else { return }
         guard phraseFile == nil, target.language == nil else {
-            throw ValidationError("--phrase-file and --language are for a phrase. Do not combine them with --key-file.")
+            throw ValidationError(
+                "--phrase-file and --language apply only to a seed phrase, and can't be combined with --key-file.")
         }
         guard target.passphrase.passphraseFile == nil, !target.passphrase.passphrasePrompt else {
             throw ValidationError("A single key has no passphrase. For a keystore's password, use --password-file.")
@@ -197,7 +204,7 @@ struct NewWalletOptions: ParsableArguments {
     @Option(help: ArgumentHelp("A note of up to 64 bytes, which is sealed with the wallet.", valueName: "text"))
     var label: String?
 
-    @Option(help: ArgumentHelp("The word list of the phrase.", valueName: "language"))
+    @Option(help: ArgumentHelp("The language of the phrase's word list.", valueName: "language"))
     var language: SeedLanguage?
 
     @OptionGroup var passphrase: WalletPassphraseOptions
@@ -251,8 +258,9 @@ struct NewWalletOptions: ParsableArguments {
         try write(sealed, key.names, of: key, json: json, in: session)
         await upload(to: client.gateway.address, in: session)
         session.output.remark(
-            "Anyone with the original key can bypass your limits. Once the wallet has paid, delete all old copies, "
-                + "also from backups. If one may have leaked, move the money to a new wallet.")
+            "Anyone with the original key can bypass your limits. Once the wallet has made a payment, delete "
+                + "all old copies of the key, including backups. If a copy may have leaked, move the money to a new "
+                + "wallet.")
         return .done
     }
 
@@ -263,7 +271,7 @@ struct NewWalletOptions: ParsableArguments {
             try await WalletUploadCommand.upload(file, to: address, in: session)
         } catch {
             session.output.remark(
-                "Warning: The gateway doesn't have the wallet. \((error as? CommandFailure)?.sentence ?? "")")
+                "Warning: The wallet wasn't uploaded to the gateway. \((error as? CommandFailure)?.sentence ?? "")")
             session.output.remark("To try again, run: renclave wallet upload \(file.shellWord)")
         }
     }
@@ -287,6 +295,6 @@ struct NewWalletOptions: ParsableArguments {
             rows.add("Fingerprint", fingerprint)
         }
         try json ? session.output.json(line) : session.output.lines(rows.lines)
-        session.output.remark("Back up \(file). The enclave keeps no copy of the wallet.")
+        session.output.remark("Back up \(file). The enclave doesn't keep a copy of the wallet.")
     }
 }

@@ -18,10 +18,10 @@ import Wallets
 /// `renclave wallet export`
 struct WalletExportCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Get the seed phrase or the key of a wallet, encrypted on its way.",
+        commandName: "export", abstract: "Export a wallet's seed phrase or key, encrypted in transit.",
         discussion: """
-            Without --recipient, the command shows the phrase, or an imported key. With it, the command prints the \
-            encrypted answer, which only that key's owner can read, with renclave wallet open.
+            Without --recipient, the command shows the phrase or imported key. With --recipient, it prints the \
+            encrypted response, which only that key's owner can read, using renclave wallet open.
             """)
 
     @OptionGroup var wallet: WalletSourceOptions
@@ -31,7 +31,7 @@ struct WalletExportCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Save the request, for wallet open. It holds any passphrase in the clear.", valueName: "file"),
+            "Save the request, for use with wallet open. It contains any passphrase in plain text.", valueName: "file"),
         completion: .file())
     var saveRequest: String?
 
@@ -41,7 +41,7 @@ struct WalletExportCommand: ToolCommand {
 
     func validate() throws {
         guard approval.approvals == nil || recipient != nil else {
-            throw ValidationError("--approvals needs --recipient, whom members approve.")
+            throw ValidationError("--approvals requires --recipient, because members approve a specific recipient.")
         }
     }
 
@@ -78,8 +78,9 @@ struct WalletExportCommand: ToolCommand {
 /// `renclave wallet open`
 struct WalletOpenCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "open", abstract: "Decrypt an exported phrase or key, and check that it is from the enclave.",
-        discussion: "FILE is the answer of renclave wallet export --recipient, or of POST /wallets/export.")
+        commandName: "open", abstract: "Decrypt an exported phrase or key, and verify that it came from the enclave.",
+        discussion: "FILE is the output of renclave wallet export --recipient, or the response to POST /wallets/export."
+    )
 
     @OptionGroup var opening: SeedOpenCommand
 

@@ -14,10 +14,10 @@ import TextFormats
 /// `renclave wallet list`
 struct WalletListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the wallets that the rules name, with their proven addresses.",
+        commandName: "list", abstract: "List the wallets in the rules, with their verified addresses.",
         discussion: """
-            It shows the first address of each wallet on every chain on which a rule uses it. The rules are verified \
-            against your quorum file. The command needs no caller.
+            Shows each wallet's first address on every chain where a rule uses it. The rules are verified against your \
+            quorum file. The command doesn't require a caller.
             """,
         examples: ["renclave wallet list --chain ethereum"])
 
@@ -53,9 +53,9 @@ struct WalletListCommand: ToolCommand {
             try session.output.lines(page.lines)
         }
         if wallets.isEmpty {
-            session.output.remark("Version \(rules.version) of the rules names no wallets.")
+            session.output.remark("Version \(rules.version) of the rules has no named wallets.")
             session.output.remark(
-                "To name one: renclave rules add wallet FILE. Then: renclave rules propose rules.json")
+                "To add one, run: renclave rules add wallet FILE. Then: renclave rules propose rules.json")
         }
         return .done
     }
@@ -86,13 +86,15 @@ private struct ListedWallet {
         if let identifier = source.expected { rows.append(("  id", Hex.encode(identifier))) }
         rows += addresses.map { ("  \($0.network.name)", $0.text) }
         if addresses.isEmpty, !source.isImportedKey {
-            rows.append(("", "no rule signs with it; --chain shows an address"))
+            rows.append(("", "not used by any rule; add --chain to see an address"))
         }
         return rows
     }
 
     private var description: String {
-        if let network = source.networkOfKey { return "IMPORTED key for \(network.name); its old copies obey no rule" }
+        if let network = source.networkOfKey {
+            return "IMPORTED key for \(network.name); anyone with the original key can bypass the rules"
+        }
         guard let origin = source.origin else { return "sealed wallet" }
         return "derived wallet: type \(ForeignText.quoted(origin.type)), data \(ForeignText.quoted(origin.data)), "
             + "\(origin.strength) bits"

@@ -16,13 +16,13 @@ import Wallets
 /// `renclave wallet sign-batch`
 struct WalletSignBatchCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "sign-batch", abstract: "Show many transactions or messages in words, and sign them in one call.",
+        commandName: "sign-batch", abstract: "Review many transactions or messages, and sign them in one call.",
         discussion: """
-            The file is a JSON list of up to \(Limits.batchRequests.upperBound) bodies of POST /sign, such as \
-            [{"chain":"ethereum","message":"hello"}]. It can also have one in each line, or be the body of \
-            POST /sign/batch. The wallet is for those that name none. The command prints a \
-            line for each, in order. If one is refused, the others are signed, and the exit status is 1. With \
-            --json, it prints results and receipt.
+            The file is a JSON list of up to \(Limits.batchRequests.upperBound) POST /sign bodies, such as \
+            [{"chain":"ethereum","message":"hello"}]. It can also contain one request per line, or the body of POST \
+            /sign/batch. The wallet argument applies to requests that don't specify their own. The command prints one \
+            line per request, in order. If a request is refused, the others are still signed, and the exit status is \
+            1. With --json, it prints results and receipt.
             """)
 
     @OptionGroup var wallet: WalletSourceOptions
@@ -50,7 +50,7 @@ struct WalletSignBatchCommand: ToolCommand {
         let readable = batch.compactMap { try? $0.get() }.count
         if readable > 0 {
             try Confirmation.demandPossible(isGiven: yes, in: session)
-            try Confirmation.ask("Sign \(readable) of \(batch.count)?", isGiven: yes, in: session)
+            try Confirmation.ask("Sign \(readable) of \(batch.count) requests?", isGiven: yes, in: session)
         }
         return try await access.withClient(needsProof: false, in: session) { client in
             let answer = try await send(batch, source: source, with: client)
@@ -66,11 +66,12 @@ struct WalletSignBatchCommand: ToolCommand {
         let inForce = hasNames ? try await access.rulesInForce(in: session) : nil
         for (number, request) in zip(1..., batch) {
             switch request {
-            case .failure(let error): output.remark("Request \(number) is not sent: \(error.message)")
+            case .failure(let error): output.remark("Request \(number) won't be sent: \(error.message)")
             case .success(let request):
                 let wallet = request.hasOwnWallet ? request.ownWallet(under: inForce) : shared
                 let key = wallet?.isImportedKey == true ? "with the key" : "at \(request.path)"
-                output.remark("Request \(number), \(key)\(request.hasOwnWallet ? " of the wallet that it names" : ""):")
+                output.remark(
+                    "Request \(number), \(key)\(request.hasOwnWallet ? " of the wallet that it specifies" : ""):")
                 if let hint = request.signable.hint { output.remark("Warning: \(hint).") }
                 screen.show(
                     request.signable.intent, of: wallet, note: request.note, paymentID: request.paymentID,
@@ -89,8 +90,11 @@ struct WalletSignBatchCommand: ToolCommand {
                 throw refusal.answer.refusal(from: client.gateway.address)
             }
             throw CommandFailure.failed(
-                "This gateway does not sign batches. Nothing was signed.",
-                hint: "Upgrade it and its balancer's haproxy.cfg, or use renclave wallet sign for each request.")
+                "This gateway doesn't support batch signing. Nothing was signed.",
+                hint: """
+                    Upgrade the gateway and its load balancer's haproxy.cfg, or use renclave wallet sign for each \
+                    request.
+                    """)
         }
     }
 
@@ -110,14 +114,23 @@ struct WalletSignBatchCommand: ToolCommand {
             : output.lines(outcomes.map(\.line))
         let refused = zip(1..., answer.results).filter { $1.answer.status != 200 }
         for (number, result) in refused {
-            output.failure(result.answer.refusal(from: address), of: "Request \(number)")
+            output.failure(Self.failure(for: result.answer, from: address), of: "Request \(number)")
         }
         if !refused.isEmpty, refused.count < batch.count {
             output.remark(
-                "Refused: \(refused.count) of \(batch.count). Send only these again: with a new nonce or blockhash, "
-                    + "the others would pay twice.")
+                "Not signed: \(refused.count) of \(batch.count). Resend only these requests. If you resend the "
+                    + "others with a new nonce or blockhash, they will be paid twice.")
         }
         return outcomes.allSatisfy(\.isGranted) ? .done : .failed
+    }
+
+    private static func failure(for answer: GatewayAnswer, from address: GatewayAddress) -> CommandFailure {
+        guard let refusal = GatewayRefusal(answer), refusal.lacksApprovals, let request = refusal.inboxRequest else {
+            return answer.refusal(from: address)
+        }
+        return .waitingForApproval(
+            refusal.error,
+            next: ["Approvers run: renclave inbox approve \(request)", "Then send this request again."])
     }
 }
 

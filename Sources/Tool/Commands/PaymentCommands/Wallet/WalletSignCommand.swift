@@ -18,11 +18,11 @@ import Wallets
 /// `renclave wallet sign`
 struct WalletSignCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "sign", abstract: "Show a transaction or a message in words, and sign it.",
+        commandName: "sign", abstract: "Review a transaction or message, and sign it.",
         discussion: """
-            A transaction for Ethereum is JSON as for eth_signTransaction, or the unsigned bytes in hexadecimal \
-            digits. For Bitcoin it is a PSBT, and for Solana a transaction or its message, binary or as text. The \
-            command prints the signed transaction or the signature, and sends nothing to any chain.
+            For Ethereum, a transaction is JSON as for eth_signTransaction, or the unsigned bytes in hexadecimal. For \
+            Bitcoin it is a PSBT, and for Solana a transaction or its message, in binary or as text. The command \
+            prints the signed transaction or the signature. It doesn't send anything to a chain.
             """,
         examples: [
             "renclave wallet sign hot.wallet --chain ethereum --transaction payment.json",
@@ -36,28 +36,30 @@ struct WalletSignCommand: ToolCommand {
     @Option(help: ArgumentHelp("The transaction, or - for standard input.", valueName: "file"), completion: .file())
     var transaction: String?
 
-    @Option(help: ArgumentHelp("A message.", valueName: "text"))
+    @Option(help: ArgumentHelp("Sign this text as a message.", valueName: "text"))
     var message: String?
 
-    @Option(help: ArgumentHelp("A message: the bytes that these digits stand for.", valueName: "hex"))
+    @Option(help: ArgumentHelp("Sign these hex-encoded bytes as a message.", valueName: "hex"))
     var messageHex: String?
 
-    @Option(help: ArgumentHelp("A message: exactly the bytes of a file.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("Sign the exact bytes of this file as a message.", valueName: "file"), completion: .file())
     var messageFile: String?
 
-    @Option(help: ArgumentHelp("Typed data of EIP-712, in JSON.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Sign EIP-712 typed data, in JSON.", valueName: "file"), completion: .file())
     var typedData: String?
 
-    @Option(help: ArgumentHelp("32 bytes, for what cannot be sent as a transaction.", valueName: "hex"))
+    @Option(
+        help: ArgumentHelp("Sign a 32-byte hash, for anything that can't be sent as a transaction.", valueName: "hex"))
     var digest: String?
 
-    @Option(help: ArgumentHelp("An authorization of EIP-7702, in JSON.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Sign an EIP-7702 authorization, in JSON.", valueName: "file"), completion: .file())
     var authorization: String?
 
-    @Option(help: ArgumentHelp("Your own words, for the members' screens and the audit log.", valueName: "text"))
+    @Option(help: ArgumentHelp("A note for approvers and the audit log.", valueName: "text"))
     var note: String?
 
-    @Flag(help: "Sign nothing, and show what the enclave would decide. The exit status is 1 unless it would sign.")
+    @Flag(help: "Show what the enclave would decide, without signing. The exit status is 1 unless it would sign.")
     var dryRun = false
 
     @Flag(help: "Sign without asking.")
@@ -79,7 +81,11 @@ struct WalletSignCommand: ToolCommand {
                     + "--digest and --authorization.")
         }
         guard order.flexible == nil || approval.approvals == nil else {
-            throw ValidationError("--flexible needs the inbox. The files of --approvals cover the exact bytes.")
+            throw ValidationError(
+                """
+                --flexible requires the inbox, so it can't be combined with --approvals. Approval files cover the \
+                exact bytes.
+                """)
         }
     }
 
@@ -96,7 +102,8 @@ struct WalletSignCommand: ToolCommand {
         }
         try place.requireNamedChain(in: signable.intent)
         if let hint = signable.hint {
-            let words = "The message is signed as text. To sign the bytes that its digits stand for, use --message-hex"
+            let words =
+                "The message will be signed as text. To sign the bytes that its hex digits encode, use --message-hex"
             session.output.remark("Warning: \(kind == .message ? words : hint).")
         }
         let advice = approval.wait ? try order.advice(forWaitingWith: signable.intent) : nil
@@ -123,7 +130,7 @@ struct WalletSignCommand: ToolCommand {
     private func tell(decisionIn run: WalletClient.Exchange, to output: CommandOutput) throws -> CommandStatus {
         let keys = WalletCalls.answer
         let decision = try run[keys.decision.required()]
-        let rule = try run[keys.rule].map { ", by the rule \($0.quoted)" } ?? ""
+        let rule = try run[keys.rule].map { ", under the rule \($0.quoted)" } ?? ""
         let line =
             switch decision {
             case "sign": "The enclave would sign this\(rule)."
@@ -141,7 +148,7 @@ struct WalletSignCommand: ToolCommand {
         let texts = try signed.signedTexts
         guard signable.isAnswered(by: texts) else { throw CommandFailure.forged }
         guard let result = texts.transaction ?? texts.psbt ?? texts.signature else { throw CommandFailure.forged }
-        if let stated = texts.identifier { output.remark("Signed. The id of the transaction is \(stated).") }
+        if let stated = texts.identifier { output.remark("Signed. The transaction ID is \(stated).") }
         if result == texts.psbt { output.remark("Signed. Other wallets must still sign their inputs of this PSBT.") }
         try format.json ? output.json(signed.answer.json ?? "") : output.lines([result])
         return .done
@@ -173,10 +180,11 @@ struct WalletSignCommand: ToolCommand {
 struct FlexibleOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Let approvals outlive the nonce or blockhash. The id is your name for this payment.", valueName: "id"))
+            "Keep approvals valid if the nonce or blockhash changes. The ID is your own name for this payment.",
+            valueName: "id"))
     var flexible: String?
 
-    @Option(help: ArgumentHelp("With --flexible: the highest fee, such as \"0.02 ETH\".", valueName: "amount"))
+    @Option(help: ArgumentHelp(#"With --flexible, the maximum fee, such as "0.02 ETH"."#, valueName: "amount"))
     var maxFee: String?
 
     var terms: FlexibleTerms? {
@@ -195,10 +203,13 @@ struct FlexibleOptions: ParsableArguments {
         guard flexible != nil else { return nil }
         if case .transaction(_, .aboutAMinute, _) = intent.subject {
             throw .misuse(
-                "This transaction would expire while --wait waits, and use up the approvals.",
-                hint: "Leave out --wait. Once it is approved, run the command again with a fresh transaction.")
+                """
+                With --wait, this transaction would expire before it is approved, and would still use up the \
+                approvals.
+                """,
+                hint: "Omit --wait. Once the request is approved, run the command again with a fresh transaction.")
         }
-        return "Warning: --wait gets this very transaction signed. If its nonce is taken or its time ends, stop the "
-            + "command, and run it with a fresh one."
+        return "Warning: --wait gets this exact transaction signed. If its nonce is used or it expires in the "
+            + "meantime, stop the command and run it again with a fresh transaction."
     }
 }

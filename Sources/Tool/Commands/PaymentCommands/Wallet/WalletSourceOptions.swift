@@ -23,7 +23,7 @@ struct WalletSourceOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Refuse a wallet with another id; \"any\" allows every passphrase. (default: the id in the wallet's file)",
+            #"Refuse a wallet with a different ID; "any" allows any passphrase. (default: the ID in the wallet file)"#,
             valueName: "hex"))
     var walletId: String?
 
@@ -77,7 +77,8 @@ extension WalletClientOptions {
         do {
             return try await rulesInForce(in: session)
         } catch {
-            session.output.remark("Note: There is no such wallet file, so the command has looked for a name instead.")
+            session.output.remark(
+                "Note: No wallet file has this name, so the command tried to look it up in the rules.")
             throw error
         }
     }
@@ -88,7 +89,9 @@ extension WalletClientOptions {
         let listed = names.prefix(20).joined(separator: ", ") + (names.count > 20 ? ", and more" : "")
         return .failed(
             "There is no such wallet file, and no wallet has this name in version \(rules.version) of the rules.",
-            hint: names.isEmpty ? "Give the wallet's file. The rules name no wallets." : "The rules name \(listed).")
+            hint: names.isEmpty
+                ? "Specify a wallet file. The rules have no named wallets." : "The wallets in the rules are: \(listed)."
+        )
     }
 }
 
@@ -99,7 +102,7 @@ struct WalletPassphraseOptions: ParsableArguments {
         completion: .file())
     var passphraseFile: String?
 
-    @Flag(help: "Ask for that passphrase, without showing it.")
+    @Flag(help: "Prompt for the BIP39 passphrase, without showing it.")
     var passphrasePrompt = false
 
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a word of a phrase.
@@ -107,7 +110,7 @@ struct WalletPassphraseOptions: ParsableArguments {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+            throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
     }
 
@@ -124,12 +127,13 @@ struct ChainOptions: ParsableArguments {
     @Option(
         name: .customLong("chain"),
         help: ArgumentHelp(
-            "The chain. All EVM chains have the same keys. (default: that of an imported key)", valueName: "chain"))
+            "The chain. All EVM chains have the same keys. (default: an imported key's chain)", valueName: "chain"))
     var named: ChainWord?
 
     @Option(
         name: .customLong("path"),
-        help: ArgumentHelp("Such as m/44h/60h/0h/0/7. (default: the chain's first)", valueName: "path"))
+        help: ArgumentHelp(
+            "The derivation path, such as m/44h/60h/0h/0/7. (default: the chain's first address)", valueName: "path"))
     var pathText: String?
 
     private var chain: Network? { named?.network }
@@ -140,8 +144,8 @@ struct ChainOptions: ParsableArguments {
         let own = ChainWord(intent.network, chainID: stated)
         guard !own.agrees(with: named) else { return }
         throw .failed(
-            "This is for \(own), but --chain names \(named). Nothing was signed.",
-            hint: "Correct its chain id, or change --chain.")
+            "This request is for \(own), but --chain is \(named). Nothing was signed.",
+            hint: "Correct the request's chain ID, or change --chain.")
     }
 
     func path() throws(CommandFailure) -> DerivationPath? {
@@ -151,13 +155,14 @@ struct ChainOptions: ParsableArguments {
     /// The chain of a command. An imported key has only one, and no path.
     func network(for wallet: WalletSource) throws(CommandFailure) -> Network {
         guard let own = wallet.networkOfKey else {
-            guard let chain else { throw .misuse("Name the chain with --chain, such as --chain ethereum.") }
+            guard let chain else { throw .misuse("Specify the chain with --chain, such as --chain ethereum.") }
             return chain
         }
         guard chain == nil || chain == own else {
-            throw .failed("This key was imported for \(own.name), and has no other chain.", hint: "Leave out --chain.")
+            throw .failed(
+                "This key was imported for \(own.name), and can't be used on another chain.", hint: "Omit --chain.")
         }
-        guard pathText == nil else { throw .failed("An imported key has no paths.", hint: "Leave out --path.") }
+        guard pathText == nil else { throw .failed("An imported key has no derivation paths.", hint: "Omit --path.") }
         return own
     }
 }

@@ -12,9 +12,12 @@ import TextFormats
 /// `renclave wallet upload`
 struct WalletUploadCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "upload", abstract: "Leave a sealed wallet with the gateway, for a member to add to the rules.",
+        commandName: "upload", abstract: "Upload a sealed wallet to the gateway, for a member to add to the rules.",
         discussion:
-            "With an invitation, wallet new and wallet import do this themselves. Only the enclave can open it.",
+            """
+            If you have an invitation, wallet new and wallet import do this automatically. Only the enclave can \
+            decrypt the wallet.
+            """,
         examples: ["renclave wallet upload hot.wallet"])
 
     @Argument(help: ArgumentHelp("The sealed wallet.", valueName: "file"), completion: .file())
@@ -33,13 +36,17 @@ struct WalletUploadCommand: ToolCommand {
         let bytes = try MemberFiles.read(file, "wallet", isNamed: false, in: session)
         guard let wallet = try? UploadedWallet(name: name, JSONValue(parsing: bytes)) else {
             throw CommandFailure.failed(
-                "This isn't a sealed wallet, or its file name can't be a wallet's name.",
+                "This file isn't a sealed wallet, or its name isn't a valid wallet name.",
                 hint: "Use the file that renclave wallet new or import wrote, with a name such as hot.wallet.")
         }
         try await GatewayClient.withClient(of: address, in: session) {
             try await $0.upload(.wallet, named: name, wallet.content)
         }
         let compared = wallet.address == nil ? "these words: \(wallet.words.text)" : "its address."
-        session.output.remark("The gateway has the wallet \(name.quoted). Read the members \(compared)")
+        session.output.remark(
+            """
+            Uploaded the wallet \(name.quoted) to the gateway. So that the members can verify it, read them \
+            \(compared)
+            """)
     }
 }
