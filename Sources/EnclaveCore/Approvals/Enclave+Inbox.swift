@@ -28,7 +28,8 @@ extension Enclave {
         let text = try ApprovalText(bytes)
         let (roster, rules) = try roster()
         guard let rules else {
-            throw RequestError(.rulesRequired, message: "The enclave holds no rules.", hint: "run renclave rules load")
+            throw RequestError(
+                .rulesRequired, message: "The enclave has no rules loaded.", hint: "run renclave rules load")
         }
         if let reason = try body[InboxCalls.reason.optional] {
             // Any member can say no, as any member can freeze.
@@ -42,13 +43,16 @@ extension Enclave {
             return []
         }
         guard let rule = rules.rules.first(where: { $0.name == text.rule }) else {
-            throw RequestError(.requestClosed, message: "The rules have changed.", hint: "the caller must ask again")
+            throw RequestError(
+                .requestClosed, message: "The rules have changed since this request was made.",
+                hint: "the caller must send the request again")
         }
         let panel = roster.panel(rule.approvalTerms, isForMembers: text.isForMembers)
         if let objection = try panel.objection(to: signature, of: ApprovalText.approval(of: bytes)) { throw objection }
         guard signature.assertion == nil || panel.mostPasskeys > 0 else {
             throw RequestError(
-                .badApproval, message: "No passkey counts for this operation.", hint: "run renclave inbox approve")
+                .badApproval, message: "Passkey approvals don't count for this operation.",
+                hint: "approve with a key instead: renclave inbox approve")
         }
         return []
     }

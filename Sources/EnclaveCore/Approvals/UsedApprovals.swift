@@ -47,8 +47,10 @@ final class UsedApprovals: Sendable {
                 let ended = state.uses.values.map(\.validUntil).filter { $0 <= now }
                 guard let latest = ended.max() else {
                     throw RequestError(
-                        .busy, message: "This run remembers \(capacity) flexible approvals, and can take no more.",
-                        hint: "ask again when one has ended, or without \"flexible\"")
+                        .busy,
+                        message:
+                            "The enclave is already tracking \(capacity) flexible approvals, which is the maximum.",
+                        hint: #"retry after one of them expires, or retry without "flexible""#)
                 }
                 state.uses = state.uses.filter { $0.value.validUntil > latest }
                 state.forgottenUntil = max(state.forgottenUntil, latest)

@@ -120,9 +120,10 @@ final class AuditTrail: Sendable {
         mutating func requireRoom(after hash: [UInt8], at now: Int64, _ begin: Beginning) throws {
             guard try !catchUp(after: hash, at: now, begin) else { return }
             throw RequestError(
-                .auditUnavailable, message: "The audit log cannot take an entry.",
+                .auditUnavailable, message: "The audit log can't accept new entries right now.",
                 hint: live == nil
-                    ? "it begins when the quorum key is loaded" : "see whether the gateway can write AUDIT_FILE")
+                    ? "the audit log starts once the quorum key is loaded"
+                    : "check that the gateway can write to AUDIT_FILE")
         }
     }
 
@@ -212,7 +213,7 @@ extension Enclave {
         }
         guard let last = request.context?.lastEntry else {
             throw RequestError(
-                .auditUnavailable, message: "This gateway keeps no audit log.",
+                .auditUnavailable, message: "This gateway doesn't keep an audit log.",
                 hint: "set AUDIT_FILE, and restart the gateway")
         }
         var decision = Decision()

@@ -21,15 +21,21 @@ struct ApprovedGrant: Sendable {
     init(_ approvals: [SignedText], under manifest: CheckedManifest) throws {
         terms = try approvals.map { try GrantTerms(text: TextPurpose.grant.text(of: $0, byMemberOf: manifest)) }
         guard let first = terms.first, terms.allSatisfy(first.agrees) else {
-            throw RequestError(.badApproval, "approvals", "are not all for the same grant")
+            throw RequestError(.badApproval, "approvals", "must contain only approvals for the same grant")
         }
         let set = manifest.manifestSet
         members = set.aliases(at: Set(approvals.compactMap { $0.member.flatMap(set.index(ofAlias:)) }))
         guard members.count >= set.neededForGrant else {
             throw RequestError(
                 .notEnoughApprovals, "approvals",
-                "has \(members.count) of the \(set.neededForGrant) members who must approve a grant",
-                hint: "a grant needs the threshold, and more than half of the members; each runs renclave budget grant")
+                """
+                contains approvals from only \(members.count) of the \(set.neededForGrant) members required for a \
+                grant
+                """,
+                hint: """
+                    a grant requires both the threshold and a majority of the members; ask each to run renclave budget \
+                    grant
+                    """)
         }
         identifier = first.grant
         isRenewal = first.kind == .renewal
@@ -42,12 +48,14 @@ struct ApprovedGrant: Sendable {
         for case .new(_, let notBefore, let before) in terms.map(\.kind) {
             let (start, end) = (Moment(milliseconds: notBefore), Moment(milliseconds: before))
             guard now >= start else {
-                throw RequestError(.grantInForce, message: "The grant before this one lasts until \(start.text).")
+                throw RequestError(
+                    .grantInForce,
+                    message: "This grant can't start yet, because the previous grant is valid until \(start.text).")
             }
             guard now < end else {
                 throw RequestError(
-                    .grantEnded, message: "An approval of this grant ended at \(end.text).",
-                    hint: "members run renclave budget grant")
+                    .grantEnded, message: "An approval for this grant expired at \(end.text).",
+                    hint: "ask the members to run renclave budget grant")
             }
         }
     }

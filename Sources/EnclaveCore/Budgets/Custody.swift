@@ -81,8 +81,8 @@ package struct Custody: Sendable {
         guard now.wall + .clockSkew >= latestWall else {
             throw RequestError(
                 .clockWentBack,
-                message: "The enclave's clock has gone back from \(latestWall.text).",
-                hint: "correct the machine's clock; if it is right now, restart the instance")
+                message: "The enclave's clock has moved backward from \(latestWall.text).",
+                hint: "correct the machine's clock; if it's already correct, restart the instance")
         }
         latestWall = max(latestWall, now.wall)
     }
@@ -113,14 +113,18 @@ package struct Custody: Sendable {
         try requireSteadyClock(now)
         guard now.wall < approved.validUntil else {
             throw RequestError(
-                .grantEnded, message: "This grant ended at \(approved.validUntil.text).")
+                .grantEnded, message: "This grant expired at \(approved.validUntil.text).")
         }
         guard !approved.isRenewal else { return try renew(approved, now) }
         guard approved.identifier == ticket, challengedAt == nil else {
             guard use(of: approved.identifier) != .grant else { throw RequestError.grantUsed }
             throw RequestError(
-                .otherRun, message: "This grant is for another run, or this one has had a handover since.",
-                hint: "members run renclave budget grant")
+                .otherRun,
+                message: """
+                    This grant was approved for a different run of the enclave, or this run has taken part in a \
+                    handover since then.
+                    """,
+                hint: "ask the members to run renclave budget grant")
         }
         guard standing(now) != .held else { throw RequestError.grantInForce }
         try approved.requireTimely(at: now.wall)
@@ -136,7 +140,8 @@ package struct Custody: Sendable {
 
     private mutating func renew(_ approved: ApprovedGrant, _ now: Clocks) throws(RequestError) {
         guard var held = grant, held.terms.identifier == approved.identifier else {
-            throw RequestError(.otherRun, message: "This run does not hold the grant that is renewed.")
+            throw RequestError(
+                .otherRun, message: "The grant can't be renewed here, because this run of the enclave doesn't hold it.")
         }
         guard approved.validUntil > held.validUntil else { throw .grantUsed }
         held.terms.validUntil = approved.validUntil.milliseconds
@@ -171,10 +176,13 @@ package struct Custody: Sendable {
     func requireOpen(challenge: [UInt8]) throws(RequestError) {
         guard challenge != ticket || challengedAt == nil else { return }
         switch use(of: challenge) {
-        case .handover: throw RequestError(.handoverUsed, message: "This run has already taken this handover.")
-        case .lapse: throw RequestError(.handoverLate, message: "The challenge of this handover has lapsed.")
+        case .handover:
+            throw RequestError(
+                .handoverUsed, message: "This run of the enclave has already accepted this grant handover.")
+        case .lapse: throw RequestError(.handoverLate, message: "The challenge for this grant handover has expired.")
         case .grant, .giving, nil:
-            throw RequestError(.handoverForOtherRun, message: "This handover is for another run.")
+            throw RequestError(
+                .handoverForOtherRun, message: "This grant handover is for a different run of the enclave.")
         }
     }
 
@@ -192,6 +200,8 @@ struct NoGrant: Error {
 }
 
 extension RequestError {
-    fileprivate static let grantUsed = RequestError(.grantUsed, message: "This run has already taken this grant.")
-    fileprivate static let grantInForce = RequestError(.grantInForce, message: "This run already holds a grant.")
+    fileprivate static let grantUsed = RequestError(
+        .grantUsed, message: "This run of the enclave has already accepted this grant.")
+    fileprivate static let grantInForce = RequestError(
+        .grantInForce, message: "This run of the enclave already holds a grant.")
 }

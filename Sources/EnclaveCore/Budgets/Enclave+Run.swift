@@ -91,7 +91,7 @@ extension Enclave {
     /// Does a task of a server.
     func perform(_ request: MachineRequest) throws -> WalletResult {
         guard let store else {
-            throw RequestError(.otherLevel, message: "Only the enclave of a server stores a state.")
+            throw RequestError(.otherLevel, message: "Only a server's enclave stores its state on disk.")
         }
         return WalletResult(answer: try store.perform(request, in: self), usesKey: false, nil)
     }
@@ -126,7 +126,8 @@ extension Enclave {
         guard let rules = try read({ $0.holdings.rules })?.rules, rules.version >= approved.rulesVersion else {
             throw RequestError(
                 .olderRules,
-                message: "This grant is for version \(approved.rulesVersion) of the rules, which the enclave lacks.",
+                message:
+                    "This grant is for version \(approved.rulesVersion) of the rules, which the enclave doesn't have.",
                 hint: "run renclave rules load FILE")
         }
         try run.custody.with(clocks) { custody, now in
@@ -151,11 +152,12 @@ extension Enclave {
         let mostBytes = try challenge[BudgetCalls.mostBytes] ?? Limits.defaultBodyBytes
         let receiver = try RunStatus(SignedText(challenge), by: run.key.publicKey)
         guard receiver.custody == .expected else {
-            throw RequestError(.otherRun, message: "That run expects no handover.")
+            throw RequestError(.otherRun, message: "The receiving enclave isn't expecting a grant handover.")
         }
         let holdings = try read { $0.holdings }
         guard !receiver.isOfEarlierRelease || holdings.freezes.open.isEmpty else {
-            throw RequestError(.frozen, message: "That run is of an earlier release, so it could not keep the freeze.")
+            throw RequestError(
+                .frozen, message: "The receiving enclave runs an earlier release that can't preserve the freeze.")
         }
         let handover = try run.custody.with(clocks) { custody, now in
             guard let grant = custody.grant else { throw NoGrant(endedAt: nil) }
@@ -163,7 +165,8 @@ extension Enclave {
             var signed = try TextPurpose.handover.sign(message.text, with: run.key)
             while signed.json.count > mostBytes {
                 guard message.shorten() else {
-                    throw RequestError(.bodyTooLarge, message: "The counts do not fit into the peer's MAX_BODY_BYTES.")
+                    throw RequestError(
+                        .bodyTooLarge, message: "The budget counts are larger than the peer's MAX_BODY_BYTES allows.")
                 }
                 signed = try TextPurpose.handover.sign(message.text, with: run.key)
             }

@@ -33,7 +33,7 @@ extension Enclave {
     func freeze(byApprover body: JSONBody) throws {
         let (roster, held) = try roster()
         guard let rules = held else {
-            throw RequestError(.rulesRequired, message: "The enclave holds no rules, so it signs nothing.")
+            throw RequestError(.rulesRequired, message: "The enclave has no rules loaded, so it won't sign anything.")
         }
         let signature = try ApproverSignature(body)
         let cause = "by the approver \(signature.name)"
@@ -45,8 +45,8 @@ extension Enclave {
         try body.refuse(Freeze.Keys.keys.identifier, beside: FreezeCalls.rulesHash)
         guard hash == rules.hash else {
             throw RequestError(
-                .olderRules, FreezeCalls.rulesHash.name, "is not that of the active rules",
-                hint: "load the page again, or repeat the command")
+                .olderRules, FreezeCalls.rulesHash.name, "doesn't match the active rules",
+                hint: "reload the page, or run the command again")
         }
         try roster.requireFreezer(signature, of: rules.releasedFreezeMessage)
         try changeFreezes(cause: cause) { log in log.merge(FreezeLog(voidedVersion: rules.version)) }
@@ -61,12 +61,12 @@ extension Enclave {
             if let ahead = resumptions.first(where: { !holdings.heldMark.isAtLeast($0.rules) }) {
                 throw RequestError(
                     .olderRules,
-                    message: "A resumption is for version \(ahead.rules.version) of the rules, which the enclave "
-                        + "doesn't have.", hint: "load those rules first, with renclave rules load FILE")
+                    message: "One of the unfreeze approvals is for version \(ahead.rules.version) of the rules, which "
+                        + "the enclave doesn't have.", hint: "load those rules first, with renclave rules load FILE")
             }
             throw RequestError(
-                .notEnoughApprovals, "resumptions", "has too few members for each open freeze",
-                hint: "each member runs renclave unfreeze")
+                .notEnoughApprovals, "resumptions", "doesn't contain enough member approvals to lift any active freeze",
+                hint: "ask each member to run renclave unfreeze")
         }
     }
 
@@ -131,8 +131,10 @@ extension FreezeLog {
     fileprivate mutating func acceptOrRefuse(_ freeze: Freeze) throws(RequestError) {
         guard !accept(freeze) else { return }
         throw RequestError(
-            .frozen, message: "The enclave is already frozen \(Self.mostOpen) times by this person, and keeps no more.",
-            hint: "nothing is signed until members run renclave unfreeze")
+            .frozen,
+            message:
+                "The enclave is already frozen. This person has \(Self.mostOpen) active freezes, which is the maximum.",
+            hint: "nothing will be signed until the members run renclave unfreeze")
     }
 }
 
@@ -140,7 +142,8 @@ extension ReleasedFreezeOrder {
     /// A member can void only a version that exists, or a draft within reach. So no member can block all future rules.
     fileprivate func log(knowing versions: [Int64]) throws(RequestError) -> FreezeLog {
         guard versions.contains(where: { $0 >= version }) else {
-            throw RequestError(.outOfRange, "order", "names a version of the rules that no run is known to have")
+            throw RequestError(
+                .outOfRange, "order", "refers to a version of the rules that no enclave is known to have")
         }
         return FreezeLog(voidedVersion: voidedVersion)
     }

@@ -56,8 +56,8 @@ final class Connection: Sendable {
             case .end:
                 session.end(nil)
             }
-            if reader.isOverdue(at: .now) { session.end("a frame was not completed in time") }
-            if session.isLate(at: .now) { session.end("no greeting in time") }
+            if reader.isOverdue(at: .now) { session.end("timed out waiting for the rest of a frame") }
+            if session.isLate(at: .now) { session.end("timed out waiting for a greeting") }
         }
         if let cause = session.cause { logger.warning("connection closed", metadata: ["cause": "\(cause)"]) }
         finishPending()
@@ -115,7 +115,7 @@ final class Connection: Sendable {
                 reader.compact(&receive.buffer)
                 return
             case .tooLong:
-                session.end("a frame over the limit")
+                session.end("a frame exceeded the size limit")
             case .notAFrame:
                 session.end("an invalid frame")
             case .frame(let plain, let secrets):
@@ -195,7 +195,7 @@ final class Connection: Sendable {
     }
 
     private func greet(_ hello: Hello, _ session: inout Session) {
-        guard let spoken = hello.spoken else { return session.end("a greeting of another protocol") }
+        guard let spoken = hello.spoken else { return session.end("a greeting for a different protocol") }
         let version = Version.common(spoken, Version.spoken)
         outbox.send(
             .welcome(

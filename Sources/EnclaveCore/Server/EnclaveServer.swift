@@ -96,21 +96,21 @@ package final class EnclaveServer: Sendable {
     private func accept() {
         let descriptor = renclave_accept(entrance.listener)
         guard descriptor >= 0 else {
-            logger.warning("a connection could not be accepted", metadata: ["errno": "\(-descriptor)"])
+            logger.warning("failed to accept a connection", metadata: ["errno": "\(-descriptor)"])
             // Out of descriptors: the peer stays in the queue, so wait instead of spinning.
             if descriptor == -EMFILE || descriptor == -ENFILE { usleep(10_000) }
             return
         }
         let peer = entrance.identify(descriptor)
         guard peer.isAdmitted else {
-            warn("a peer was refused: its user is not allowed", uid: peer.name)
+            warn("rejected a connection: the peer's user is not allowed", uid: peer.name)
             close(descriptor)
             return
         }
         guard renclave_set_timeouts(descriptor, Connection.tickMilliseconds, Int32(Self.sendTimeout)) == 0,
             let buffers = memory.withLock({ $0.popLast() })
         else {
-            warn("a peer was refused: too many connections", uid: peer.name)
+            warn("rejected a connection: too many connections", uid: peer.name)
             close(descriptor)
             return
         }
@@ -145,7 +145,7 @@ package final class EnclaveServer: Sendable {
                 end(connection, buffers)
             }
         } catch {
-            logger.warning("a peer was refused: no thread could be started", metadata: ["errno": "\(error.errno)"])
+            logger.warning("rejected a connection: failed to start a thread", metadata: ["errno": "\(error.errno)"])
             end(connection, buffers)
         }
     }

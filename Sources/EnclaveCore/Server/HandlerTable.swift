@@ -106,7 +106,7 @@ struct HandlerTable: Sendable {
         } work: { enclave, request throws(EnclaveError) in
             try enclave.attest(request)
         }
-        add(.changeMembers, Enclave.changeMembers) { _, _ in "the quorum key was split among other members" }
+        add(.changeMembers, Enclave.changeMembers) { _, _ in "the quorum key was split among a new set of members" }
         add(.members, Enclave.presentMembers)
         add(.learnMembers, Enclave.learnMembers)
         add(.exportChallenge, Enclave.exportChallenge)
@@ -127,7 +127,7 @@ struct HandlerTable: Sendable {
         facts["refused"] = "\(flaws.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.count)" })"
         facts["shares"] = "\(result.sharesReceived) of \(result.threshold)"
         facts["state"] = "\(result.phase.rawValue)"
-        return result.isOtherKey ? "the shares rebuild a different key" : "shares were checked"
+        return result.isOtherKey ? "the shares reconstruct a different key" : "shares were checked"
     }
 
     // MARK: Adding

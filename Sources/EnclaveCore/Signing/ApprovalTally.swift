@@ -21,18 +21,20 @@ struct ApprovalTally {
                 throw RequestError(
                     .olderRules,
                     message: "This proposal is outdated: version \(lastActive.version) of the rules was loaded after "
-                        + "a member approved it.", hint: "make the change again, starting from renclave rules get")
+                        + "a member approved it.",
+                    hint: "fetch the current rules with renclave rules get, then make the change again")
             }
             throw RequestError(
-                .notEnoughApprovals, "approvals", "has \(agreeing.count) of the \(threshold) members who must approve",
-                hint: "each member runs renclave rules approve")
+                .notEnoughApprovals, "approvals",
+                "contains approvals from only \(agreeing.count) of the \(threshold) required members",
+                hint: "ask each member to run renclave rules approve")
         }
         guard let voidedVersion else { return agreeing }
         let lifting = current.filter { $0.lifts(freezeOf: voidedVersion) }.addingUp(toward: threshold)
         guard lifting.count >= threshold else {
             throw RequestError(
-                .frozen, message: "Too few of the approvals name the freeze of version \(voidedVersion).",
-                hint: "to end the freeze, members approve the proposal again")
+                .frozen, message: "Not enough members approved these rules after version \(voidedVersion) was frozen.",
+                hint: "to lift the freeze, ask the members to approve the proposal again")
         }
         return lifting
     }

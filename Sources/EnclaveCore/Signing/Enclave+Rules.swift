@@ -97,15 +97,20 @@ extension Enclave {
         try rules.require(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
         guard let floor = holdings.floor else {
             throw RequestError(
-                .olderRules, message: "The key came without \"rules\", so any rules could be outdated.",
-                hint: "restart the enclave, then forward the whole answer of export-key, or let members unlock it")
+                .olderRules,
+                message: """
+                    The key was forwarded without "rules", so the enclave can't tell whether any rules are \
+                    outdated.
+                    """,
+                hint:
+                    "restart the enclave, then forward the complete export-key response, or have the members unlock it")
         }
         guard holdings.admits(held) else {
             throw RequestError(
                 .olderRules, "version",
-                "is not above \(floor.version), which "
-                    + (floor.voidedVersion != nil ? "is frozen" : "the enclave or its members have seen"),
-                hint: "load the newest rules, or approve these with a higher version")
+                "must be higher than \(floor.version), which "
+                    + (floor.voidedVersion != nil ? "is frozen" : "the enclave or its members have already seen"),
+                hint: "load the latest rules, or approve these with a higher version")
         }
         try rules.requireValid(at: wallMilliseconds)
         try Roster.requireOneNameForEachKey(members, rules.approvers)
@@ -129,11 +134,12 @@ extension Enclave {
             } catch let refusal as RequestError {
                 throw RequestError(
                     .badRules, field: refusal.field, message: refusal.message,
-                    hint: "copy \"wallet\" of \"\(entry.name)\" from the wallet's file")
+                    hint: "copy the \"wallet\" value for \"\(entry.name)\" from the wallet file")
             }
             guard try wallet(of: secret).names.identifier == identifier else {
                 throw RequestError(
-                    .badRules, "wallets[\(place)].wallet_id", "is not the id of the sealed wallet \"\(entry.name)\"",
+                    .badRules, "wallets[\(place)].wallet_id",
+                    "doesn't match the ID of the sealed wallet \"\(entry.name)\"",
                     hint: "a wallet with a passphrase cannot have a name; list its wallet_id in the rule instead")
             }
         }

@@ -42,7 +42,8 @@ enum Shortage {
             return cause
         case .noGrant(_, let rule):
             return WaitingCause(
-                .noGrant, rule: rule, "The rule \"\(rule)\" has budgets, and the enclave holds no grant for them.")
+                .noGrant, rule: rule,
+                "The rule \"\(rule)\" has budgets, but the enclave doesn't hold a grant to spend them.")
         }
     }
 }

@@ -188,21 +188,20 @@ struct RuledOperation {
 
     private func notPermitted(_ nearest: (rule: Rule, failure: Rule.Failure)?) -> RequestError {
         let use = operation.use
-        var why = "This caller has no rule for \(use.intent?.network.name ?? "exports")."
-        if let (rule, failure) = nearest { why = words(rule, failure) }
+        var message = "No rule permits this caller to \(use.intent.map { "sign on \($0.network.name)" } ?? "export")."
+        if let (rule, failure) = nearest { message = "\(words(rule, failure)) No other rule permits this request." }
         var hint: String?
         if use.intent == nil, let wallet = use.walletID {
-            hint = "a rule for an export names the wallet by its id without a passphrase, \(Hex.encode(wallet))"
+            hint = "an export rule must list the wallet by its ID without a passphrase: \(Hex.encode(wallet))"
         }
         if use.intent?.isCancellation == true, nearest?.rule.features.permitsCancelling != true {
-            hint = #"this cancels a transaction, which a rule with "also":["cancel"] permits"#
+            hint = #"this request cancels a transaction; to permit that, add "also":["cancel"] to the rule"#
         }
-        return RequestError(.notPermitted, message: "No rule permits this. \(why)", hint: hint)
+        return RequestError(.notPermitted, message: message, hint: hint)
     }
 
     private func words(_ nearest: Rule, _ failure: Rule.Failure) -> String {
-        let objection = rules.text(failure.objection, to: operation.use)
-        return "The nearest rule \"\(nearest.name)\" fails: \(failure.condition). \(objection)."
+        rules.explanation(of: failure, in: nearest, for: operation.use)
     }
 }
 

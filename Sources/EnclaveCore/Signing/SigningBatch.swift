@@ -63,8 +63,9 @@ final class SigningBatch: Sendable {
     }
 
     private static let noRoom = RequestError(
-        .bodyTooLarge, message: "The results before this one fill the answer, so it was not judged.",
-        hint: "send it in another batch, or alone")
+        .bodyTooLarge,
+        message: "This request wasn't processed, because earlier results in the batch filled the response.",
+        hint: "send it in another batch, or on its own")
 
     /// That of the whole call, which has found the caller.
     let whole: SigningPipeline

@@ -34,10 +34,10 @@ private struct Authority {
 }
 
 extension RequestError {
-    static let howToLoadRules = "members run renclave rules approve; renclave rules load then sends the rules"
+    static let howToLoadRules = "ask the members to run renclave rules approve, then run renclave rules load"
     static let frozen = RequestError(
-        .frozen, message: "The enclave is frozen, so it signs and exports nothing.",
-        hint: "renclave status tells who froze; to resume, members run renclave unfreeze")
+        .frozen, message: "The enclave is frozen, so it won't sign or export anything.",
+        hint: "run renclave status to see who froze it; to resume signing, ask the members to run renclave unfreeze")
 }
 
 extension SigningPipeline {
@@ -92,7 +92,8 @@ extension SigningPipeline {
     private static func rulesRequired(problem: String?) -> RequestError {
         RequestError(
             .rulesRequired,
-            message: "The enclave holds no rules, so it signs and exports nothing." + (problem.map { " \($0)" } ?? ""),
+            message: "The enclave has no rules loaded, so it won't sign or export anything."
+                + (problem.map { " \($0)" } ?? ""),
             hint: RequestError.howToLoadRules)
     }
 }

@@ -92,7 +92,8 @@ extension SigningPipeline {
             return context?.lastEntry
         }
         throw RequestError(
-            .auditUnavailable, message: "Production signs and exports only if the gateway keeps an audit log.",
+            .auditUnavailable,
+            message: "In production, signing and exporting require the gateway to keep an audit log.",
             hint: "set AUDIT_FILE, and restart the gateway")
     }
 

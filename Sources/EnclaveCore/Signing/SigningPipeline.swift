@@ -67,7 +67,7 @@ struct SigningPipeline: Sendable {
             try enclave.admit(.loadRules)
             guard try !enclave.read({ $0.holdings.isFrozen }) else { throw RequestError.frozen }
             throw RequestError(
-                .badCaller, message: "The enclave holds no rules, so it knows no callers.",
+                .badCaller, message: "The enclave has no rules loaded, so it doesn't recognize any callers.",
                 hint: RequestError.howToLoadRules)
         }
         let now = enclave.wallMilliseconds
@@ -86,7 +86,10 @@ struct SigningPipeline: Sendable {
             return rates[caller.name, default: RateLimit()].admits(perMinute: limit, at: time) ? time : nil
         }
         guard let time else {
-            throw RequestError(.rateLimited, message: "The rules allow this caller \(limit) calls a minute.")
+            throw RequestError(
+                .rateLimited,
+                message:
+                    "This caller has reached its rate limit of \(limit) calls per minute, which is set in the rules.")
         }
         return time
     }

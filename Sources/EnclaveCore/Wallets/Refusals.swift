@@ -38,8 +38,8 @@ extension RefusalMessage {
                 reason: Reason.overBudget.rawValue,
                 message: error.sentence, field: nil,
                 hint: error.budget.wait == nil
-                    ? "that is more than its whole limit; pay in parts, or use a rule with approvals"
-                    : "ask again after retry_after_ms",
+                    ? "this exceeds the budget's entire limit; split the payment, or use a rule with approvals"
+                    : "retry after the delay in retry_after_ms",
                 wanted: nil)
             budget = error.budget
         case let error as NoGrant: self.init(missing: error)
@@ -50,9 +50,11 @@ extension RefusalMessage {
     init(missing: NoGrant) {
         self.init(
             reason: Reason.noGrant.rawValue,
-            message: missing.endedAt.map { "The grant for the budgets ended at \(Moment(milliseconds: $0).text)." }
-                ?? "The rule has budgets, and the enclave holds no grant for them.",
-            field: nil, hint: "members run renclave budget grant", wanted: nil)
+            message: missing.endedAt.map {
+                "The grant to spend the budgets expired at \(Moment(milliseconds: $0).text)."
+            }
+                ?? "The matching rule has budgets, but the enclave doesn't hold a grant to spend them.",
+            field: nil, hint: "ask the members to run renclave budget grant", wanted: nil)
     }
 
     init(_ lack: ApprovalsNeeded) {
@@ -63,18 +65,18 @@ extension RefusalMessage {
         wanted.because = lack.because
         self.init(
             reason: Reason.approvalRequired.rawValue,
-            message: "The rule \"\(lack.rule ?? "")\" demands \(ApprovalText.words(forApprovals: lack.needed)); "
-                + "the call has \(lack.given)."
-                + (lack.request == nil ? " It is too long for the inbox." : ""),
+            message: "Needs \(ApprovalText.words(forApprovals: lack.needed)) (\(lack.given) so far). This is required "
+                + "by the rule \"\(lack.rule ?? "")\"."
+                + (lack.request == nil ? " This request is too large for the inbox." : ""),
             field: nil,
-            hint: "each member runs renclave approve-operation with this answer; then send the same request with "
+            hint: "each member runs renclave approve-operation on this response; then resend the same request with "
                 + "\"approvals\" and \"valid_until_ms\"",
             wanted: wanted)
     }
 }
 
 extension OverBudget {
-    var sentence: String { "The budget \"\(budget.name)\" has \(budget.left) left, and this needs \(needed)." }
+    var sentence: String { "The budget \"\(budget.name)\" has \(budget.left) left, but this request needs \(needed)." }
 }
 
 /// What the gateway gets for a call.

@@ -47,7 +47,7 @@ extension RequestHandler {
             let call = try WalletCall(request.call, text, digest: digest, arena: arena, names: rules?.names ?? .none)
             guard call.rulesHash == nil || call.rulesHash == rules?.hash else {
                 throw RequestError(
-                    .olderRules, "rules_hash", "is not that of the rules in force", hint: "fetch the rules again")
+                    .olderRules, "rules_hash", "doesn't match the active rules", hint: "fetch the rules again")
             }
             return call
         }

@@ -81,11 +81,12 @@ struct WalletCall: Sendable {
         guard call != .account else {
             throw RequestError(
                 .notSupported, "wallet", "is an imported key, which has no extended public key",
-                hint: "ask for its address")
+                hint: "request its address instead")
         }
         if let asked = try body[keys.chain], asked != network {
             throw RequestError(
-                .notSupported, keys.chain.name, "must be \(network.name), the only chain of this imported key")
+                .notSupported, keys.chain.name,
+                "must be \(network.name), the only chain that this imported key works on")
         }
         if body.has(keys.path) { throw RequestError.notForKey(keys.path.name) }
         if let count = try body[keys.count], count > 1 { throw RequestError.notForKey(keys.count.name) }

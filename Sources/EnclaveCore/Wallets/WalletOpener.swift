@@ -70,7 +70,7 @@ struct WalletOpener: Sendable {
     private func expected(_ wallet: Wallet) throws -> Wallet {
         guard let expected = source.expectedID, expected != wallet.names.identifier else { return wallet }
         throw RequestError(
-            .badWallet, "wallet_id", "is not the id of this wallet",
+            .badWallet, "wallet_id", "doesn't match this wallet's ID",
             hint: source.passphrase == nil ? "send the wallet's passphrase" : "check the passphrase")
     }
 
@@ -100,7 +100,7 @@ struct WalletOpener: Sendable {
         var validation = try PhraseValidation(library: enclave.library, arena: enclave.arena)
         guard let language = phrase.withBytes({ try? validation.verdict(on: $0, language: language).language }) else {
             throw RequestError(
-                .badPhrase, field, "is not a valid BIP39 phrase", hint: "renclave seed validate says why")
+                .badPhrase, field, "is not a valid BIP39 phrase", hint: "run renclave seed validate to find out why")
         }
         return try validation.withEntropy { try enclave.order(of: $0, language) }
     }
@@ -109,7 +109,7 @@ struct WalletOpener: Sendable {
     private func importedPhrase(_ envelope: [UInt8]) throws -> SeedOrder {
         let refusal = RequestError(
             .badPhrase, "sealed_phrase", "is not a phrase that was encrypted to this enclave's live key",
-            hint: "run renclave wallet import with the address of one instance, not of a load balancer")
+            hint: "run renclave wallet import against a single instance, not a load balancer")
         guard let liveKey, envelope.count <= 32_768 else { throw refusal }
         let keys = WalletCalls.source
         do {
@@ -129,8 +129,8 @@ struct WalletOpener: Sendable {
     private func importedKey(_ envelope: [UInt8]) throws -> ImportedKey {
         let refusal = RequestError(
             .badPhrase, "sealed_key",
-            "is not a key of ethereum, tron or solana that was encrypted to this enclave's live key",
-            hint: "run renclave wallet import with the address of one instance, not of a load balancer")
+            "is not an ethereum, tron or solana key that was encrypted to this enclave's live key",
+            hint: "run renclave wallet import against a single instance, not a load balancer")
         guard let liveKey, envelope.count <= 4096 else { throw refusal }
         do {
             let text = try liveKey.open(envelope, memory: .guarded)

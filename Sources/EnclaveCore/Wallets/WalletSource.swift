@@ -85,14 +85,14 @@ extension WalletSource {
     init(recipient body: JSONBody, names: Names) throws {
         let keys = WalletCalls.ToWallet.keys
         guard body.has(keys.name) || body.has(keys.seedType), body.has(keys.seedType) == body.has(keys.seedData) else {
-            throw body.node.refusal(.missingField, "must have wallet_name, or seed_type and seed_data")
+            throw body.node.refusal(.missingField, "must contain either wallet_name, or both seed_type and seed_data")
         }
         try self.init(body, in: Span(), arena: nil, names: names, mayBeNew: false)
     }
 
     private static let otherWallet = RequestError(
-        .badWallet, "wallet_id", "is not the id of the wallet with this name",
-        hint: "the rules have given the name to another wallet; renclave wallet list shows it")
+        .badWallet, "wallet_id", "doesn't match the ID of the wallet with this name",
+        hint: "the rules now assign this name to a different wallet; check with renclave wallet list")
 
     /// Also refuses a field without effect, which would let the client believe that it has another wallet.
     private static func requireOneSource(in body: JSONBody, mayBeNew: Bool) throws {
@@ -130,8 +130,8 @@ extension Names {
     fileprivate func requireWallet(named name: String, in field: String) throws(RequestError) -> KnownWallet {
         guard let wallet = wallet(named: name) else {
             throw RequestError(
-                .badWallet, field, "is not the name of a wallet in the rules in force",
-                hint: "renclave wallet list shows the names")
+                .badWallet, field, "doesn't match any wallet name in the active rules",
+                hint: "run renclave wallet list to see the names")
         }
         return wallet
     }
@@ -140,6 +140,7 @@ extension Names {
 extension RequestError {
     /// Refuses a field that only a wallet with a phrase can have.
     static func notForKey(_ field: String) -> Self {
-        Self(.notSupported, field, "does not apply to an imported key, which has one address", hint: "leave it out")
+        Self(
+            .notSupported, field, "does not apply to an imported key, which has only one address", hint: "leave it out")
     }
 }

@@ -114,10 +114,10 @@ final class WalletWork: Sendable {
         guard let paid, let source = call.recipient, let intent = use.intent else { return use }
         let (network, field) = (intent.network, WalletCalls.request.toWallet.name)
         guard intent.kind == .transaction, network.family.paysOwnWallets else {
-            throw RequestError(.notSupported, field, "is only for transactions on ethereum, solana and tron")
+            throw RequestError(.notSupported, field, "is only supported for transactions on ethereum, solana and tron")
         }
         guard source.networkOfKey ?? network == network else {
-            throw RequestError(.badWallet, field, "is an imported key for another chain than \(network.name)")
+            throw RequestError(.badWallet, field, "is an imported key for a chain other than \(network.name)")
         }
         let address = try network.address(of: Keychain(paid, for: network).key(at: network.defaultPath))
         guard
@@ -125,7 +125,7 @@ final class WalletWork: Sendable {
                 origin: source.origin, walletID: paid.names.identifier, address: address, paidBy: intent)
         else {
             throw RequestError(
-                .badWallet, field, "has the address \(address), which the transaction doesn't pay",
+                .badWallet, field, "refers to the address \(address), which the transaction doesn't pay",
                 hint: "pay the wallet's first address, or leave out to_wallet")
         }
         var confirmed = use.with(own.named(in: intent))

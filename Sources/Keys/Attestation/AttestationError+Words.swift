@@ -8,10 +8,10 @@ extension AttestationError {
         case .malformed(let part): "it is not a valid Nitro attestation document: \(part.words)"
         case .badSignature: "its signature is invalid"
         case .untrusted(let flaw): flaw.words
-        case .expired: "a certificate had expired at the checked time"
-        case .notYetValid: "a certificate was not valid yet at the checked time"
+        case .expired: "a certificate had expired at the verification time"
+        case .notYetValid: "a certificate was not yet valid at the verification time"
         case .stale: "it is too old"
-        case .future: "its time is in the future; check the clocks"
+        case .future: "its timestamp is in the future; check the clocks"
         case .wrongNonce: "it does not have the expected nonce"
         case .otherMeasurements(let register): "PCR\(register) does not match the accepted measurements"
         case .badPolicy: "it is not an attestation policy"
@@ -51,7 +51,7 @@ extension AttestationError.Flaw {
         case .badChain: "its certificate chain is broken"
         case .keyUsage: "the key usage of a certificate does not permit this use"
         case .algorithm: "a certificate does not use P-384 and SHA-384"
-        case .constraints: "the constraints of a certificate do not permit its place in the chain"
+        case .constraints: "a certificate's constraints do not permit its position in the chain"
         case .certificateForm: "a certificate is malformed"
         }
     }

@@ -27,7 +27,7 @@ enum PolicyFileReader {
             case "application_hash": policy.applicationHash = try bytes(value, name, count: 32)
             default:
                 guard !members.contains(where: { $0.name == "measurements" }) else {
-                    throw PolicyFileFault(words: "it has both measurements and Measurements; keep one")
+                    throw PolicyFileFault(words: "it contains both measurements and Measurements; remove one")
                 }
                 policy.measurements = [try measurements(value, name)]
             }
@@ -51,7 +51,7 @@ enum PolicyFileReader {
         }
         guard let pcr0 = values["pcr0"], let pcr1 = values["pcr1"], let pcr2 = values["pcr2"] else {
             let missing = registers.first { values[$0] == nil } ?? ""
-            throw PolicyFileFault(words: "\(path) has no \(missing)")
+            throw PolicyFileFault(words: "\(path) is missing \(missing)")
         }
         return AttestationPolicy.Measurements(pcr0: pcr0, pcr1: pcr1, pcr2: pcr2, pcr3: values["pcr3"])
     }
@@ -86,9 +86,9 @@ extension PolicyFileReader {
     ) throws(PolicyFileFault) -> [JSONMember] {
         guard case .object(let members) = json else { throw PolicyFileFault(words: "\(path) must be an object { }") }
         if let other = members.first(where: { member in !(known + printed).contains(where: member.isNamed) }) {
-            let name = other.shownName.map { "\"\($0)\"" } ?? "a member"
+            let name = other.shownName.map { "\"\($0)\"" } ?? "a field"
             throw PolicyFileFault(
-                words: "\(name) in \(path) is unknown; allowed are \(known.joined(separator: ", "))")
+                words: "\(name) in \(path) is unknown; the allowed fields are \(known.joined(separator: ", "))")
         }
         return members.filter { $0.value != .null }
     }

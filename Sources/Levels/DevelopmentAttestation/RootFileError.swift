@@ -46,7 +46,7 @@ extension RootFileError {
         case .notP384: "has a key or signature that does not use P-384"
         case .notARoot: "does not contain a root certificate"
         case .keyMismatch: "has a private key that does not match its certificate"
-        case .failed: "cannot be created: making the key or signature failed"
+        case .failed: "cannot be created: generating the key or signature failed"
         }
     }
 

@@ -12,9 +12,9 @@ struct EnclaveFlags: ParsableCommand {
             commandName: CommandLine.arguments.first.map { String($0.split(separator: "/").last ?? "") },
             abstract: "Run the enclave, which holds the keys and serves a host gateway over a Unix socket.",
             discussion: """
-                Flags override the environment, which overrides the file that CONFIG_FILE names.
-                Exit codes: 2 invalid setting, 70 self-test failed, 71 protection missing, 73 socket path blocked, \
-                75 another enclave runs on this socket, 77 not permitted.
+                Flags override environment variables, which override the file specified by CONFIG_FILE.
+                Exit codes: 2 invalid setting, 70 self-test failed, 71 protection missing, 73 socket path blocked, 75 \
+                another enclave is using this socket, 77 not permitted.
                 """,
             version: Version.product
         )

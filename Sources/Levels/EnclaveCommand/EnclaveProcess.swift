@@ -82,7 +82,7 @@ package enum EnclaveProcess {
             try refuseSteering(policy, environment)
             try refuseOtherRoots(policy, settings)
             let stopSignals = renclave_open_stop_signals()
-            guard stopSignals >= 0 else { throw StartFailure("signals could not be set up", .internalFailure) }
+            guard stopSignals >= 0 else { throw StartFailure("failed to set up signal handling", .internalFailure) }
             let group = try protect(settings)
             let effective = settings.rehearsesProduction ? policy.rehearsingProduction : policy
             try work(
@@ -133,7 +133,10 @@ package enum EnclaveProcess {
         let steering = ProcessProtection.steeringVariables(in: Array(environment.keys))
         guard steering.isEmpty else {
             throw StartFailure(
-                "the environment changes how libraries load or behave: unset \(steering.joined(separator: ", "))",
+                """
+                these environment variables change how libraries load or behave; unset them: \
+                \(steering.joined(separator: ", "))
+                """,
                 .protectionMissing
             )
         }
@@ -210,9 +213,9 @@ package enum EnclaveProcess {
         guard sandbox.seccomp else {
             guard !policy.requiresSandbox else {
                 throw StartFailure(
-                    "this kernel has no seccomp filters, which production requires", .protectionMissing)
+                    "this kernel doesn't support seccomp filters, which are required in production", .protectionMissing)
             }
-            return logger.warning("no sandbox: this kernel has no seccomp filters")
+            return logger.warning("running without a sandbox: this kernel doesn't support seccomp filters")
         }
         let error = Sandbox.confine()
         guard error == 0 else {
@@ -274,13 +277,17 @@ package enum EnclaveProcess {
         if policy.mode == .development, settings.attestationRootFile == nil {
             logger.warning("attestation uses the development root, whose key is public: anyone can forge it")
         }
-        if !policy.rules.requiresSigningRules { logger.warning("until rules are loaded, it signs everything") }
-        if settings.rehearsesProduction, !policy.isServer { logger.notice("rehearsal: production's trust rules apply") }
+        if !policy.rules.requiresSigningRules {
+            logger.warning("this enclave will sign any request until rules are loaded")
+        }
+        if settings.rehearsesProduction, !policy.isServer {
+            logger.notice("rehearsal mode: production trust rules apply")
+        }
         if settings.stateDirectory != nil, !policy.isServer {
             logger.warning("STATE_DIRECTORY has no effect: only renclave-enclave-server stores its state")
         }
         if policy.isServer, settings.allowedUsers.contains(0) {
-            logger.warning("ENCLAVE_ALLOWED_UIDS admits root: a gateway that runs as root can take the key")
+            logger.warning("ENCLAVE_ALLOWED_UIDS includes root: a gateway running as root can extract the key")
         }
         let strangers = settings.allowedUsers.subtracting([geteuid(), 0])
         if !strangers.isEmpty, settings.socketGroup == nil {

@@ -38,21 +38,21 @@ struct EnclaveSettings: Sendable {
 
     static let user = Setting<String>(
         name: "ENCLAVE_USER",
-        summary: "The user that the enclave switches to before any secret exists; requires a start as root",
+        summary: "The user that the enclave switches to before it holds any secrets; requires starting as root",
         allowed: "a user's name or uid",
         parse: { name($0) }
     )
 
     static let rehearseProduction = Setting<Bool>(
         name: "ENCLAVE_REHEARSE_PRODUCTION",
-        summary: "Whether a development enclave applies production's trust rules; it then has another PCR1",
+        summary: "Whether a development enclave applies the production trust rules; this changes its PCR1",
         allowed: "true or false",
         parse: { SettingText.bool($0) }
     )
 
     static let attestationRootFile = Setting<String>(
         name: "DEV_ATTESTATION_ROOT_FILE",
-        summary: "A private root for development attestation, so that only those with this file can attest; created if "
+        summary: "A private root for development attestation, so that only holders of this file can attest; created if "
             + "the file does not exist",
         allowed: "an absolute path",
         parse: { absolutePath($0) }
@@ -67,21 +67,21 @@ struct EnclaveSettings: Sendable {
 
     static let stateDirectory = Setting<String>(
         name: "STATE_DIRECTORY",
-        summary: "The directory in which a server stores rules, freeze, members, grant and counts",
+        summary: "The directory where a server stores its rules, freeze status, members, grant and budget counts",
         allowed: "an absolute path",
         parse: { absolutePath($0) }
     )
 
     static let autoUnlock = Setting<Bool>(
         name: "AUTO_UNLOCK",
-        summary: "Whether a server also stores the quorum key; it then has another PCR3, which members approve",
+        summary: "Whether a server also stores the quorum key; this changes its PCR3, which members must approve",
         allowed: "true or false",
         parse: { SettingText.bool($0) }
     )
 
     static let walletCache = Setting<Int>(
         name: "WALLET_CACHE",
-        summary: "How many wallets the enclave keeps open; each takes 192 bytes of locked memory",
+        summary: "How many wallets the enclave keeps open; each uses 192 bytes of locked memory",
         allowed: "a number from 1 to 100000",
         defaultText: "\(Limits.defaultOpenWallets)",
         parse: { SettingText.unsigned($0, in: 1...100_000) }

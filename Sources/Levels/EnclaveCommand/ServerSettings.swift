@@ -20,7 +20,7 @@ package struct ServerSettings: Sendable {
         }
         guard let stateDirectory = settings.stateDirectory else {
             throw StartFailure(
-                "STATE_DIRECTORY is not set; name a directory that only the enclave's user can write to", .misuse)
+                "STATE_DIRECTORY is not set; set it to a directory that only the enclave's user can write to", .misuse)
         }
         self.identityFile = identityFile
         self.stateDirectory = stateDirectory
@@ -33,18 +33,20 @@ extension EnclaveSettings {
     func requireSeparateUsers() throws(StartFailure) {
         guard case .unix = socket else {
             throw StartFailure(
-                "ENCLAVE_SOCKET must be a path: only a Unix socket tells a server's enclave the gateway's user", .misuse
+                "ENCLAVE_SOCKET must be a path: a server's enclave needs a Unix socket to identify the gateway's user",
+                .misuse
             )
         }
         guard getuid() != 0, geteuid() != 0 else {
             throw StartFailure(
-                "a server's enclave does not run as root; start it as a user of its own, or set ENCLAVE_USER",
+                "a server's enclave must not run as root; start it as a dedicated user, or set ENCLAVE_USER",
                 .notPermitted)
         }
         guard !allowedUsers.isEmpty, !allowedUsers.contains(geteuid()) else {
             throw StartFailure(
-                "a gateway of the enclave's user (uid \(geteuid())) could read the machine's identity; run the gateway "
-                    + "as another user, and name only that uid in ENCLAVE_ALLOWED_UIDS", .notPermitted)
+                "a gateway running as the enclave's user (uid \(geteuid())) could read the machine's identity; "
+                    + "run the gateway as a different user, and list only that uid in ENCLAVE_ALLOWED_UIDS",
+                .notPermitted)
         }
     }
 

@@ -27,8 +27,7 @@ package struct StartFailure: Error {
             self.init("ENCLAVE_SOCKET \(path) is too long for a Unix socket (107 bytes)", .misuse)
         case .directoryUnusable(let errno):
             self.init(
-                "the directory of \(path) cannot be used: \(SystemError(errno)); create it, or set another "
-                    + "ENCLAVE_SOCKET",
+                "the directory of \(path) cannot be used: \(SystemError(errno)); create it, or change ENCLAVE_SOCKET",
                 .socketBlocked)
         case .directoryUnsafe:
             self.init(
@@ -40,20 +39,20 @@ package struct StartFailure: Error {
             self.init("\(path).lock must be a regular file that belongs to this user; remove it", .notPermitted)
         case .notPermitted(let errno):
             self.init(
-                "creating \(path) or \(path).lock is not permitted: \(SystemError(errno)); let this user write to its "
-                    + "directory, or set another ENCLAVE_SOCKET", .notPermitted)
+                "no permission to create \(path) or \(path).lock: \(SystemError(errno)); give this user write "
+                    + "access to the directory, or change ENCLAVE_SOCKET", .notPermitted)
         case .alreadyServed:
             self.init(
-                "another enclave is running on \(path); set another ENCLAVE_SOCKET, or stop that enclave, which "
+                "another enclave is running on \(path); change ENCLAVE_SOCKET, or stop that enclave, which "
                     + "erases its key", .alreadyServed)
         case .notASocket:
-            self.init("\(path) exists but is not a socket; remove it, or set another ENCLAVE_SOCKET", .socketBlocked)
+            self.init("\(path) exists but is not a socket; remove it, or change ENCLAVE_SOCKET", .socketBlocked)
         case .foreignOwner(let uid):
-            self.init("\(path) belongs to uid \(uid); remove it, or set another ENCLAVE_SOCKET", .notPermitted)
+            self.init("\(path) belongs to uid \(uid); remove it, or change ENCLAVE_SOCKET", .notPermitted)
         case .groupRefused(let errno):
             self.init(
-                "\(path) cannot be given to the group in ENCLAVE_SOCKET_GROUP: \(SystemError(errno)); add this user to "
-                    + "the group", .notPermitted)
+                "\(path) cannot be assigned to the group in ENCLAVE_SOCKET_GROUP: \(SystemError(errno)); add "
+                    + "this user to the group", .notPermitted)
         case .failed(let errno):
             self.init("listening on \(path) failed: \(SystemError(errno))", .socketBlocked)
         }
@@ -71,7 +70,7 @@ package struct StartFailure: Error {
         case .dumpable:
             self.init("core files and memory dumps of this process could not be disabled", .protectionMissing)
         case .newPrivileges(let errno):
-            self.init("no_new_privs was refused: \(SystemError(errno))", .protectionMissing)
+            self.init("failed to set no_new_privs: \(SystemError(errno))", .protectionMissing)
         case .standardInput:
             self.init("standard input could not be closed", .internalFailure)
         case .library:
@@ -84,7 +83,7 @@ package struct StartFailure: Error {
         let isLimit = [0, ENOMEM, EPERM, EAGAIN].contains(errno)
         let remedy =
             isLimit
-            ? "raise the limit on locked memory, as with `ulimit -l 16384` or LimitMEMLOCK=16M"
+            ? "raise the locked memory limit, for example with `ulimit -l 16384` or LimitMEMLOCK=16M"
             : "this kernel cannot keep memory out of swap, core files and child processes; use another kernel"
         let size = max(1, bytes / 1024)
         self.init(
@@ -95,7 +94,7 @@ package struct StartFailure: Error {
         if case .notLocked(let bytes, let errno) = failure {
             self.init(notLocked: bytes, errno: errno)
         } else {
-            self.init("memory for secrets could not be divided", .internalFailure)
+            self.init("failed to allocate memory for secrets", .internalFailure)
         }
     }
 }

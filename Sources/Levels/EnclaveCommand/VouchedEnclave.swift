@@ -29,7 +29,7 @@ struct VouchedEnclave {
     ) throws(StartFailure) {
         let module = try vouching(executable, policy, rootFile)
         if let root = policy.trustedRoot, RootFingerprint(ofCertificate: module.rootCertificate) != root {
-            throw StartFailure("the root certificate of the security module is not trusted", .protectionMissing)
+            throw StartFailure("the security module's root certificate is not trusted", .protectionMissing)
         }
         guard let hash = executable.sha256() else { throw .executableUnreadable }
         applicationHash = hash
@@ -37,7 +37,10 @@ struct VouchedEnclave {
         measurements = try Self.measurements(of: module)
         guard !policy.rules.refusesDebugEnclaves || !measurements.isOfDebugMode else {
             throw StartFailure(
-                "this enclave runs in debug mode, so its memory can be read; start it without nitro-cli's --debug-mode",
+                """
+                this enclave is running in debug mode, so its memory can be read; start it without nitro-cli's \
+                --debug-mode
+                """,
                 .protectionMissing)
         }
         guard !policy.rules.requiresRole || measurements.registers[3].contains(where: { $0 != 0 }) else {
@@ -57,7 +60,7 @@ struct VouchedEnclave {
                 rootCertificate: module.rootCertificate
             )
         } catch {
-            throw StartFailure("the registers of the security module cannot be read", .protectionMissing)
+            throw StartFailure("failed to read the security module's registers", .protectionMissing)
         }
     }
 
@@ -99,7 +102,7 @@ struct VouchedEnclave {
                 }
             }
         } catch {
-            throw StartFailure("the security module returned no time", .protectionMissing)
+            throw StartFailure("the security module didn't return the time", .protectionMissing)
         }
     }
 

@@ -24,17 +24,20 @@ package enum IdentityError: Error, Equatable, Sendable {
         switch self {
         case .missing: "does not exist; create an identity with renclave server init NAME"
         case .unreadable(let code):
-            "cannot be read: \(SystemError(code)); give it to the enclave's user, in a directory that this user can "
-                + "enter"
-        case .notAFile: "is not a regular file; name the file NAME.identity"
-        case .foreignOwner: "belongs to another user; give it to the enclave's user with chown"
+            "cannot be read: \(SystemError(code)); make the enclave's user its owner, and put it in a "
+                + "directory that this user can access"
+        case .notAFile: "is not a regular file; specify the path of the NAME.identity file"
+        case .foreignOwner: "belongs to another user; use chown to make the enclave's user its owner"
         case .openToOthers:
-            "is accessible to other users, and a copy can get the quorum key; give it to the enclave's user with mode "
-                + "600. If someone may have read it, members must replace this machine"
-        case .notAnIdentity: "is not the identity of a machine; name the file NAME.identity from renclave server init"
+            "is accessible to other users, and anyone with a copy can obtain the quorum key; make the "
+                + "enclave's user its owner, and set its mode to 600. If someone may have read it, the members must "
+                + "replace this machine"
+        case .notAnIdentity:
+            "is not a machine identity; specify the NAME.identity file that renclave server init created"
         case .unknownVersion: "has a version that this release cannot read; install the release that created it"
-        case .damaged: "is damaged; create a new machine with renclave server init NAME, and let the members add it"
-        case .memory: "cannot be read into locked memory; raise the limit, as with `ulimit -l 16384`"
+        case .damaged:
+            "is damaged; create a new machine identity with renclave server init NAME, and ask the members to add it"
+        case .memory: "cannot be read into locked memory; raise the limit, for example with `ulimit -l 16384`"
         }
     }
 }

@@ -12,12 +12,16 @@ import TextFormats
 /// All that a server knows about its state, under the one lock of ``ServerStore``.
 struct MachineState: Sendable {
     static let suspension =
-        "The machine stood still for more than an hour, or its clock jumped, so the enclave dropped the grant. Check "
-        + "the clock; unless another run has a grant, members run renclave budget grant."
+        "The machine was suspended for more than an hour, or its clock jumped, so the enclave dropped the "
+        + "grant. Check the clock. Then, unless another enclave holds a grant, ask the members to run renclave "
+        + "budget grant."
     /// The author of the freeze that stands for those in a damaged state.
     static let damagedState = "the damaged state file"
     private static let removal =
-        "The members have removed this machine. Stop it; then root erases its state with renclave server forget."
+        """
+        The members have removed this machine. Stop it, then erase its state by running renclave server forget as \
+        root.
+        """
 
     /// This machine's certificate.
     let root: [UInt8]

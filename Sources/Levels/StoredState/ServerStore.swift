@@ -128,15 +128,20 @@ package final class ServerStore: StateStore {
         let (failure, awaitsFloor, isRemoved) = state.withLock { ($0.writer.failure, $0.awaitsFloor, $0.isRemoved) }
         guard !isRemoved else {
             throw RequestError(
-                .unlistedMachine, message: "The members have removed this machine, so it signs and exports nothing.",
+                .unlistedMachine,
+                message: "The members have removed this machine, so it won't sign or export anything.",
                 hint: "use another instance; stop this one, so that it hands over its grant")
         }
         if let failure { throw RequestError(.stateUnwritable, message: failure.sentence, hint: WriteFailure.wayOut) }
         guard !awaitsFloor else {
             throw RequestError(
                 .floorUnknown,
-                message: "The enclave has restarted, and does not know yet whether its rules were frozen or replaced.",
-                hint: "ask again soon; if no peer of this gateway runs, members run renclave unlock")
+                message: """
+                    The enclave has restarted, and doesn't know yet whether its rules were frozen or replaced in the \
+                    meantime.
+                    """,
+                hint:
+                    "retry shortly; if none of this gateway's peers is running, ask the members to run renclave unlock")
         }
     }
 

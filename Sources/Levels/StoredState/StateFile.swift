@@ -35,10 +35,14 @@ package final class StateFile: StateDisk {
             switch self {
             case .noDirectory(let error): "cannot be opened: \(error); create it for the enclave's user"
             case .directoryOpenToOthers:
-                "can be written by another user; give it to the enclave's user, and run chmod 700 on it"
+                "is writable by another user; make the enclave's user its owner, and run chmod 700 on it"
             case .notOpened(let error):
-                "has no file \"state\" that the enclave can write: \(error); check the owner and the free space"
-            case .notPrivate: "has a \"state\" that is not a file which only the enclave's user can write"
+                """
+                doesn't contain a "state" file that the enclave can write to: \(error); check the owner and the \
+                free disk space
+                """
+            case .notPrivate:
+                #"contains "state", which must be a regular file that only the enclave's user can write to"#
             case .inUse: "is in use by another enclave; stop that one, or give each its own directory"
             }
         }

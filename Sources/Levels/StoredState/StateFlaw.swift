@@ -10,21 +10,23 @@ enum StateFlaw: String, Sendable {
 
     /// The cause and the way out.
     var words: String {
-        let unlock = "members run renclave unlock, and approve a new grant if it asks for one."
+        let unlock = "ask the members to run renclave unlock, and to approve a new grant if prompted."
         return switch self {
-        case .cut: "The state file was cut short. Check the disk; then \(unlock)"
-        case .damaged: "The state file is damaged or was changed. Check the disk; then \(unlock)"
-        case .unreadable: "The disk failed to read the state file. Repair it, and restart the enclave; or \(unlock)"
+        case .cut: "The state file is truncated. Check the disk; then \(unlock)"
+        case .damaged: "The state file is damaged or has been modified. Check the disk; then \(unlock)"
+        case .unreadable:
+            "The state file couldn't be read from disk. Repair the disk and restart the enclave; or \(unlock)"
         case .foreign:
             "The state file belongs to another machine. Check STATE_DIRECTORY and MACHINE_IDENTITY_FILE; or, to "
                 + "replace it, \(unlock)"
-        case .laterFormat: "A later release wrote the state file. Install that release; or, to replace it, \(unlock)"
+        case .laterFormat:
+            "The state file was written by a newer release. Install that release; or, to replace the file, \(unlock)"
         case .tooOld:
-            "The stored state is more than an hour old, so it gives neither key nor grant. Check the clock; then "
-                + unlock
+            "The stored state is more than an hour old, so the key and the grant weren't restored. "
+                + "Check the clock; then \(unlock)"
         case .fromFuture:
-            "The stored state is dated in the future, so it gives neither key nor grant. Correct the clock; then "
-                + unlock
+            "The stored state is dated in the future, so the key and the grant weren't restored. "
+                + "Correct the clock; then \(unlock)"
         }
     }
 }

@@ -60,7 +60,7 @@ struct StateWriter: Sendable {
             failure = error
             throw EnclaveError(.stateUnwritable)
         }
-        if failure.take() != nil { logger.notice("the state is written again") }
+        if failure.take() != nil { logger.notice("writing the state file works again") }
     }
 
     private mutating func write(_ holdings: HoldingsRecord) throws(WriteFailure) {
@@ -86,8 +86,8 @@ struct StateWriter: Sendable {
 }
 
 extension WriteFailure {
-    static let wayOut = "free space in STATE_DIRECTORY, or repair the disk"
+    static let wayOut = "free up space in STATE_DIRECTORY, or repair the disk"
 
-    var sentence: String { "The enclave cannot write its state, so it signs nothing: \(cause)." }
-    var words: String { "\(sentence) To go on, \(Self.wayOut)." }
+    var sentence: String { "The enclave cannot save its state, so it won't sign anything: \(cause)." }
+    var words: String { "\(sentence) To continue, \(Self.wayOut)." }
 }

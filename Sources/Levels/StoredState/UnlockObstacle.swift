@@ -30,17 +30,18 @@ enum UnlockObstacle: Sendable {
     var words: String {
         switch self {
         case .unapprovedLevel:
-            "The members' newest manifest does not permit AUTO_UNLOCK, so the key is not stored. Set "
-                + "AUTO_UNLOCK=false, and restart the enclave; then members run renclave unlock."
+            "The members' latest manifest does not permit AUTO_UNLOCK, so the key is not stored. Set "
+                + "AUTO_UNLOCK=false and restart the enclave, then ask the members to run renclave unlock."
         case .approvedAfterStart:
-            "The members approved this build after it started. Restart the enclave, and it unlocks itself."
+            "The members approved this build after it started. Restart the enclave, and it will unlock itself."
         case .unapprovedBuild:
-            "No stored manifest approves this build, so it does not unlock itself. Install the approved build; or "
-                + "members run renclave ceremony update and renclave approve."
+            "No stored manifest approves this build, so the enclave can't unlock itself. Install the approved "
+                + "build, or ask the members to run renclave ceremony update and renclave approve."
         case .claimedVersion(let version):
-            "A member's share named version \(version) of the rules, which this machine has never had, so the key was "
-                + "not stored. Members run renclave unlock; their shares replace that claim."
-        case .noStoredKey: "The key is not stored for AUTO_UNLOCK. Members run renclave unlock."
+            "The key wasn't stored, because a member's share referred to version \(version) of the rules, "
+                + "which this machine has never had. Ask the members to run renclave unlock; their new shares will "
+                + "replace that reference."
+        case .noStoredKey: "No key has been stored for AUTO_UNLOCK. Ask the members to run renclave unlock."
         }
     }
 }

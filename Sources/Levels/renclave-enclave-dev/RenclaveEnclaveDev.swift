@@ -28,7 +28,7 @@ enum RenclaveEnclaveDev {
                     now: { WallClock.milliseconds() }
                 )
             } catch {
-                throw StartFailure("the emulated security module did not start", .internalFailure)
+                throw StartFailure("failed to start the emulated security module", .internalFailure)
             }
         }
     }

@@ -49,7 +49,8 @@ struct RenclaveEnclaveServer: ServerMachine {
             throw StartFailure("STATE_DIRECTORY \(settings.stateDirectory) \(error.words)", .notPermitted)
         }
         guard let cipher = try? stateCipher() else {
-            throw StartFailure("memory could not be locked; check its limit (ulimit -l)", .protectionMissing)
+            throw StartFailure(
+                "memory could not be locked; check the locked memory limit (ulimit -l)", .protectionMissing)
         }
         return ServerStore(on: file, cipher: cipher, root: identity.certificate, level: settings.level, logger: logger)
     }
@@ -69,7 +70,8 @@ struct RenclaveEnclaveServer: ServerMachine {
                 root: identity.root, registers: registers, now: { WallClock.milliseconds() })
         } catch {
             throw StartFailure(
-                "the machine's identity could not sign; check the limit on locked memory (ulimit -l)", .internalFailure)
+                "signing with the machine's identity failed; check the locked memory limit (ulimit -l)",
+                .internalFailure)
         }
     }
 }

@@ -25,7 +25,10 @@ enum RenclaveEnclave {
         case .absent:
             "this machine has no Nitro Security Module (/dev/nsm). For development, use renclave-enclave-dev."
         case .unsigned:
-            "the security module does not sign its documents, so no one could verify this enclave. QEMU's never does"
+            """
+            the security module does not sign its documents, so no one could verify this enclave. QEMU's emulated \
+            module never signs them
+            """
         default: "the Nitro Security Module (/dev/nsm) does not work as AWS specifies"
         }
     }

@@ -21,7 +21,8 @@ package struct KnownCaller: Equatable, Sendable {
         name = try written.string()
         guard name.isPlainName else { throw written.refusal(.badRules, "must have \(String.plainNameRule)") }
         guard let point = P256.uncompressed(try key.hex()) else {
-            throw key.refusal(.badRules, "is not a public key on P-256", hint: "renclave caller create NAME prints one")
+            throw key.refusal(
+                .badRules, "is not a P-256 public key", hint: "run renclave caller create NAME to generate one")
         }
         self.key = try P256.VerifyingKey(point: point)
         callsPerMinute = try object["calls_per_minute"]?.number(in: 1...100_000_000)
@@ -29,7 +30,7 @@ package struct KnownCaller: Equatable, Sendable {
 
     /// For members.
     package var words: Statement {
-        let limit = callsPerMinute.map { "\($0) calls a minute" } ?? "any number of calls"
+        let limit = callsPerMinute.map { "\($0) calls per minute" } ?? "no rate limit"
         return ("Caller", "\(name), \(limit), key \(Hex.encode(P256.compressed(point)))")
     }
 }
@@ -81,21 +82,24 @@ extension SigningRules {
     ) throws -> KnownCaller {
         guard let context, let header = context.authorization else {
             throw RequestError(
-                .callerRequired, message: "The rules demand the signature of a caller.",
+                .callerRequired, message: "The rules require every call to be signed by a caller.",
                 hint:
-                    "send Authorization: Renclave caller=NAME,time=MILLISECONDS,signature=BASE64URL; the tool "
-                    + "has --caller"
+                    "send Authorization: Renclave caller=NAME,time=MILLISECONDS,signature=BASE64URL; with the "
+                    + "renclave command, pass --caller"
             )
         }
         guard let claim = CallSignature(header) else {
             throw RequestError(
-                .badCaller, message: "The header Authorization is malformed.",
-                hint: "it has caller, time and signature; the signature is 64 bytes (r and s, not DER) in base64url")
+                .badCaller, message: "The Authorization header is malformed.",
+                hint: """
+                    it must contain caller, time and signature; the signature is 64 bytes (r and s, not DER) in \
+                    base64url
+                    """)
         }
         guard (claim.time - max(0, now)).magnitude <= Limits.clockSkewMilliseconds else {
             throw RequestError(
-                .badCaller, message: "The time of the call is more than 60 seconds from the enclave's.",
-                hint: "check the caller's clock; the enclave has \(now) milliseconds since 1970")
+                .badCaller, message: "The call's timestamp differs from the enclave's clock by more than 60 seconds.",
+                hint: "check the caller's clock; the enclave's time is \(now) (milliseconds since 1970)")
         }
         let digest = CallSignature.digest(
             quorumKey: quorumKey, target: context.target, time: claim.time, bodyDigest: bodyDigest)
@@ -105,10 +109,10 @@ extension SigningRules {
             try caller.key.verify(claim.signature, digest: digest) == .valid
         else {
             throw RequestError(
-                .badCaller, message: "No caller in the rules has signed this call.",
+                .badCaller, message: "This call wasn't signed by any caller listed in the rules.",
                 hint:
-                    "compare the caller's name and key with renclave rules show; the signature covers the quorum key, "
-                    + "the path and the exact body")
+                    "check the caller's name and key against renclave rules show; the signature must cover the "
+                    + "quorum key, the path and the exact body")
         }
         return caller
     }

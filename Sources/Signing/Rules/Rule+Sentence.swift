@@ -35,10 +35,12 @@ extension Rule {
         guard let network = kind.network else { return "" }
         let ofDomain = domain.chainID.map { Set([$0]) }
         guard let chains = chainIDs.identifiers ?? ofDomain, !kind.subjects.contains(where: \.namesNoChain) else {
-            return network.family.chainIDs == nil ? "On \(network.name), " : "On any chain of \(network.name), "
+            return network.family.chainIDs == nil ? "On \(network.name), " : "On any \(network.name) chain, "
         }
-        guard chains.count <= Self.mostNames else { return "On \(chains.count) chains of \(network.name), " }
-        return "On \(network.name) \(Self.list(chains.map(\.description), or: "chains")), "
+        guard chains.count <= Self.mostNames else { return "On \(chains.count) \(network.name) chains, " }
+        let known = chains.compactMap { $0.knownName(on: network) }
+        if known.count == chains.count { return "On \(Self.list(known, or: "chains")), " }
+        return "On \(network.name) chain \(Self.list(chains.map(\.description), or: "chains")), "
     }
 
     private var restraint: String {
@@ -51,16 +53,18 @@ extension Rule {
     private func deeds(of subject: OperationKind) -> [String] {
         let isOpenSafe = subject == .sign(.typedData) && kind.isForSafe && kind.typedData == .anyContent
         let handOver =
-            kind.handOver == subject || isOpenSafe ? ["HAND OVER the \(kind.isForSafe ? "Safe" : "account")"] : []
+            kind.handOver == subject || isOpenSafe
+            ? ["HAND OVER control of the \(kind.isForSafe ? "Safe" : "account")"] : []
         guard kind.allowed.contains(subject) else {
             // Payments can come along with a hand-over.
-            return handOver + (subject == .sign(.authorization) ? [] : ["pay along with that"])
+            return handOver + (subject == .sign(.authorization) ? [] : ["make payments in the same request"])
         }
         switch subject {
         case .sign(.transaction): return transactionDeeds + handOver
-        case .sign(.typedData): return [typedDataDeed + (features.permitsBatches ? ", also in batches" : "")] + handOver
+        case .sign(.typedData):
+            return [typedDataDeed + (features.permitsBatches ? ", including in batches" : "")] + handOver
         case .sign(.message): return ["sign ANY message"]
-        case .sign(.digest): return ["sign ANY digest, which can stand for any payment"]
+        case .sign(.digest): return ["sign ANY digest, which could authorize any payment"]
         case .deploy: return ["deploy ANY code\(withCoins)"]
         case .export: return ["export the PHRASE"]
         case .sign(.authorization), .delegate, .unread: return handOver
@@ -81,7 +85,9 @@ extension Rule {
         if programs.permitted != [] { deeds.append("run programs UNREAD") }
         if features.permitted.contains(.staking) { deeds.append("stake ANY amount, UNCOUNTED") }
         if let channels = channels.permitted, !channels.isEmpty {
-            deeds.append("pay so on OTHER CHAINS, through \(Self.list(channels.map(\.description), or: "channels"))")
+            deeds.append(
+                "make these payments to OTHER CHAINS, through \(Self.list(channels.map(\.description), or: "channels"))"
+            )
         }
         if features.permitted.contains(.trades) { deeds.append("trade with ANYONE") }
         if features.permitsCancelling { deeds.append("cancel transactions") }
@@ -98,7 +104,7 @@ extension Rule {
         case .ofToken: return "\(signing) to give \(tokens) to \(payees)"
         case .namingTokens:
             return "\(signing) to give \(tokens) to \(payees)"
-                + (permitsUnreadWitness ? ", or to whom its UNREAD witness names" : "")
+                + (permitsUnreadWitness ? ", or to anyone named in its UNREAD witness" : "")
         case .safePayments:
             return "have the Safe \(kind.transactions.isCall ? tokenCall(of: tokens) : payment(of: tokens))"
         case .safeCalls: return "have the Safe \(call(of: receivers.payees == nil ? "ANY contract" : payees))"
@@ -122,15 +128,15 @@ extension Rule {
 
     private func tokenCall(of amount: String) -> String {
         switch kind.transactions.signature.flatMap({ TokenMethod(rawValue: $0.canonical) }) {
-        case .approve: "let \(payees) take \(amount)\(withCoins)"
+        case .approve: "allow \(payees) to spend \(amount)\(withCoins)"
         case .transferFrom: "pay \(amount) to \(payees)\(withCoins), out of OTHERS' allowances"
         case .transfer, nil: "pay \(amount) to \(payees)\(withCoins)"
         }
     }
 
     private func call(of contract: String) -> String {
-        guard let signature = kind.transactions.signature else { return "make ANY call of \(contract)\(withCoins)" }
-        return "call \(signature.canonical.prefix { $0 != "(" }) of \(contract)\(withCoins), WHATEVER that does"
+        guard let signature = kind.transactions.signature else { return "make ANY call to \(contract)\(withCoins)" }
+        return "call \(signature.canonical.prefix { $0 != "(" }) on \(contract)\(withCoins), WHATEVER that does"
     }
 
     // MARK: Amounts and receivers

@@ -123,7 +123,15 @@ package final class Rule: Sendable {
         /// How many conditions hold before it.
         package let place: Int
         package let name: ConditionName
-        package let objection: Wording
+        let cause: Wording
+        /// How to change the rules, if this one bars a later rule.
+        var advice: String?
+
+        /// The cause and the advice, without the rule's name and a final full stop.
+        package var objection: Wording {
+            guard let advice else { return cause }
+            return "\(cause). \(advice)"
+        }
 
         /// What a refusal calls it.
         package var condition: String { name.rawValue }
@@ -141,7 +149,7 @@ package final class Rule: Sendable {
     ) -> Failure? {
         for place in conditions.indices {
             guard let words = objection(of: conditions[place], to: read, by: caller) else { continue }
-            return Failure(place: count + place, name: type(of: conditions[place]).name, objection: words)
+            return Failure(place: count + place, name: type(of: conditions[place]).name, cause: words)
         }
         return nil
     }

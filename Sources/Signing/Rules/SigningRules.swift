@@ -46,7 +46,8 @@ package final class SigningRules: Sendable {
     package convenience init(_ bytes: [UInt8], addresses: any AddressFormats) throws {
         do {
             guard bytes.count <= Limits.rulesBytes else {
-                throw RequestError(.badRules, message: "The rules have more than \(Limits.rulesBytes) bytes.")
+                throw RequestError(
+                    .badRules, message: "The rules exceed the maximum size of \(Limits.rulesBytes) bytes.")
             }
             try self.init(bytes, JSONNode(parsing: bytes), addresses)
         } catch let fault as JSONFault {
@@ -73,7 +74,7 @@ package final class SigningRules: Sendable {
         let end = try object.required("valid_until").string()
         guard let moment = Moment(dayOrTime: end) else {
             throw RequestError(
-                .badRules, "valid_until", "must be a day such as 2027-06-30, or a time such as 2027-06-30T12:00:00Z")
+                .badRules, "valid_until", "must be a date such as 2027-06-30, or a time such as 2027-06-30T12:00:00Z")
         }
         validUntil = moment.milliseconds
         callers = try object.required("callers").elements(atMost: 256).map(KnownCaller.init)
@@ -90,10 +91,10 @@ package final class SigningRules: Sendable {
         self.vocabulary = vocabulary
         // A call's signature does not cover the caller's name.
         guard names.count == callers.count, Set(callers.map(\.point)).count == callers.count else {
-            throw RequestError(.badRules, "callers", "has a name or a key twice")
+            throw RequestError(.badRules, "callers", "contains a duplicate name or key")
         }
         guard Set(rules.map(\.name)).count == rules.count else {
-            throw RequestError(.badRules, "rules", "has a name twice")
+            throw RequestError(.badRules, "rules", "contains a duplicate name")
         }
     }
 
@@ -106,10 +107,11 @@ package final class SigningRules: Sendable {
     /// Refuses rules of another quorum.
     package func require(quorumKey: [UInt8], namespace: String) throws(RequestError) {
         guard self.quorumKey == quorumKey else {
-            throw RequestError(.otherQuorumKey, "quorum_key", "names another key than \(Hex.encode(quorumKey))")
+            throw RequestError(
+                .otherQuorumKey, "quorum_key", "doesn't match this quorum's key, \(Hex.encode(quorumKey))")
         }
         guard self.namespace.utf8.elementsEqual(namespace.utf8) else {
-            throw RequestError(.otherNamespace, "namespace", "is not the name of the quorum")
+            throw RequestError(.otherNamespace, "namespace", "doesn't match this quorum's name")
         }
     }
 
@@ -117,8 +119,10 @@ package final class SigningRules: Sendable {
     package func requireValid(at milliseconds: Int64) throws(RequestError) {
         guard milliseconds >= validUntil else { return }
         throw RequestError(
-            .rulesExpired, message: "The rules ended at \(Moment(milliseconds: validUntil).text).",
-            hint: "raise \"version\" and \"valid_until\", then run renclave rules approve and renclave rules load")
+            .rulesExpired, message: "The rules expired at \(Moment(milliseconds: validUntil).text).",
+            hint:
+                #"increase "version" and extend "valid_until", then run renclave rules approve and renclave rules load"#
+        )
     }
 
     /// The rule that decides while no budget is short.
@@ -185,14 +189,13 @@ package final class SigningRules: Sendable {
         else { return nil }
         var demand = "budgets or approvals"
         if rule.approvals > 0 {
-            demand = "as many approvals, and no further approvers or passkeys"
-            if !rule.budgets.isEmpty { demand += ", and budgets or an approval by key" }
+            demand = "at least as many approvals, with no additional approvers or passkeys"
+            if !rule.budgets.isEmpty { demand += ", plus either budgets or an approval by key" }
         }
         let advice =
-            "The later rule \"\(later.name)\" matches, but demands less. "
-            + "Move it before \"\(rule.name)\", or give it \(demand)"
-        let objection: Wording = "\(failure.objection). \(advice)"
-        return (rule, Rule.Failure(place: failure.place, name: failure.name, objection: objection))
+            "The later rule \"\(later.name)\" matches, but can't apply because it's less strict. Move it "
+            + "before \"\(rule.name)\", or make it require \(demand)"
+        return (rule, Rule.Failure(place: failure.place, name: failure.name, cause: failure.cause, advice: advice))
     }
 
     /// A match, and all that can decide in its place. Only the last one can be without budgets.

@@ -123,11 +123,10 @@ extension KnownChain {
         let symbol = String(asset.symbol.prefix { $0 != "." })
         guard asset.contract != nil, let token = all.lazy.compactMap({ $0.token(symbol) }).first else { return nil }
         guard asset.decimals != token.decimals else {
-            return "Note: The tool knows no \(subject). Check its contract and decimals yourself."
+            return "Note: renclave doesn't recognize \(subject). Verify its contract and decimals yourself."
         }
         return "Warning: \(subject) has \(asset.decimals) decimals here, but \(token.symbol) usually has "
-            + "\(token.decimals). Check them with its issuer: with OTHER DECIMALS than the token's, every limit and "
-            + "amount is wrong."
+            + "\(token.decimals). Check with the issuer: with the WRONG DECIMALS, every limit and amount is wrong."
     }
 
     fileprivate func remark(on asset: Names.KnownAsset) -> String? {
@@ -136,21 +135,23 @@ extension KnownChain {
         let isKnownToken = Self.all.contains { $0.token(symbol) != nil }
         guard let contract = asset.contract?.description else {
             guard symbol != coin, isKnownToken || Self.all.contains(where: { $0.coin == symbol }) else { return nil }
-            return "Warning: \(subject) has no contract, so it stands for the chain's coin, which is \(coin)."
+            return "Warning: \(subject) has no contract, so it refers to the chain's coin, which is \(coin)."
         }
-        if symbol == coin { return "Warning: \(subject) is the token \(contract) here, and NOT the chain's coin." }
+        if symbol == coin {
+            return "Warning: In these rules, \(subject) is the token \(contract), NOT the chain's coin."
+        }
         if let listed = token(symbol), listed.contract != contract {
-            return "Warning: \(subject) has ANOTHER CONTRACT than its issuer lists: \(contract), "
-                + "not \(listed.contract)."
+            return "Warning: \(subject) has a DIFFERENT CONTRACT than its issuer lists: \(contract) instead of "
+                + "\(listed.contract)."
         }
         guard let listed = tokens.first(where: { $0.contract == contract }) else {
             return Self.remark(onUnlisted: asset, subject: subject)
         }
         if listed.decimals != asset.decimals {
-            return "Warning: \(subject) has OTHER DECIMALS than its issuer lists: \(asset.decimals), "
-                + "not \(listed.decimals). Every amount with this symbol is wrong."
+            return "Warning: \(subject) has DIFFERENT DECIMALS than its issuer lists: \(asset.decimals) instead of "
+                + "\(listed.decimals). Every amount with this symbol is wrong."
         }
         guard isKnownToken, symbol != listed.symbol else { return nil }
-        return "Warning: \(subject) has the contract of \(listed.symbol)."
+        return "Warning: \(subject) uses the contract address of \(listed.symbol)."
     }
 }

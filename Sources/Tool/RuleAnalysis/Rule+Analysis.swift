@@ -22,7 +22,11 @@ extension Rule {
     fileprivate var warnings: [String] {
         var warnings: [String] = []
         if kind.isForSafe, kind.typedData == .anyContent {
-            warnings.append("permits a Safe's DELEGATE CALL, which hands over the Safe. Give it limits, or a method")
+            warnings.append(
+                """
+                permits a Safe's DELEGATE CALL, which hands over control of the Safe. Add limits or a method to \
+                the rule
+                """)
         }
         let shape = RuleShape(self)
         let isKnownType =
@@ -30,20 +34,22 @@ extension Rule {
                 type.hasPrefix("Permit") || TypedMessage.knownTypes.contains { $0.hasPrefix("\(type)(") }
             } ?? false
         if kind.typedData.hasLimits || lifetime.milliseconds != nil, !isKnownType {
-            warnings.append("has limits, but the enclave cannot read this type of typed_data, so none matches")
+            warnings.append(
+                "has limits, but the enclave cannot read this type of typed_data, so no request will ever match")
         }
         if kind.network?.family.memos == .inCallData, !kind.transactions.isCall, !kind.isForSafe,
             shape.payees?.contains(where: { $0.memo != nil }) == true
         {
-            warnings.append("names an address with a memo, which only a call of a token can carry on this chain")
+            warnings.append("lists an address with a memo, but on this chain only token calls can include a memo")
         }
         if kind.network?.family.memos == .nowhere, shape.payees?.contains(where: { $0.memo != nil }) == true {
-            warnings.append("names an address with a memo, which no transaction can carry on this chain")
+            warnings.append("lists an address with a memo, but transactions on this chain can't include a memo")
         }
         if kind.reliesOnApprovers, !needsApprovalByKey {
             warnings.append(
-                "can be approved by passkeys alone. The server of the console's page can then have them approve "
-                    + "anything that the rule permits. Keep \"passkeys\" below \"approvals\", or give it budgets")
+                "can be approved by passkeys alone. The server that hosts the console could then trick "
+                    + "approvers into approving anything that the rule permits. Keep \"passkeys\" below "
+                    + "\"approvals\", or add budgets to the rule")
         }
         guard !needsApprovalByKey, !kind.reliesOnApprovers else { return warnings }
         return warnings + risks(of: shape, isKnownType: isKnownType)
@@ -55,13 +61,15 @@ extension Rule {
         var warnings: [String] = []
         let isTyped = kind.allowsTypedData
         if shape.features.contains(.staking), shape.payees == nil {
-            warnings.append("allows staking \(unguarded) or \"to\". Any amount can be locked for anyone")
+            warnings.append(
+                "allows staking \(unguarded) and has no \"to\" list. Any amount can be locked up for anyone")
         }
         if shape.features.contains(.trades), shape.payees != nil {
-            warnings.append("allows trades \(unguarded). A trade can give the money to anyone, despite \"to\"")
+            warnings.append("allows trades \(unguarded). A trade can send the funds to anyone, regardless of \"to\"")
         }
         if shape.features.contains(.largeAccessLists) {
-            warnings.append("allows large access lists \(unguarded). No limit counts a rollup's fee for them")
+            warnings.append(
+                "allows large access lists \(unguarded). A rollup's fee for them isn't covered by any limit")
         }
         if let warning = shape.warningOfWitness { warnings.append(warning) }
         if isTyped, !kind.typedData.hasLimits, shape.arguments.isEmpty {
@@ -69,22 +77,29 @@ extension Rule {
         }
         if isTyped, isKnownType, !kind.typedData.hasLimits, !shape.arguments.isEmpty {
             warnings.append(
-                "has no limit for typed data that moves money. Add max_amount, unless its arguments bound every amount")
+                """
+                has no limit for typed data that moves money. Add max_amount, unless the rule's arguments already \
+                limit every amount
+                """)
         }
         if kind.allowed.contains(.sign(.digest)) {
-            warnings.append("allows a digest \(unguarded). A digest can stand for any payment")
+            warnings.append("allows signing digests \(unguarded). A digest can authorize any payment")
         }
         if kind.allowed.contains(.sign(.message)) {
-            warnings.append("allows a message \(unguarded). A message can move a smart account's money")
+            warnings.append("allows signing messages \(unguarded). A signed message can move a smart account's funds")
         }
         if let selector = kind.transactions.signature?.selector, let handOver = KnownHandOver(callData: selector) {
             warnings.append("needs no approvals to call \(handOver.words)")
         }
         if kind.transactions == .anyCall {
-            warnings.append("allows any call data \(unguarded). It can move all that the contract may move")
+            warnings.append(
+                """
+                allows any call data \(unguarded). Such a call can move everything that the contract is allowed to \
+                move
+                """)
         }
         if shape.programs?.isEmpty != true {
-            warnings.append("lets programs pass unread \(unguarded). A program can move all that the wallet owns")
+            warnings.append("allows programs to run unread \(unguarded). A program can move everything in the wallet")
         }
         return warnings
     }
@@ -96,14 +111,14 @@ extension RuleShape {
         guard let payees, leavesWitnessOpen else { return nil }
         if payees.contains(where: { X402Proxy.isAt($0.address) }) {
             return
-                "names x402's proxy in \"to\", so it permits ANY seller: the witness can make the spender pay anyone. "
-                + "List the sellers in its place"
+                "lists x402's proxy in \"to\", so it permits ANY seller: the witness can make the spender pay "
+                + "anyone. List the sellers instead"
         }
         let spenders = arguments.first { $0.path == [.field("spender")] }?.choices?.filter(\.isAddress)
         guard spenders?.allSatisfy(\.isProxyOfX402) != true else { return nil }
-        return "also permits the addresses in \"to\" as spenders. If one is a contract that pays others, an unread "
-            + "witness can make the spender pay anyone. In \"arguments\", list the witness's receivers, "
-            + "or x402's proxy as the only spender"
+        return "also permits the addresses in \"to\" as spenders. If one of them is a contract that pays others, an "
+            + "unread witness can make it pay anyone. In \"arguments\", list the witness's recipients, or make "
+            + "x402's proxy the only spender"
     }
 
     /// Whether it is for Permit2 with a witness, and lists the addresses for none of the witness's fields.
@@ -156,7 +171,7 @@ extension SigningRules {
         }
         let hiders = Self.hiders(among: shapes)
         for (index, rule) in rules.enumerated() {
-            let cover = hiders[index].map { "\(quote($0.name)) comes first and matches all that it does" }
+            let cover = hiders[index].map { "\(quote($0.name)) comes first and matches all the same requests" }
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
                 review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
                 review.areAllReachable = false
@@ -173,14 +188,15 @@ extension SigningRules {
         let name = quote(later.rule.name)
         if let stricter = earlier.first(where: later.undercuts) {
             let other = quote(stricter.rule.name)
-            return "Warning: The rule \(name) overlaps \(other), but requires less. A request beyond the limits of "
-                + "\(other) can be easier to get signed than one within them, and one that only adds something, such "
-                + "as a memo or a program, is refused. Make \(name) as strict, or move it first."
+            return "Warning: The rule \(name) overlaps \(other), but is less strict. A request that exceeds the "
+                + "limits of \(other) may be easier to get signed than one within them, and a request that only adds "
+                + "something, such as a memo or a program, is refused. Make \(name) equally strict, or move it "
+                + "before \(other)."
         }
         guard let first = earlier.first(where: later.overlaps) else { return nil }
         let isFallback = first.passage(to: later) == .whenShort
-        return "Note: The rule \(name) overlaps \(quote(first.rule.name)), which decides where both match"
-            + (isFallback ? ", if its budgets have room for the request." : ".")
+        return "Note: The rule \(name) overlaps \(quote(first.rule.name)), which takes precedence when both match"
+            + (isFallback ? ", as long as its budgets have enough left." : ".")
     }
 
     /// For each rule, an earlier one that leaves nothing for it to decide; nil if in doubt.
@@ -200,9 +216,12 @@ extension SigningRules {
             let wallets = WalletSet(rule.wallets)
             return rule.approvals == 0 && rule.budgets.isEmpty && counted.contains { $0.wallets.meets(wallets) }
         }
-        return unused.map { "No rule names the budget \(quote($0.name)), so it limits nothing" }
+        return unused.map { "No rule uses the budget \(quote($0.name)), so it doesn't limit anything" }
             + outside.map {
-                "The rule \(quote($0.name)) reaches a wallet with budgets, without approvals, and no budget counts it"
+                """
+                The rule \(quote($0.name)) can use a budgeted wallet without approvals, and doesn't count toward \
+                any budget
+                """
             }
     }
 

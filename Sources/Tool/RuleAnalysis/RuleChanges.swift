@@ -38,7 +38,10 @@ extension SigningRules {
         var time: [RuleChange] = []
         if validUntil != old.validUntil {
             let (before, after) = (Moment(milliseconds: old.validUntil).text, Moment(milliseconds: validUntil).text)
-            time = [RuleChange("The rules end at \(after), not at \(before)", permitsMore: validUntil > old.validUntil)]
+            time = [
+                RuleChange(
+                    "The rules expire at \(after) instead of \(before)", permitsMore: validUntil > old.validUntil)
+            ]
         }
         return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + walletChanges(from: old)
             + nameChanges(from: old) + trustChanges(from: old) + budgetChanges(from: old, quote: quote)
@@ -56,7 +59,7 @@ extension SigningRules {
                 let isFaster = caller.callsPerMinute ?? .max > before.callsPerMinute ?? .max
                 let hasNewKey = caller.point != before.point
                 return RuleChange(
-                    "The caller \(caller.name) has \(hasNewKey ? "ANOTHER KEY" : "another rate")",
+                    "The caller \(caller.name) has \(hasNewKey ? "a DIFFERENT KEY" : "a different rate limit")",
                     [("-", before.words.text), ("+", caller.words.text)], permitsMore: hasNewKey || isFaster)
             }
     }
@@ -85,7 +88,7 @@ extension SigningRules {
             guard let before = old.names.wallet(named: wallet.name), !before.isSameWallet(as: wallet) else {
                 return nil
             }
-            return RuleChange("The name \"\(wallet.name)\" goes to ANOTHER WALLET", permitsMore: true)
+            return RuleChange("The name \"\(wallet.name)\" now refers to a DIFFERENT WALLET", permitsMore: true)
         }
     }
 
@@ -104,7 +107,8 @@ extension SigningRules {
         let moves = movesAsset || movesAddress
         return [
             RuleChange(
-                moves ? "A name or a symbol gets ANOTHER MEANING" : "Names or symbols change", lines, permitsMore: moves
+                moves ? "A name or symbol now has a DIFFERENT MEANING" : "Names or symbols change", lines,
+                permitsMore: moves
             )
         ]
     }
@@ -119,7 +123,8 @@ extension SigningRules {
         guard !added.isEmpty else { return [] }
         return [
             RuleChange(
-                "More tokens can get trust lines", Self.difference([], added.map(\.statement)), permitsMore: true)
+                "Trust lines are permitted for more tokens", Self.difference([], added.map(\.statement)),
+                permitsMore: true)
         ]
     }
 
@@ -131,7 +136,10 @@ extension SigningRules {
             + budgets.flatMap { budget in
                 let name = "The budget \(quote(budget.name))"
                 guard let same = old.budgets.first(where: { $0.identity == budget.identity }) else {
-                    return [RuleChange("\(name) STARTS FROM ZERO, with \(budget.words)", permitsMore: dropsCounts)]
+                    return [
+                        RuleChange(
+                            "\(name) sets a new limit: \(budget.words), counted from zero", permitsMore: dropsCounts)
+                    ]
                 }
                 return changes(of: name, from: same, to: budget)
             }
@@ -147,7 +155,7 @@ extension SigningRules {
         let (before, after) = (reachable(old.assets, under: new), reachable(new.assets, under: new))
         if Set(before) != Set(after) {
             let lines = Self.difference(before.map(\.statement), after.map(\.statement))
-            changes.append(RuleChange("\(name) counts OTHER ASSETS", lines, permitsMore: true))
+            changes.append(RuleChange("\(name) now covers DIFFERENT ASSETS", lines, permitsMore: true))
         }
         return changes
     }
@@ -174,7 +182,8 @@ extension SigningRules {
         let isMoved = after.filter(known.contains) != before.filter(kept.contains)
         return [
             RuleChange(
-                isMoved ? "The rules get ANOTHER ORDER" : "A new rule comes before others", lines, permitsMore: false)
+                isMoved ? "The rules are in a DIFFERENT ORDER" : "A new rule is placed before existing rules", lines,
+                permitsMore: false)
         ]
     }
 
@@ -201,7 +210,8 @@ extension SigningRules {
             } else if permitsMore {
                 changes.append(
                     RuleChange(
-                        "\(name) reads the same, but decides more, because of the other changes", permitsMore: true))
+                        "\(name) is unchanged, but now applies to more requests because of the other changes",
+                        permitsMore: true))
             }
         }
         return changes
@@ -243,7 +253,8 @@ extension SigningRules {
             rule.statements.map { label, text in
                 guard text == all.sorted().joined(separator: ", ") else { return (label, text) }
                 return (
-                    label, (all.subtracting(kept).sorted() + ["the same \(kept.count) others"]).joined(separator: ", ")
+                    label,
+                    (all.subtracting(kept).sorted() + ["\(kept.count) others (unchanged)"]).joined(separator: ", ")
                 )
             }
         }
@@ -285,11 +296,11 @@ extension RuleShape {
 extension Approver {
     /// What can approve or freeze under this name, and could not before.
     fileprivate func gain(over before: Approver) -> String? {
-        if member != before.member || key != nil && key != before.key { return "ANOTHER KEY" }
+        if member != before.member || key != nil && key != before.key { return "a DIFFERENT KEY" }
         if let passkey {
-            guard passkey.point == before.passkey?.point else { return "ANOTHER PASSKEY" }
-            guard passkey.origin == before.passkey?.origin else { return "ANOTHER ORIGIN for the passkey" }
+            guard passkey.point == before.passkey?.point else { return "a DIFFERENT PASSKEY" }
+            guard passkey.origin == before.passkey?.origin else { return "a DIFFERENT ORIGIN for the passkey" }
         }
-        return mayFreeze && !before.mayFreeze ? "the right to FREEZE" : nil
+        return mayFreeze && !before.mayFreeze ? "gained permission to FREEZE" : nil
     }
 }

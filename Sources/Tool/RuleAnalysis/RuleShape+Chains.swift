@@ -14,11 +14,13 @@ extension RuleShape {
 
     private var warningOfBatches: String? {
         guard rule.features.permitsBatches else { return nil }
-        guard let chainIDs else { return "has batches, but its domain names no chain, so it permits no batch" }
+        guard let chainIDs else {
+            return "allows batches, but its domain doesn't specify a chain, so no batch will be permitted"
+        }
         let unknown = chainIDs.filter { !MultiSend.isKnown(on: $0.number) }.sorted().map(\.description)
         guard !unknown.isEmpty else { return nil }
-        return "has batches, but the enclave knows no MultiSendCallOnly on chain \(unknown.joined(separator: " or ")), "
-            + "so it permits no batch there"
+        return "allows batches, but the enclave doesn't know a MultiSendCallOnly contract on chain "
+            + "\(unknown.joined(separator: " or ")), so no batch will be permitted there"
     }
 
     private func warningOfUnnamedChain(among names: Names) -> String? {
@@ -26,8 +28,9 @@ extension RuleShape {
             chainIDs == nil, !rule.chainIDs.permitsUnnamedPrefixes,
             let foreign = tokenOfOtherChain(on: network, among: names) ?? payeeOfOtherChain(on: network)
         else { return nil }
-        return "names \(foreign), which seems to be of another chain than the Cosmos Hub. Without \"chain_ids\", it "
-            + "permits nothing on a chain with its own addresses, such as Noble. Add that chain's id"
+        return "lists \(foreign), which appears to belong to a chain other than the Cosmos Hub. Without "
+            + "\"chain_ids\", the rule permits nothing on chains with their own address prefix, such as Noble. Add "
+            + "that chain's ID"
     }
 
     /// Every token on the Hub has a slash in its denom, as in `ibc/…`.

@@ -16,11 +16,11 @@ extension SigningRules {
         guard !person.mayFreeze else { return nil }
         let naming = rules.filter { $0.approvalTerms.names?.contains(person.name) ?? (person.member != nil) }
         if person.passkey != nil, !naming.contains(where: { $0.approvalTerms.mostPasskeys > 0 }) {
-            return "The passkey of \(quote(person.name)) counts nowhere. A rule needs \"passkeys\", and must count "
-                + "this person among its \"approvers\""
+            return "No rule accepts the passkey of \(quote(person.name)). To accept it, a rule must set \"passkeys\" "
+                + "and include this person in its \"approvers\""
         }
         guard person.member == nil, naming.isEmpty else { return nil }
-        return "No rule names \(quote(person.name)) in its \"approvers\", so their approvals count nowhere"
+        return "No rule lists \(quote(person.name)) in its \"approvers\", so their approvals never count"
     }
 
     private func warning(of rule: Rule, quote: Quoting) -> String? {
@@ -28,8 +28,8 @@ extension SigningRules {
         let withoutKey = approvers.count { names.contains($0.name) && $0.member == nil && $0.key == nil }
         let most = names.count - withoutKey + min(withoutKey, rule.approvalTerms.mostPasskeys)
         guard most < rule.approvals else { return nil }
-        return "The rule \(quote(rule.name)) demands \(rule.approvals) approvals, but can never get more than \(most). "
-            + "Raise its \"passkeys\", or name more people with keys"
+        return "The rule \(quote(rule.name)) requires \(rule.approvals) approvals, but can never get more than "
+            + "\(most). Increase its \"passkeys\", or list more people who have keys"
     }
 }
 

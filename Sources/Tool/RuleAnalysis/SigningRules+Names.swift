@@ -53,10 +53,11 @@ extension SigningRules {
 
     /// nil unless the address is the zero address, or the contract of a token that the rules or the tool know.
     package func pitfall(ofRecipient address: Address, on network: Network) -> Pitfall? {
-        let hint = "Ask the recipient for the address of their wallet."
+        let hint = "Ask the recipient for their wallet address."
         // Some networks put a version before the 20 or 32 bytes.
         if address.bytes.count >= 20, address.bytes.dropFirst(address.bytes.count % 4).allSatisfy({ $0 == 0 }) {
-            return Pitfall(sentence: "The recipient \(address) is the zero address, so payments are lost.", hint: hint)
+            return Pitfall(
+                sentence: "The recipient \(address) is the zero address, so payments to it would be lost.", hint: hint)
         }
         let inRules = names.assets(on: network).first { $0.contract == address }?.symbol
         let known = KnownChain.all.filter { $0.network == network }.flatMap(\.tokens)
@@ -64,7 +65,7 @@ extension SigningRules {
             return nil
         }
         return Pitfall(
-            sentence: "The recipient \(address) is the contract of the token \(symbol), so payments are usually lost.",
+            sentence: "The recipient \(address) is the \(symbol) token contract, and payments to it are usually lost.",
             hint: hint)
     }
 }
@@ -72,9 +73,10 @@ extension SigningRules {
 extension Pitfall {
     fileprivate init(alike first: String, _ second: String, of kind: String) {
         self.init(
-            sentence: "The names \(ForeignText.quoted(first)) and \(ForeignText.quoted(second)) look the same, but "
-                + "stand for different \(kind).",
-            hint: "Give one of them a name that is easy to tell apart.")
+            sentence:
+                "The names \(ForeignText.quoted(first)) and \(ForeignText.quoted(second)) look the same, but refer "
+                + "to different \(kind).",
+            hint: "Rename one of them so that they're easy to tell apart.")
     }
 }
 

@@ -66,7 +66,7 @@ package struct DailyRules {
             guard let token else { throw .unknownCoin(of: chain) }
             guard terms.dailyFees == nil else {
                 throw .misuse(
-                    "On \(chain), fees are paid in \(token.symbol), and --daily already counts them.",
+                    "On \(chain), fees are paid in \(token.symbol), so --daily already includes them.",
                     hint: "Leave out --daily-fees.")
             }
             limits = [limit(terms.daily, token.symbol)]
@@ -74,12 +74,15 @@ package struct DailyRules {
         } else if let token {
             let usual = known?.fees.daily ?? (network.family.hasManyCoins ? KnownChain.usualFees.daily : nil)
             guard let fees = terms.dailyFees ?? usual else {
-                throw .misuse("A token on \(network.name) needs --daily-fees, in \(coin).")
+                throw .misuse("A token on \(network.name) requires --daily-fees, in \(coin).")
             }
             limits = [limit(terms.daily, token.symbol), limit(fees, coin)]
             feeSymbol = coin
         } else {
-            guard terms.dailyFees == nil else { throw .misuse("--daily already counts the fees of the coin.") }
+            guard terms.dailyFees == nil else {
+                throw .misuse(
+                    "When you pay in the chain's coin, --daily already includes fees. Leave out --daily-fees.")
+            }
             limits = [limit(terms.daily, coin)]
             feeSymbol = coin
         }
@@ -100,9 +103,9 @@ package struct DailyRules {
         if let listed = known?.token(symbol) { return (listed.symbol, listed.contract, listed.decimals) }
         let others = known?.tokens.map(\.symbol) ?? []
         throw .failed(
-            "The tool knows no token \(symbol.quoted) on this chain"
+            "renclave doesn't recognize the token \(symbol.quoted) on this chain"
                 + (others.isEmpty ? "." : ", only \(others.joined(separator: " and "))."),
-            hint: "Take --contract ADDRESS and --decimals NUMBER from the token's issuer.")
+            hint: "Pass --contract ADDRESS and --decimals NUMBER, using the values published by the token's issuer.")
     }
 
     static func budgetName(_ symbol: String, window: String = Self.window) -> String {
@@ -224,8 +227,8 @@ package struct DailyRules {
         let isListed = known?.tokens.contains { $0.contract.lowercased() == token.contract.lowercased() } ?? false
         guard !isListed else { return [] }
         return [
-            "Warning: The tool can't verify that \(subject) has \(token.decimals) decimals. Check them with its "
-                + "issuer: each one too many makes the real limit ten times higher."
+            "Warning: renclave can't verify that \(subject) has \(token.decimals) decimals. Check with the "
+                + "issuer: each extra decimal makes the real limit ten times higher."
         ]
     }
 
@@ -238,7 +241,7 @@ package struct DailyRules {
             ("assets[0].contract", "--contract"), ("assets[0].decimals", "--decimals"), ("addresses", "--to"),
             ("rules[0].to", "--to"), ("wallets", "--wallet"),
         ]
-        guard let refusal else { return .failed("These options give no valid rules.") }
+        guard let refusal else { return .failed("These options don't produce valid rules.") }
         guard let field = refusal.field, let option = options.first(where: { field.hasPrefix($0.0) })?.1 else {
             return .failed(refusal.message, hint: refusal.hint)
         }
@@ -257,9 +260,9 @@ package struct DailyRules {
         return [
             ("Chain", chain), ("Wallet", terms.wallet?.name ?? "every derived wallet of the type \"hot\""),
             ("Limit", "\(caller) may pay up to \(limits[0].text) in any \(Self.window)"),
-            ("Receivers", receivers.isEmpty ? "ANYONE" : listed),
-            ("Fees", "\(fees); at most \(mostFee) for one transaction"),
-            ("All else", "needs the approvals of \(approvals) members, also a payment above the limit"),
+            ("Recipients", receivers.isEmpty ? "ANYONE" : listed),
+            ("Fees", "\(fees); at most \(mostFee) per transaction"),
+            ("Anything else", "requires approvals from \(approvals) members, including payments above the limit"),
         ]
     }
 }

@@ -18,12 +18,12 @@ package struct PastedAddress {
         text = colon.map { String(whole[$0...].dropFirst()).trimmed } ?? whole
         guard !text.contains(".") else {
             throw .failed(
-                "The address looks like a name, such as one of ENS. renclave doesn't resolve names: their owners can "
-                    + "point them elsewhere.",
-                hint: "Ask the recipient for the address itself.")
+                "The address looks like a name, such as an ENS name. renclave doesn't resolve names, because "
+                    + "their owners can point them elsewhere.",
+                hint: "Ask the recipient for their actual address.")
         }
         guard !text.contains(where: \.isBlank) else {
-            throw .failed("The address has a space or an invisible character inside.", hint: "Copy it again.")
+            throw .failed("The address contains a space or an invisible character.", hint: "Copy it again.")
         }
         guard let colon else {
             chain = given
@@ -31,8 +31,8 @@ package struct PastedAddress {
         }
         guard let prefixed = ChainWord(prefix: String(whole[..<colon])) else {
             throw .failed(
-                "The address begins with a prefix that names no chain that the tool knows.",
-                hint: "If the address is for the chain of these rules, give only what follows the colon.")
+                "The address starts with a chain prefix that renclave doesn't recognize.",
+                hint: "If the address is for the chain in these rules, pass only the part after the colon.")
         }
         if let given, !given.agrees(with: prefixed) {
             throw .failed(

@@ -35,12 +35,13 @@ extension RulesDraft {
         }
         try requireAlike(chosen.filter { before.rules[$0].receivers.payees != nil }, in: ["to"], choice)
         if let other = chosen.first(where: { !before.rules[$0].isFor(chain) }) {
-            throw .failed("The rule \(names(of: [other])) is not for \(chain).")
+            throw .failed("The rule \(names(of: [other])) doesn't apply to \(chain).")
         }
         add(name, to: "to", of: chosen)
         let wider = chosen.filter { chain.chainID != nil && before.rules[$0].chainIDs.identifiers?.count ?? 1 > 1 }
         if !wider.isEmpty {
-            remarks.append("Warning: \(name.quoted) can now also be paid on the other chains of \(names(of: wider)).")
+            remarks.append(
+                "Warning: \(name.quoted) can now also be paid on the other chains covered by \(names(of: wider)).")
         }
         let open = openRules(on: network).filter { !chosen.contains($0) && before.rules[$0].isFor(chain) }
         guard !open.isEmpty else { return }
@@ -52,7 +53,7 @@ extension RulesDraft {
     func requireRule(for chain: ChainWord) throws(CommandFailure) {
         guard !before.rules.contains(where: { $0.isFor(chain) }) else { return }
         throw .failed(
-            "No rule is for \(chain). Nothing was written.",
+            "No rule applies to \(chain). Nothing was written.",
             hint: "Check the chain. To pay on a new one, run renclave rules add limit first.")
     }
 
@@ -65,7 +66,7 @@ extension RulesDraft {
         if let known = before.names.addresses.first(where: { $0.name == name && $0.network == network.name }) {
             guard known.address == payee?.address, known.memo == memo.map({ Array($0.utf8) }) ?? payee?.memo else {
                 throw .failed(
-                    "\(name.quoted) already stands for \(Payee(known.address, memo: known.memo)).",
+                    "The name \(name.quoted) already refers to \(Payee(known.address, memo: known.memo)).",
                     hint: "Choose another name, or remove that recipient.")
             }
         } else {
@@ -88,15 +89,15 @@ extension RulesDraft {
         if fitting.count == 1 { return fitting[0] }
         if given == nil, let other = Network.all.first(where: { !used.contains($0) && $0.address(address) != nil }) {
             throw .failed(
-                "The address fits none of the chains in these rules, but \(other.name).",
+                "The address isn't valid on any chain in these rules, but it is valid on \(other.name).",
                 hint: "If that is its chain, add --chain \(other.name).")
         }
         if candidates.count == 1 {
             _ = try CommandFailure.explaining { try candidates[0].readAddress(address) }
         }
         throw .failed(
-            "The address fits \(fitting.isEmpty ? "none" : "several") of the chains in these rules.",
-            hint: "Name its chain with --chain.")
+            "The address is valid on \(fitting.isEmpty ? "none" : "several") of the chains in these rules.",
+            hint: "Specify its chain with --chain.")
     }
 }
 
@@ -151,7 +152,7 @@ extension RulesDraft {
         let covering = try places(.fitting) { $0.covers(wallet) }
         guard choice != .fitting || covering.isEmpty else {
             return remarks.append(
-                "Note: The wallet is already covered by \(names(of: covering)). For further rules, use --rule.")
+                "Note: The wallet is already covered by \(names(of: covering)). To add it to other rules, use --rule.")
         }
         let chosen = try places(choice) { rule in
             let signsForChain = wallet.onlyNetwork == nil || wallet.onlyNetwork == rule.kind.network
@@ -171,7 +172,7 @@ extension RulesDraft {
     mutating func addEntry(of wallet: Names.KnownWallet) throws(CommandFailure) {
         if let known = before.names.wallet(named: wallet.name) {
             guard wallet.isSameWallet(as: known) else {
-                throw .failed("Another wallet has the name \(wallet.name).", hint: "Choose a name with --name.")
+                throw .failed("A different wallet is already named \(wallet.name).", hint: "Choose a name with --name.")
             }
         } else {
             text.append(wallet.json, to: "wallets")

@@ -28,7 +28,7 @@ extension RulesDraft {
         _ name: String, _ credential: Credential, passkeys: Int?, to choice: Choice
     ) throws(CommandFailure) {
         let chosen = try places(choice) { $0.approvals > 0 && $0.kind.allowed.isDisjoint(with: [.export, .delegate]) }
-        if chosen.isEmpty { remarks.append("Note: No rule counts the approvals of \(name.quoted) yet.") }
+        if chosen.isEmpty { remarks.append("Note: No rule accepts approvals from \(name.quoted) yet.") }
         switch credential {
         case .known: break
         case .entry(let entry): text.append(entry, to: "approvers")
@@ -42,8 +42,8 @@ extension RulesDraft {
         let alone = chosen.filter { before.rules[$0].approvals == 1 && !list("approvers", of: $0).isEmpty }
         guard choice == .fitting, !alone.isEmpty, alone.count < chosen.count else { return }
         remarks.append(
-            "Warning: One approval is enough in \(names(of: alone)), so \(name.quoted) can approve there alone. To "
-                + "undo that: renclave rules remove approver \(name.shellWord) --rule NAME")
+            "Warning: One approval is enough in \(names(of: alone)), so \(name.quoted) can approve those "
+                + "requests alone. To undo that: renclave rules remove approver \(name.shellWord) --rule NAME")
     }
 
     /// Lets a person freeze with their key or passkey, or ends that.
@@ -51,8 +51,11 @@ extension RulesDraft {
         // Only a member approves without an entry.
         guard let entry = text.entry(in: "approvers", name) else {
             throw .failed(
-                "\(name.quoted) has no passkey, and as a member can always freeze with their key. Nothing was written.",
-                hint: "For a passkey, invite them with: renclave inbox invite \(name.shellWord)")
+                """
+                \(name.quoted) has no passkey, and members can always freeze signing with their key. Nothing was \
+                written.
+                """,
+                hint: "To set up a passkey, invite them with: renclave inbox invite \(name.shellWord)")
         }
         guard mayFreeze else { return text.remove(entry + ["may_freeze"]) }
         text.set("may_freeze", to: .bool(true), in: entry)
@@ -70,7 +73,7 @@ extension RulesDraft {
             !text.has(entry + ["member"]), !text.has(entry + ["public_key"])
         else { return }
         text.set("member", to: .hex(key.fingerprint), in: entry)
-        remarks.append("Note: \(name.quoted) is a member, so this passkey approves in that member's name.")
+        remarks.append("Note: \(name.quoted) is a member, so this passkey approves on that member's behalf.")
     }
 
     /// A rule that says `"passkeys": 0` stays as it is, and so does one that a passkey could then meet alone.
@@ -80,10 +83,10 @@ extension RulesDraft {
         setPasskeys(1, in: open)
         remarks.append(
             open.isEmpty
-                ? "Note: To count passkeys in \(names(of: chosen)): "
-                    + "renclave rules add approver \(name.shellWord) --passkeys 1"
-                : "Note: One of the approvals may now come from a passkey in \(names(of: open)). "
-                    + "--passkeys chooses another number.")
+                ? "Note: To accept passkeys in \(names(of: chosen)): renclave rules add approver "
+                    + "\(name.shellWord) --passkeys 1"
+                : "Note: One of the approvals may now come from a passkey in \(names(of: open)). Use --passkeys "
+                    + "to change that number.")
     }
 
     private mutating func setPasskeys(_ count: Int, in places: [Int]) {
@@ -97,12 +100,16 @@ extension RulesDraft {
         let ofMembers = chosen.filter { !withList.contains($0) }
         guard !ofMembers.isEmpty else { return }
         guard let members = manifest?.manifestSet.people.map(\.0) else {
-            throw .misuse("The rules must then list the members too. Name your quorum file with --quorum.")
+            throw .misuse(
+                """
+                Adding an approver requires listing the members in the rules too. Specify your quorum file with \
+                --quorum.
+                """)
         }
         guard !members.contains(name) else { return }
         for person in members + [name] { add(person, to: "approvers", of: ofMembers) }
         remarks.append(
-            "Note: Today's members are now listed by name in \(names(of: ofMembers)). "
-                + "A later member counts there after: renclave rules add approver NAME")
+            "Note: The current members are now listed by name in \(names(of: ofMembers)). If a member joins "
+                + "later, add them with: renclave rules add approver NAME")
     }
 }

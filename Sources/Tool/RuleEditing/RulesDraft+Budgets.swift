@@ -19,8 +19,8 @@ extension RulesDraft {
         if let unread = try places(choice, fitting: { _ in false }).first(where: { before.rules[$0].kind.permitsUnread }
         ) {
             throw .failed(
-                "The rule \(names(of: [unread])) permits transactions that the enclave doesn't read, so no budget "
-                    + "can count it.",
+                "The rule \(names(of: [unread])) permits transactions that the enclave doesn't read, so a "
+                    + "budget can't be applied to it.",
                 hint: "For approved payments within a budget: renclave rules add limit --approvals NUMBER")
         }
         let limit = JSONValue.string("\(amount) \(symbol)")
@@ -28,7 +28,7 @@ extension RulesDraft {
             let entry = text.entry(in: "budgets", budget.name)
         else { return try addBudget(limit, symbol, window: window ?? DailyRules.window, name: name, for: choice) }
         guard budget.identity.symbol == symbol else {
-            throw .failed("The budget \(budget.name.quoted) counts \(budget.identity.symbol), not \(symbol.quoted).")
+            throw .failed("The budget \(budget.name.quoted) is for \(budget.identity.symbol), not \(symbol.quoted).")
         }
         text.set("limit", to: limit, in: entry)
         if let window { text.set("window", to: .string(window), in: entry) }
@@ -37,7 +37,8 @@ extension RulesDraft {
         if budget.assets.allSatisfy({ $0.contract == nil }), !counted.isEmpty,
             counted.allSatisfy({ $0.kind.transactions.isForTokens && $0.coins.limit == .nothing })
         {
-            remarks.append("Note: This budget counts only fees. To pay \(symbol): renclave rules add limit")
+            remarks.append(
+                "Note: This budget only covers fees. To allow payments in \(symbol): renclave rules add limit")
         }
     }
 
@@ -49,7 +50,7 @@ extension RulesDraft {
         }
         guard fitting.count > 1 else { return fitting.first }
         throw .failed(
-            "Several budgets count \(symbol): \(fitting.map(\.name.quoted).joined(separator: ", ")).",
+            "There are several budgets for \(symbol): \(fitting.map(\.name.quoted).joined(separator: ", ")).",
             hint: "Choose one with --name.")
     }
 
@@ -63,9 +64,9 @@ extension RulesDraft {
         }
         guard !chosen.isEmpty else {
             throw .failed(
-                "No rule pays \(symbol.quoted) without approvals, so a budget would limit nothing.",
-                hint: "Write the symbol as \"assets\" has it, or name a rule with --rule. "
-                    + "To pay another asset: renclave rules add limit")
+                "No rule pays \(symbol.quoted) without approvals, so a budget wouldn't limit anything.",
+                hint: "Spell the symbol as it appears in \"assets\", or specify a rule with --rule. To allow "
+                    + "payments in another asset: renclave rules add limit")
         }
         let name = name ?? DailyRules.budgetName(symbol, window: window)
         text.append(.fields(["name": .string(name), "limit": limit, "window": .string(window)]), to: "budgets")

@@ -30,7 +30,9 @@ extension RulesDraft {
         _ deposits: DepositTerms, within daily: DailyRules, named name: String, caller: String, entry: JSONValue?
     ) throws(CommandFailure) {
         let network = daily.terms.network
-        guard network.family.paysOwnWallets else { throw .misuse("Sweeps work on EVM chains, Solana and Tron.") }
+        guard network.family.paysOwnWallets else {
+            throw .misuse("Sweeps are only supported on EVM chains, Solana and Tron.")
+        }
         guard !before.rules.contains(where: { $0.name == name }) else {
             throw .failed("The rule \(name.quoted) already exists.", hint: "Choose another name with --name.")
         }
@@ -65,7 +67,8 @@ extension RulesDraft {
     private func requireWallet(_ name: String, on network: Network) throws(CommandFailure) {
         guard let wallet = before.names.wallet(named: name) else {
             throw .failed(
-                "The rules name no wallet \(name.quoted).", hint: "Add it first: renclave rules add wallet FILE")
+                "The rules don't contain a wallet named \(name.quoted).",
+                hint: "Add it first: renclave rules add wallet FILE")
         }
         guard wallet.onlyNetwork ?? network == network else {
             throw .failed("The wallet \(name) is an imported key, and has no address on \(network.name).")

@@ -33,7 +33,7 @@ extension RulesDraft {
     package mutating func addLimit(
         _ daily: DailyRules, named name: String, caller: String, entry: JSONValue?, approvals: LimitApprovals? = nil
     ) throws(CommandFailure) {
-        guard let members = manifest?.manifestSet else { throw .misuse("Name your quorum file with --quorum.") }
+        guard let members = manifest?.manifestSet else { throw .misuse("Specify your quorum file with --quorum.") }
         guard !before.rules.contains(where: { $0.name == name }) else {
             throw .failed(
                 "The rule \(name.quoted) already exists.",
@@ -50,8 +50,8 @@ extension RulesDraft {
         let paying = own.filter { before.rules[$0].approvals == 0 && before.rules[$0].mayPay(daily) }
         if approvals == nil, !paying.isEmpty {
             remarks.append(
-                "Warning: \(caller) can already pay this under \(names(of: paying)), and the new limit ADDS to that. "
-                    + "To change a limit instead, use renclave rules budget.")
+                "Warning: \(caller) can already pay this asset under \(names(of: paying)), and the new limit "
+                    + "ADDS to that. To change an existing limit instead, use renclave rules budget.")
         }
         // The first rule that matches decides, so the new one must come before one that asks more of people.
         let asking = own.filter {
@@ -60,16 +60,17 @@ extension RulesDraft {
         if let first = asking.first {
             text.insert(limit, before: ["rules", .element(first)])
             let outcome =
-                approvals == nil ? "pays without approvals" : "payments beyond its budgets are still decided there"
-            remarks.append("Note: The new rule stands before \(names(of: asking)), and \(outcome).")
+                approvals == nil ? "pays without approvals" : "payments that exceed its budgets are still handled there"
+            remarks.append("Note: The new rule comes before \(names(of: asking)), and \(outcome).")
         } else {
             let fallback = unusedName("anything else on \(daily.chainName)")
             let allows = JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network))
             text.append(limit, to: "rules")
             text.append(rule(fallback, [allows] + usual.fields), to: "rules")
             remarks += usual.leftOut.map {
-                "Note: \($0.quoted) approves under only some rules, so not under the new \(fallback.quoted). To "
-                    + "change that: renclave rules add approver \($0.shellWord) --rule \(fallback.shellWord)"
+                "Note: \($0.quoted) is an approver in only some rules, so they weren't added to the new rule "
+                    + "\(fallback.quoted). To add them: renclave rules add approver \($0.shellWord) --rule "
+                    + "\(fallback.shellWord)"
             }
         }
     }

@@ -22,8 +22,8 @@ extension RulesDraft {
             guard !before.approvers.contains(where: { $0.member == key.fingerprint }) else { continue }
             text.set("member", to: .hex(key.fingerprint), in: entry)
             remarks.append(
-                "Warning: \(name.quoted) has a new key, and keeps their passkey. If that may be stolen too, run: "
-                    + "renclave rules add approver \(name.shellWord) --new-passkey")
+                "Warning: \(name.quoted) has a new key, but still has the same passkey. If the passkey may "
+                    + "also have been stolen, run: renclave rules add approver \(name.shellWord) --new-passkey")
         }
         for name in before.departedApprovers(among: present) {
             try removeApprover(name, Removal(from: .fitting, removesRules: false))

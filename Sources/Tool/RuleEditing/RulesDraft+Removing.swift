@@ -40,7 +40,7 @@ extension RulesDraft {
         try requireRule(for: chain)
         let own = before.rules.filter { $0.isFor(chain) }.map(\.name)
         try removeRecipient(meant, on: chain.network, Removal(from: .named(own), removesRules: removal.removesRules))
-        remarks.append("Note: The rules for other chains than \(chain) are unchanged.")
+        remarks.append("Note: The rules for chains other than \(chain) are unchanged.")
     }
 
     private mutating func removeRecipient(
@@ -68,15 +68,16 @@ extension RulesDraft {
         where removal.choice == .fitting && isMeant(known.name, on: Network(named: known.network)) {
             text.remove(["addresses", .element(index)])
         }
-        try requireRemoved("receiver", given)
+        try requireRemoved("recipient", given)
         if !mentioning.isEmpty {
             remarks.append(
-                "Warning: The address can still be paid or called, because \"arguments\" or \"contract\" has it in "
-                    + "\(self.names(of: mentioning)). Remove it there with an editor.")
+                "Warning: The address can still be paid or called, because it appears in \"arguments\" or "
+                    + "\"contract\" in \(self.names(of: mentioning)). Edit the file to remove it there.")
         }
         let open = networks.filter { payee(given, on: $0) != nil }.flatMap(openRules)
         guard !open.isEmpty else { return }
-        remarks.append("Warning: The address can still be paid, because ANYONE can under \(self.names(of: open)).")
+        remarks.append(
+            "Warning: The address can still be paid, because ANYONE can be paid under \(self.names(of: open)).")
     }
 
     /// Removes a caller.
@@ -92,8 +93,8 @@ extension RulesDraft {
         if removal.choice == .fitting, let entry = text.entry(in: "budgets", name) { text.remove(entry) }
         try requireRemoved("budget", name)
         remarks.append(
-            "Warning: If a remaining rule pays something that only this budget counted, such as fees, that has no "
-                + "limit over time. Check: renclave rules exposure")
+            "Warning: If a remaining rule pays for something that only this budget covered, such as fees, that "
+                + "spending no longer has a limit over time. To check: renclave rules exposure")
     }
 
     /// Removes a person from the lists of approvers, with their key and passkey.
@@ -102,9 +103,12 @@ extension RulesDraft {
         if removal.choice == .fitting, let entry = text.entry(in: "approvers", name) { text.remove(entry) }
         guard isChanged || manifest?.manifestSet.people.contains(where: { $0.0 == name }) != true else {
             throw .failed(
-                "\(name.quoted) is a member, and counts in every rule that has no list of approvers.",
+                "\(name.quoted) is a member, and can approve under every rule that doesn't list its approvers.",
                 hint:
-                    "renclave rules add approver NAME gives those rules a list. Then you can remove a member."
+                    """
+                    Run renclave rules add approver NAME to give those rules a list. You can then remove a member \
+                    from it.
+                    """
             )
         }
         try requireRemoved("approver", name)
@@ -125,7 +129,7 @@ extension RulesDraft {
             guard let place = found else { return }
             for member in members { add(member, to: "approvers", of: [place]) }
             remarks.append(
-                "Note: Today's members are now listed by name in \(now.rules[place].name.quoted) too."
+                "Note: The current members are now also listed by name in \(now.rules[place].name.quoted)."
             )
         }
     }
@@ -143,21 +147,26 @@ extension RulesDraft {
             text.remove(entry)
             if known.sealedID != nil {
                 remarks.append(
-                    "Warning: This document was a backup of the wallet \(known.name), and no longer is. Keep the "
-                        + "wallet's file or an earlier version of the rules: without one, its funds are lost.")
+                    "Warning: The rules file no longer contains a backup of the wallet \(known.name). Keep the "
+                        + "wallet file or an earlier version of the rules: without one of them, the wallet's funds "
+                        + "are lost.")
             }
         }
         try requireRemoved("wallet", given)
         guard case .derived(let origin) = known?.source else { return }
-        remarks.append("Note: It was the derived wallet --type \(origin.type.quoted) --data \(origin.data.quoted).")
+        remarks.append(
+            "Note: The removed wallet is derived from --type \(origin.type.quoted) --data \(origin.data.quoted).")
         let covering = try places(.fitting) { $0.wallets.seedTypes.contains(Array(origin.type.utf8)) }
         guard !covering.isEmpty else { return }
-        remarks.append("Warning: It can still sign, because \"seed_types\" covers it in \(names(of: covering)).")
+        remarks.append(
+            "Warning: The wallet can still sign, because \"seed_types\" covers it in \(names(of: covering)).")
     }
 
     private func requireRemoved(_ kind: String, _ name: String) throws(CommandFailure) {
         guard !isChanged else { return }
-        throw .failed("These rules list no \(kind) \(name.quoted).", hint: "renclave rules check FILE shows all names.")
+        throw .failed(
+            "These rules don't list the \(kind) \(name.quoted).",
+            hint: "To see all names, run renclave rules check FILE.")
     }
 
     private mutating func remove(
@@ -205,13 +214,16 @@ extension RulesDraft {
         guard emptied.isEmpty || removal.removesRules else {
             let lists = emptiedFields.sorted().map(\.quoted).joined(separator: " or ")
             throw .failed(
-                "This is the last entry of \(lists) in \(names(of: emptied)). Nothing was written.",
-                hint: "Add another one first. To remove such rules too, use --with-rules.")
+                "Can't remove the last entry of \(lists) in \(names(of: emptied)). Nothing was written.",
+                hint: "Add another entry first, or pass --with-rules to remove those rules too.")
         }
         guard uncounted.isEmpty || removal.removesRules else {
             throw .failed(
-                "The other budgets of \(names(of: uncounted)) do not count all that can be paid. Nothing was written.",
-                hint: "Add another one first. To remove such rules too, use --with-rules.")
+                """
+                The remaining budgets in \(names(of: uncounted)) wouldn't cover everything that can be paid. \
+                Nothing was written.
+                """,
+                hint: "Add another budget first, or pass --with-rules to remove those rules too.")
         }
         for place in (emptied + uncounted).sorted(by: >) { text.remove(["rules", .element(place)]) }
     }

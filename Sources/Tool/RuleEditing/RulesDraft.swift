@@ -55,8 +55,8 @@ package struct RulesDraft {
         let highest = try memory.highest
         if highest > before.version {
             remarks.append(
-                "Warning: You have seen version \(highest), but \(path) had version \(before.version). "
-                    + "It may lack later changes; renclave rules approve shows them.")
+                "Warning: You have already seen version \(highest), but \(path) was at version "
+                    + "\(before.version). It may be missing later changes; renclave rules approve will show them.")
         }
         text.set("version", to: .number(max(before.version + 1, try memory.nextVersion(), lowest)))
         let old = before
@@ -70,7 +70,8 @@ package struct RulesDraft {
                     + new.pitfalls(since: old).prefix(1).map(\.objection)
             }
         } catch {
-            let outcome = CommandFailure.Detail(label: "note", text: "This would be the result. Nothing was written.")
+            let outcome = CommandFailure.Detail(
+                label: "note", text: "This problem would result from your change. Nothing was written.")
             throw .refused(error.sentence, details: error.details + [outcome])
         }
     }
@@ -80,7 +81,9 @@ package struct RulesDraft {
         let lock = try FileLock(directoryOf: path)
         defer { lock.release() }
         guard try RulesFile.bytes(of: path, in: session) == before.bytes else {
-            throw .failed("\(path) has changed meanwhile. Nothing was written.", hint: "Run the command again.")
+            throw .failed(
+                "\(path) was modified while this command was running. Nothing was written.",
+                hint: "Run the command again.")
         }
         var status = stat()
         // The path is copied for the call, and the pointer to the structure is valid during it.
@@ -115,8 +118,11 @@ extension Pitfall {
 extension WeakerPair {
     fileprivate var objection: CommandFailure {
         .failed(
-            "The rule \(later.quoted) would overlap the earlier rule \(earlier.quoted), but require less.",
-            hint: "Apply the change to both rules. Or use an editor, and put \(later.quoted) first if it should decide."
+            "The rule \(later.quoted) would overlap the earlier rule \(earlier.quoted), but be less strict.",
+            hint: """
+                Apply the change to both rules. Or, if \(later.quoted) should take precedence, edit the file and move \
+                it first.
+                """
         )
     }
 }
@@ -130,7 +136,7 @@ extension RulesDraft {
         guard case .named(let names) = choice else { return rules.indices.filter { fits(rules[$0]) } }
         if let unknown = names.first(where: { name in !rules.contains { $0.name == name } }) {
             throw .failed(
-                "No rule has the name \(unknown.quoted).", hint: "The rules are \(self.names(of: rules.indices)).")
+                "There is no rule named \(unknown.quoted).", hint: "The rules are \(self.names(of: rules.indices)).")
         }
         return rules.indices.filter { names.contains(rules[$0].name) }
     }
@@ -140,8 +146,8 @@ extension RulesDraft {
         let lists = Set(places.map { place in fields.map { Set(list($0, of: place)) } })
         guard choice == .fitting, lists.count > 1 else { return }
         throw .failed(
-            "The rules \(names(of: places)) differ in \"\(fields[0])\". Nothing was written.",
-            hint: "Choose with --rule NAME, which you can repeat.")
+            "The rules \(names(of: places)) have different \"\(fields[0])\" lists. Nothing was written.",
+            hint: "Choose which to change with --rule NAME, which can be repeated.")
     }
 
     func names(of places: some Sequence<Int>) -> String {

@@ -23,7 +23,7 @@ package struct Approver: Equatable, Sendable {
 
     /// For members.
     package var words: Statement {
-        let standing = member.map { "the member with the key \(Hex.encode($0))" } ?? "holds no share"
+        let standing = member.map { "member with key \(Hex.encode($0))" } ?? "holds no share"
         let parts = [
             name, standing, key.map { "key \(Hex.encode($0.fingerprint))" },
             passkey.map { "passkey \(Hex.encode(P256.compressed($0.point))) on \($0.origin)" },
@@ -43,7 +43,7 @@ extension Approver {
         let all = try node.elements(atMost: Limits.members).map(Approver.init)
         let points = all.flatMap(\.points)
         guard Set(all.map(\.name)).count == all.count, Set(points).count == points.count else {
-            throw node.refusal(.badRules, "has a name or a key twice", hint: "a person counts once")
+            throw node.refusal(.badRules, "contains a duplicate name or key", hint: "list each person only once")
         }
         return all
     }
@@ -57,13 +57,13 @@ extension Approver {
         key = try object["public_key"].map { written in
             guard let key = try? QuorumPublicKey(written.hex()) else {
                 throw written.refusal(
-                    .badRules, "is not a public key", hint: "renclave key generate NAME writes one to NAME.pub")
+                    .badRules, "is not a public key", hint: "run renclave key generate NAME to create one in NAME.pub")
             }
             return key
         }
         guard member == nil || key == nil else {
             throw node.refusal(
-                .badRules, "is for a member, whose key is in the manifest", hint: "remove \"public_key\"")
+                .badRules, "refers to a member, whose key is already in the manifest", hint: "remove \"public_key\"")
         }
         guard key != nil || passkey != nil else { throw node.refusal(.badRules, "needs \"public_key\" or \"passkey\"") }
     }
@@ -84,21 +84,22 @@ package struct ApprovalTerms: Equatable, Sendable {
 
     init(_ object: JSONBody, _ kind: RuleKind, approvers: [Approver]) throws {
         if Self.fields.contains(where: { object[$0] != nil }) {
-            _ = try object.required("approvals", hint: "it says how many of the approvers must approve")
+            _ = try object.required("approvals", hint: "it sets how many of the approvers must approve")
         }
         let names = try object["approvers"]?.set { try $0.approverName() }
         self.names = names
         mostPasskeys = try object["passkeys"]?.number(in: 0...kind.approvals) ?? 0
         if let names, names.count < kind.approvals {
-            throw try object.required("approvers").refusal(.badRules, "names fewer people than must approve")
+            throw try object.required("approvers").refusal(
+                .badRules, "lists fewer people than the number of required approvals")
         }
         let outsiders = approvers.count { $0.member == nil && names?.contains($0.name) == true }
         namesOutsider = outsiders > 0
         requiresOutsider = names.map { $0.count - outsiders < kind.approvals } ?? false
         guard !kind.allowed.isDisjoint(with: [.export, .delegate]), namesOutsider || mostPasskeys > 0 else { return }
         throw try object.required(namesOutsider ? "approvers" : "passkeys").refusal(
-            .badRules, "does not hold for export and delegate, which only members approve, with their own keys",
-            hint: "give those a rule of their own")
+            .badRules, "can't be used with export or delegate, which only members can approve, using their own keys",
+            hint: "move export and delegate to a separate rule")
     }
 
     /// Whether they count no further people.

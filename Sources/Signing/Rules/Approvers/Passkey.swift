@@ -30,14 +30,14 @@ package struct Passkey: Equatable, Sendable {
         identifier = try name.string()
         guard let host = Self.host(of: origin) else {
             throw page.refusal(
-                .badRules, "must be https://NAME or http://localhost, in lower case, perhaps with a port",
+                .badRules, "must be https://NAME or http://localhost, in lowercase, with an optional port",
                 hint: "copy the entry that the console shows")
         }
         guard (1...1364).contains(identifier.utf8.count), identifier.utf8.isAlphanumeric(or: "-_") else {
             throw name.refusal(.badRules, "must be base64url")
         }
         guard let point = P256.uncompressed(try key.hex()) else {
-            throw key.refusal(.badRules, "is not a public key on P-256")
+            throw key.refusal(.badRules, "is not a P-256 public key")
         }
         self.host = host
         self.point = point
@@ -66,16 +66,16 @@ package struct Passkey: Equatable, Sendable {
         if let objection = objection(toClientData: assertion.clientData, of: message) { return objection }
         let data = assertion.authenticatorData
         guard data.count >= Self.leastAuthenticatorBytes, data.starts(with: SHA256.digest(Array(host.utf8))) else {
-            return "is for another site than \(host)"
+            return "was created for a site other than \(host)"
         }
         let flags = data[SHA256.byteCount]
         guard flags & Self.userIsPresent != 0, flags & Self.userIsVerified != 0 else {
-            return "was made without verifying the person, such as by a PIN or a fingerprint"
+            return "was created without user verification, such as a PIN or a fingerprint"
         }
         let digest = SHA256.digest(data + SHA256.digest(assertion.clientData))
         guard let numbers = Self.numbers(inDER: signature),
             try P256.verify(numbers, digest: digest, point: point) == .valid
-        else { return "is not by this person's passkey" }
+        else { return "wasn't created with this person's passkey" }
         return nil
     }
 
@@ -86,10 +86,14 @@ package struct Passkey: Equatable, Sendable {
         }
         func has(_ name: String, _ expected: String) -> Bool { (try? data[name]?.utf8()) == Array(expected.utf8) }
         guard has("type", "webauthn.get") else { return "is not of the type webauthn.get" }
-        guard has("challenge", Base64.encodeForURL(SHA256.digest(message))) else { return "is for another text" }
-        guard has("origin", origin) else { return "was made on another page than \(origin)" }
+        guard has("challenge", Base64.encodeForURL(SHA256.digest(message))) else {
+            return "was created for a different message"
+        }
+        guard has("origin", origin) else { return "was created on a page other than \(origin)" }
         let isCrossOrigin = data["crossOrigin"].map { (try? $0.truth()) != false } ?? false
-        guard !isCrossOrigin, data["topOrigin"] == nil else { return "was made inside a frame of another page" }
+        guard !isCrossOrigin, data["topOrigin"] == nil else {
+            return "was created inside a frame embedded in another page"
+        }
         return nil
     }
 

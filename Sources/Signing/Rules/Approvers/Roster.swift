@@ -31,8 +31,8 @@ package struct Roster: Sendable {
             guard let twin = entries.first(where: { $0.points.contains(key.signingPoint) && !$0.isNamed(member.alias) })
             else { continue }
             throw RequestError(
-                .badRules, "approvers", "gives \(twin.name) the key of the member \(member.alias)",
-                hint: "a person counts once")
+                .badRules, "approvers", "assigns \(twin.name) the same key as the member \(member.alias)",
+                hint: "each person can count only once, so use a different key")
         }
     }
 
@@ -66,7 +66,7 @@ package struct Panel: Sendable {
     package func objection(to signed: ApproverSignature, of message: [UInt8]) throws -> RequestError? {
         guard let person = people.first(where: { $0.isNamed(signed.name) }) else {
             return RequestError(
-                .unknownMember, "name", "is not a person whose approval counts here",
+                .unknownMember, "name", "doesn't match anyone who can approve this",
                 hint: "the approvers are \(people.map(\.name).listed)")
         }
         return try person.objection(to: signed, of: message).map { RequestError(.badApproval, "signature", $0) }
@@ -83,16 +83,18 @@ package struct Panel: Sendable {
 extension Approver {
     fileprivate func objection(to signed: ApproverSignature, of message: [UInt8]) throws -> String? {
         if let assertion = signed.assertion {
-            guard let passkey else { return "is by a passkey, but the rules have none for this person" }
+            guard let passkey else {
+                return "was created with a passkey, but the rules don't list a passkey for this person"
+            }
             return try passkey.objection(to: assertion, signature: signed.signature, of: message)
         }
-        guard let key else { return "is by a key, but the rules have only a passkey for this person" }
+        guard let key else { return "was created with a key, but the rules list only a passkey for this person" }
         do {
             try key.verify(signed.signature, of: message)
             return nil
         } catch {
             if error.isOfTheMachine { throw error }
-            return "is not by this person's key, or is for another text"
+            return "wasn't created with this person's key, or was created for a different message"
         }
     }
 }

@@ -119,30 +119,38 @@ package struct ArgumentBound: Equatable, Sendable {
     }
 
     func objection(to arguments: Value, in intent: Intent) -> Wording? {
-        guard let found = path.values(in: arguments) else { return "This has no \(path.text)" }
+        guard let found = path.values(in: arguments) else {
+            return "\(TheRule.opening) requires the argument \(path.text), which this request doesn't have"
+        }
         guard spends.isEmpty || spentAsset(on: intent.chainID) != nil else {
-            return "\(path.text) spends \(spends[0].symbol), which \"assets\" does not have on this chain"
+            return """
+                \(TheRule.opening) counts \(path.text) as a payment of \(spends[0].symbol), but "assets" doesn't list \
+                that token on this chain
+                """
         }
         let listed = Set(amounts.compactMap { $0.amount(on: intent.chainID) })
         for argument in found {
             guard let flaw = flaw(of: argument.value, among: listed, in: intent) else { continue }
-            return "\(argument.name) is \(words(argument.value, on: intent.chainID)), \(flaw)"
+            return """
+                \(TheRule.opening) doesn't permit this value for \(argument.name). The value is \
+                \(words(argument.value, on: intent.chainID)), \(flaw)
+                """
         }
         return nil
     }
 
     private func flaw(of value: Value, among listed: Set<Amount>, in intent: Intent) -> Wording? {
         if let choices, !choices.contains(.value(value)), value.asAmount.map(listed.contains) != true {
-            guard choices.contains(.payer) else { return "which the rule does not list" }
-            guard let payer = intent.payer else { return "and only the wallet can tell whether that is \"self\"" }
-            if value != .address(payer) { return "and not the account that pays, \(payer)" }
+            guard choices.contains(.payer) else { return "which isn't on the allowlist" }
+            guard let payer = intent.payer else { return #"and without the wallet it can't be compared with "self""# }
+            if value != .address(payer) { return "but the paying account is \(payer)" }
         }
         guard lowest != nil || highest != nil || !spends.isEmpty else { return nil }
         guard case .number(let number) = value, spends.isEmpty || !number.isNegative else {
-            return "which is no amount"
+            return "which isn't a valid amount"
         }
         if let lowest, lowest.value(on: intent.chainID).map({ number >= $0 }) != true {
-            return "but must be at least \(lowest.text)"
+            return "but the minimum is \(lowest.text)"
         }
         if let highest, highest.value(on: intent.chainID).map({ number <= $0 }) != true {
             return "but the limit is \(highest.text)"
@@ -159,7 +167,7 @@ package struct ArgumentBound: Equatable, Sendable {
         case .truth(let truth): return "\(truth)"
         case .address(let address): return "\(address)"
         case .bytes(let bytes): return bytes.count <= 32 ? "0x\(Hex.encode(bytes))" : "\(bytes.count) bytes"
-        case .text(let text): return "a text of \(text.count) bytes"
+        case .text(let text): return "a string of \(text.count) bytes"
         case .list, .tuple: return "an array or a struct"
         }
     }
@@ -175,7 +183,7 @@ package struct ArgumentBound: Equatable, Sendable {
             switch choice {
             case .value(let value): names.text(value)
             case .amount(let quantity): quantity.text
-            case .payer: "the account that pays"
+            case .payer: "the paying account"
             }
         }
         let parts = [

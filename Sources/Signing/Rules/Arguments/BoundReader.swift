@@ -39,20 +39,20 @@ struct BoundReader {
         case nil:
             guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "_$".contains($0)) })
             else {
-                throw node.refusal(.badRules, "is not the name of a field")
+                throw node.refusal(.badRules, "is not a valid field name")
             }
             return try entry(node, below: names.dropFirst(), of: nil, at: path + [.field(String(name))])
         case .tuple(let fields):
             guard let field = fields.enumerated().first(where: { $1.name == name || "\($0)" == name })?.element else {
                 throw node.refusal(
                     .badRules, "is not an argument of the method",
-                    hint: fields.isEmpty ? nil : "it has \(fields.map(\.name).joined(separator: ", "))")
+                    hint: fields.isEmpty ? nil : "the arguments are \(fields.map(\.name).joined(separator: ", "))")
             }
             return try entry(node, below: names.dropFirst(), of: field.type, at: path + [.field(field.name)])
         case .array(let element, _):
             let each = node.kind == .string ? node : try node.object(["each"]).required("each")
             return try entry(each, below: names, of: element, at: path + [.each])
-        default: throw node.refusal(.badRules, "names a field of an argument that is no tuple")
+        default: throw node.refusal(.badRules, "refers to a field of an argument that isn't a tuple")
         }
     }
 
@@ -83,7 +83,7 @@ struct BoundReader {
         let spends = try object["spends"].map { try ruleNames.requireAssets(named: $0.string(), in: $0) } ?? []
         guard spends.allSatisfy({ $0.contract != nil }) else {
             throw try object.required("spends").refusal(
-                .badRules, "must name a token", hint: "the coins of a call count anyway")
+                .badRules, "must specify a token", hint: "coins sent with a call are counted automatically")
         }
         let lowest = try object["min"].map { try number($0, spending: spends) }
         let highest = try object["max"].map { try number($0, spending: spends) }
@@ -102,7 +102,7 @@ struct BoundReader {
         }
         let quantity = try Quantity(node, in: ruleNames)
         guard assets.isEmpty || quantity.entries.map(\.asset) == assets else {
-            throw node.refusal(.badRules, "has another symbol than \"spends\"")
+            throw node.refusal(.badRules, #"must use the same symbol as "spends""#)
         }
         return .amount(quantity)
     }
@@ -124,7 +124,7 @@ struct BoundReader {
             let isHexadecimal = (try? node.string().hasPrefix("0x")) == true
             let types: [ABIType] = [.bool, .address, .unsigned(bits: 256), isHexadecimal ? .bytes(nil) : .string]
             let all = types.flatMap { (try? choices(node, of: $0)) ?? [] }
-            guard !all.isEmpty else { throw node.refusal(.badRules, "must be a number, a text, true or false") }
+            guard !all.isEmpty else { throw node.refusal(.badRules, "must be a number, a string, true or false") }
             return all
         }
     }

@@ -57,15 +57,16 @@ package struct Budget: Sendable {
         assets = Network.all.flatMap(names.assets(on:)).filter { $0.isCalled(symbol) }
         guard let decimals = assets.map(\.decimals).max() else {
             throw written.refusal(
-                .badRules, "has the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which no asset has",
-                hint: #"add it to "assets", such as {"symbol":"ETH","chain":"ethereum","chain_id":1}"#)
+                .badRules,
+                "uses the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which doesn't match any asset",
+                hint: #"add it to "assets", for example {"symbol":"ETH","chain":"ethereum","chain_id":1}"#)
         }
         limit = WholeUnits(try written.amount(parts[0], of: symbol, decimals: decimals), decimals: decimals)
         window = try object.required("window").string()
         guard let milliseconds = Self.milliseconds(of: window), Identity.windows.contains(milliseconds) else {
             throw try object.required("window").refusal(
-                .badRules, "must be from \"10s\" to \"31d\"",
-                hint: "write a whole number with s, m, h or d, such as \"24h\"")
+                .badRules, #"must be between "10s" and "31d""#,
+                hint: #"use a whole number followed by s, m, h or d, such as "24h""#)
         }
         identity = Identity(name: try object.required("name").visibleName(), symbol: symbol, window: milliseconds)
     }

@@ -39,7 +39,7 @@ package enum TextPurpose: String, Sendable {
     /// The text, if the quorum key has signed it.
     package func text(of signed: SignedText, by quorumKey: QuorumPublicKey) throws(RequestError) -> [UInt8] {
         guard (try? quorumKey.verify(signed.signature, of: message(signed.text, quorumKey))) != nil else {
-            throw RequestError(.badSignature, "signature", "is not by this quorum key")
+            throw RequestError(.badSignature, "signature", "wasn't created with this quorum key")
         }
         return signed.text
     }
@@ -51,7 +51,7 @@ package enum TextPurpose: String, Sendable {
         }
         let key = manifest.manifestSet.keys[member]
         guard (try? key.verify(signed.signature, of: message(signed.text, manifest.quorumKey))) != nil else {
-            throw RequestError(.badApproval, "signature", "is not by this member, for this quorum key")
+            throw RequestError(.badApproval, "signature", "wasn't created by this member for this quorum key")
         }
         return signed.text
     }

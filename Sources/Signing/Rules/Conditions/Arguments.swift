@@ -56,21 +56,23 @@ package struct Arguments: ContentCondition {
             let cause = kind.approvals > 0 ? "with budgets" : "without approvals"
             throw RequestError(
                 .badRules, "\(node.path).\(path.text)", "is required: \(cause), every argument needs an entry",
-                hint: "write \"any\" if the caller may choose it")
+                hint: #"use "any" to let the caller choose the value"#)
         }
     }
 
     private func requireSoundSpending(_ node: JSONNode, maxAmount: Quantity?) throws {
         let (isOfToken, spends) = (kind.transactions.isPayment, bounds.contains { !$0.spends.isEmpty })
         guard !isOfToken || !spends else {
-            throw node.refusal(.badRules, "must not have \"spends\" for a method of ERC-20, whose amount counts anyway")
+            throw node.refusal(
+                .badRules, #"can't use "spends" with an ERC-20 method, whose amount is counted automatically"#)
         }
         guard isOfToken || spends || maxAmount == nil else {
-            throw node.refusal(.badRules, "has no \"spends\", so \"max_amount\" would limit nothing")
+            throw node.refusal(.badRules, #"has no "spends" entry, so "max_amount" wouldn't limit anything"#)
         }
         let limited = maxAmount?.entries.map(\.asset) ?? []
         guard limited.isEmpty || bounds.allSatisfy({ $0.spends.isEmpty || $0.spends == limited }) else {
-            throw node.refusal(.badRules, "spends another asset than \"max_amount\" names, so the rule cannot move it")
+            throw node.refusal(
+                .badRules, #"spends a different asset than the one in "max_amount", so the rule could never move it"#)
         }
     }
 
@@ -119,7 +121,10 @@ package struct Arguments: ContentCondition {
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, let (values, _) = arguments(in: intent) else { return nil }
         if subject == .wholeMessage, let path = firstWithoutEntry(in: values, at: []) {
-            return "The message's field \(ForeignText.quoted(String(path.text.prefix(64)))) has no entry"
+            return """
+                \(TheRule.opening) has no entry for the message field \
+                \(ForeignText.quoted(String(path.text.prefix(64))))
+                """
         }
         return bounds.lazy.compactMap { $0.objection(to: values, in: intent) }.first
     }

@@ -23,10 +23,10 @@ struct Budgets: ContentCondition {
         self.chains = Set(reach.chains ?? [])
         guard let node = rule[Self.name], let network = rule.kind.network else { return }
         guard let chains = reach.chains else {
-            throw node.refusal(.badRules, "cannot count on every chain, so the rule needs \"chain_ids\"")
+            throw node.refusal(.badRules, #"can't track spending on every chain, so the rule needs "chain_ids""#)
         }
         for chain in chains {
-            let place = chain.map { " on the chain \($0)" } ?? ""
+            let place = chain.map { " on chain \($0)" } ?? ""
             if let asset = reach.payable(on: chain).first(where: { !budgets.cover($0, on: network, chainID: chain) }) {
                 let token = asset.contract.map { "the token \(rule.names.text($0))" } ?? "any token"
                 throw node.refusal(
@@ -35,7 +35,7 @@ struct Budgets: ContentCondition {
                     hint: "add one, or narrow the rule with \"chain_ids\", \"contract\" or \"max_value\"")
             }
             if rule.kind.allowsTransactions, hasNoFeeLimit, !budgets.cover(.coin, on: network, chainID: chain) {
-                throw node.refusal(.badRules, "has no budget for the fee\(place), so the rule needs \"max_fee\"")
+                throw node.refusal(.badRules, "has no budget that covers fees\(place), so the rule needs \"max_fee\"")
             }
         }
         if case .method = rule.kind.transactions { try requireTokens(among: Set(reach.spent), node) }
@@ -50,8 +50,8 @@ struct Budgets: ContentCondition {
             + (rule.has(.programs) ? ["programs"] : [])
         guard unread.isEmpty else {
             throw node.refusal(
-                .badRules, "cannot count what the enclave does not read: \(unread.listed)",
-                hint: "give that a rule of its own")
+                .badRules, "can't track operations that the enclave doesn't read: \(unread.listed)",
+                hint: "move those operations to a separate rule")
         }
     }
 
@@ -60,15 +60,17 @@ struct Budgets: ContentCondition {
         for budget in budgets where budget.assets.allSatisfy({ $0.contract != nil && !spent.contains($0) }) {
             throw node.refusal(
                 .badRules,
-                "names \"\(budget.name)\", but no argument \"spends\" \(budget.identity.symbol), "
-                    + "so it would count nothing"
+                "includes \"\(budget.name)\", but no argument \"spends\" \(budget.identity.symbol), so that "
+                    + "budget would never be used"
             )
         }
     }
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard !budgets.isEmpty, let intent = use.intent else { return nil }
-        return uncounted(in: intent, withFee: mustCountFee(of: intent)).first.map { "None of its budgets counts \($0)" }
+        return uncounted(in: intent, withFee: mustCountFee(of: intent)).first.map {
+            "None of the budgets of \(TheRule.inline) covers \($0)"
+        }
     }
 
     /// The screen shows the assets of the budgets. It does not show that the rule also refuses zero of another token,

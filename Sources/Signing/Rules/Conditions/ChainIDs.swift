@@ -33,14 +33,22 @@ package struct ChainIDs: ContentCondition {
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         if identifiers == nil, !permitsUnnamedPrefixes, let intent = use.intent, intent.hasOtherPrefix {
-            return "This chain has its own addresses, so the rule must name it in \"chain_ids\""
+            return """
+                This chain isn't on the allowlist of \(TheRule.inline). A chain with its own address prefix must be \
+                listed explicitly
+                """
         }
         guard let identifiers, let intent = use.intent, ![.message, .digest].contains(intent.kind)
         else {
             return nil
         }
-        guard let chainID = intent.chainID else { return "This names no chain id; a rule for it needs \"domain\"" }
-        return identifiers.contains(chainID) ? nil : "It is not for the chain \(chainID)"
+        guard let chainID = intent.chainID else {
+            return """
+                \(TheRule.opening) requires a chain ID, which this request doesn't have. To permit such requests, use \
+                a rule with "domain"
+                """
+        }
+        return identifiers.contains(chainID) ? nil : "Chain \(chainID) isn't on the allowlist of \(TheRule.inline)"
     }
 
     /// Without a list, the screen says that it is for any chain.

@@ -20,7 +20,7 @@ package struct Channels: ContentCondition {
     init(_ rule: WrittenRule) throws {
         let listed = try rule[Self.name]?.set { entry -> Channel in
             guard let channel = Channel(try entry.utf8()) else {
-                throw entry.refusal(.badRules, "is not a channel such as \"channel-141\"")
+                throw entry.refusal(.badRules, #"must be a channel ID, such as "channel-141""#)
             }
             return channel
         }
@@ -31,7 +31,10 @@ package struct Channels: ContentCondition {
         guard let permitted, let intent = use.intent else { return nil }
         for transfer in intent.transfers {
             guard let channel = transfer.channel, !permitted.contains(channel) else { continue }
-            return "\(transfer.money) leaves the chain through \(channel), which the rule does not name"
+            return """
+                The channel \(channel) isn't on the allowlist of \(TheRule.inline). This request sends \
+                \(transfer.money) through it to another chain
+                """
         }
         return nil
     }

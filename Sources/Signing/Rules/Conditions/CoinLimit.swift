@@ -42,7 +42,8 @@ package struct CoinLimit: ContentCondition {
         let isJudged =
             intent.kind == .transaction
             || intent.kind == .typedData && kind.typedData.hasLimits && intent.coins != .zero
-        return isJudged ? limit.objection(toCoins: intent.coins, of: intent, "This pays") : nil
+        guard isJudged else { return nil }
+        return limit.objection(toCoins: intent.coins, of: intent, subject: "The amount", verb: "This request pays")
     }
 
     /// Whether the rule is not for coins on a chain. Its screen says so with or without `max_value`.

@@ -46,7 +46,7 @@ package enum ConditionName: String, CaseIterable, Sendable {
 protocol Condition: Sendable {
     static var name: ConditionName { get }
 
-    /// Why it does not hold, as a sentence without a full stop; nil if it holds.
+    /// Why it does not hold, without a final full stop; nil if it holds. Its first sentence contains ``TheRule``.
     func objection(to use: WalletUse, by caller: String) -> Wording?
 
     /// Whether a request is outside a list or a limit that the rule's screen shows. Only then may it go on to a later
@@ -87,7 +87,7 @@ extension Intent {
     func advice(for transfer: Transfer) -> String {
         guard case .token(contract: nil, _) = transfer.money.asset, let better = network.family.transferThatNamesToken
         else { return "" }
-        return ". Use \(better): only that tells the token, and with it the owner of the account"
+        return ". Use \(better), because only that identifies the token, and therefore the account's owner"
     }
 }
 

@@ -30,14 +30,22 @@ package struct Descriptor: ContentCondition, ShownCondition {
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, intent.kind == .transaction else { return nil }
         guard let spending = intent.sharedSpending else {
-            return wallet == nil ? nil : "It is for a multisig wallet, and this spends the coins of single keys"
+            return wallet == nil
+                ? nil : "\(TheRule.opening) only covers a multisig wallet, but this request spends single-key coins"
         }
         guard let wallet else {
             return kind.permitsUnread
-                ? nil : "This spends from a multisig wallet, which the rule must name by its descriptor"
+                ? nil
+                : """
+                \(TheRule.opening) doesn't cover multisig wallets. To spend from one, a rule must list its \
+                descriptor
+                """
         }
         guard let stranger = spending.inputs.first(where: { !wallet.has($0) }) else { return nil }
-        return "This spends from \(stranger.address), which is not in its multisig wallet"
+        return """
+            \(TheRule.opening) only covers its own multisig wallet. This request spends from \(stranger.address), \
+            which isn't part of that wallet
+            """
     }
 
     /// The operation with its change: what returns to the wallet, up to what the wallet's inputs bring.

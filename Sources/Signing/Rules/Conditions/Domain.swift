@@ -32,7 +32,8 @@ package struct Domain: ContentCondition, ShownCondition {
         }
         let object = try node.object(Self.names)
         guard !object.names.isEmpty || rule.kind.reliesOnApprovers else {
-            throw node.refusal(.badRules, "can be empty only with approvals", hint: "such a rule cannot have budgets")
+            throw node.refusal(
+                .badRules, "can be empty only with approvals", hint: "a rule with an empty domain can't have budgets")
         }
         fields = try Self.names.compactMap { name in
             try object[name].map { NamedValue(name, try Self.value(of: name, $0, in: rule.names)) }
@@ -51,9 +52,9 @@ package struct Domain: ContentCondition, ShownCondition {
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let fields, let domain = use.intent?.typedMessage?.domain else { return nil }
         if let other = fields.first(where: { domain[$0.name] != $0.value }) {
-            return "The domain's \(other.name) is not the rule's"
+            return "The domain's \(other.name) doesn't match the domain in \(TheRule.inline)"
         }
-        return domain.count == fields.count ? nil : "The domain has more fields than the rule's"
+        return domain.count == fields.count ? nil : "The domain has more fields than the domain in \(TheRule.inline)"
     }
 
     func statements(in names: RuleNames) -> [Statement] {

@@ -41,13 +41,13 @@ package struct Features: ContentCondition {
         guard let node = rule[name] else { return }
         guard rule.kind.allowed == [.sign(.typedData)], rule.kind.typedData.judgesCallOfSafe else {
             throw node.refusal(
-                .badRules, "can have batches only in a rule for a Safe that has limits or a method",
-                hint: #"write "allows":["typed_data"] and "primary_type":"SafeTx"; give delegate a rule of its own"#)
+                .badRules, "can include batches only in a Safe rule that has limits or a method",
+                hint: #"set "allows":["typed_data"] and "primary_type":"SafeTx", and move delegate to a separate rule"#)
         }
         // Without a method, the entries are for the fields of the SafeTx, and would limit none of its calls.
         guard rule.kind.transactions.isCall || !rule.has(.arguments) else {
             throw node.refusal(
-                .badRules, "can have batches beside \"arguments\" only if the rule has a method",
+                .badRules, #"can include batches together with "arguments" only if the rule has a method"#,
                 hint: "add \"method\", or limit the calls with \"to\", \"max_value\" and \"max_amount\"")
         }
     }
@@ -82,14 +82,19 @@ package struct Features: ContentCondition {
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, !intent.features.isEmpty else { return nil }
         let unnamed = intent.features.subtracting(permitted).subtracting(withoutWord)
-        guard unnamed.isEmpty else { return "It does not permit \(unnamed.map(\.rawValue).listed)" }
+        guard unnamed.isEmpty else {
+            return "\(TheRule.opening) doesn't permit these transaction features: \(unnamed.map(\.rawValue).listed)"
+        }
         // On XRP, the issuer of a false token could swap it for the true one of the same name.
         guard !trustsAnyToken, let stranger = intent.trusted.first(where: { !isListed($0, in: intent) }) else {
             return nil
         }
         let token = stranger.contract?.description ?? "this token"
         let cause = hasApprovals ? "With budgets" : "Without approvals"
-        return "\(cause), it permits trust lines only for \"assets\", not for \(token)"
+        return """
+            \(TheRule.opening) doesn't permit a trust line for \(token). \(cause), a rule permits trust lines only for \
+            tokens in "assets"
+            """
     }
 
     private func isListed(_ token: Asset, in intent: Intent) -> Bool {
@@ -100,15 +105,15 @@ package struct Features: ContentCondition {
         var words: [String] = permitted.subtracting(withoutWord).map { feature in
             switch feature {
             case .staking: "staking (ANY amount)"
-            case .trades: "trades (ANYONE can get what is paid)"
-            case .largeAccessLists: "large_access_lists (no limit counts what a rollup charges for them)"
+            case .trades: "trades (the funds can go to ANYONE)"
+            case .largeAccessLists: "large_access_lists (a rollup's fee for them isn't covered by any limit)"
             case .blobs, .authorizations, .accounts, .foreignInputs, .trustLines: feature.rawValue
             }
         }
         if permitsBatches {
             words.append("batches (up to \(SafeBatch.mostCalls) calls; \"arguments\" limit EACH call)")
         }
-        if permitsCancelling { words.append("cancel (ANY waiting transaction of the wallet)") }
+        if permitsCancelling { words.append("cancel (ANY of the wallet's pending transactions)") }
         return words.isEmpty ? [] : [("also", words.listed)]
     }
 }

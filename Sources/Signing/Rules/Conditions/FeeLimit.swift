@@ -48,14 +48,18 @@ package struct FeeLimit: ContentCondition, ShownCondition {
         }
         guard isMovable, kind.transactions.canMoveTokens else {
             throw node.refusal(
-                .badRules, "names a token that the rule cannot move",
-                hint: "a fee in a token counts as a payment of it; name the token in \"max_amount\" or \"contract\"")
+                .badRules, "specifies a token that the rule cannot move",
+                hint: """
+                    a fee paid in a token counts as a payment of that token; specify the token in "max_amount" or \
+                    "contract"
+                    """)
         }
     }
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, let fee = intent.fee else { return nil }
-        return limit.objection(toCoins: fee.amount, of: intent, "The fee can be") ?? objection(toTokensOf: intent)
+        return limit.objection(toCoins: fee.amount, of: intent, subject: "The fee", verb: "The fee could reach")
+            ?? objection(toTokensOf: intent)
     }
 
     private func objection(toTokensOf intent: Intent) -> Wording? {
@@ -64,15 +68,25 @@ package struct FeeLimit: ContentCondition, ShownCondition {
         for fee in intent.transfers where fee.isFee {
             guard
                 let most = inToken.entries.first(where: { $0.asset.matches(fee.money.asset, chainID: intent.chainID) })
-            else { return "The fee is \(fee.money); the limit is \(inToken.text)" }
+            else {
+                return """
+                    The fee must be paid within the \(inToken.text) limit of \(TheRule.inline). This request pays it \
+                    in another token: \(fee.money)
+                    """
+            }
             sum = sum + fee.money.amount
-            if sum > most.amount { return "The fee is \(Money(sum, fee.money.asset)); the limit is \(inToken.text)" }
+            if sum > most.amount {
+                return """
+                    The fee exceeds the \(inToken.text) limit of \(TheRule.inline). This request's fee is \
+                    \(Money(sum, fee.money.asset))
+                    """
+            }
         }
         return nil
     }
 
     func statements(in names: RuleNames) -> [Statement] {
-        if let inToken { return [("fee", "at most \(inToken.text), as part of the tokens")] }
+        if let inToken { return [("fee", "at most \(inToken.text), counted toward the token amount")] }
         return kind.allowsTransactions ? [("fee", kind.text(ofCoins: limit))] : []
     }
 }

@@ -29,12 +29,13 @@ package struct LifetimeLimit: ContentCondition, ShownCondition {
             return
         }
         guard rule.kind.subjects == [.sign(.typedData)] else {
-            throw node.refusal(.badRules, "holds only for typed data", hint: "give typed data a rule of its own")
+            throw node.refusal(.badRules, "applies only to typed data", hint: "move typed data to a separate rule")
         }
         text = try node.string()
         guard let length = Budget.milliseconds(of: text), length > 0 else {
             throw node.refusal(
-                .badRules, "must be a time above 0", hint: "write a whole number with s, m, h or d, such as \"10m\"")
+                .badRules, "must be a duration greater than 0",
+                hint: #"use a whole number followed by s, m, h or d, such as "10m""#)
         }
         milliseconds = length
     }
@@ -42,14 +43,25 @@ package struct LifetimeLimit: ContentCondition, ShownCondition {
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let milliseconds else { return nil }
         guard let end = use.intent?.typedMessage?.end else {
-            return "This has no end that the enclave can read; the limit is \(text)"
+            return """
+                \(TheRule.opening) limits a signature's lifetime to \(text), but this request has no expiry that the \
+                enclave can read
+                """
         }
-        guard let now = use.judgedAt else { return "The time is not known, so the limit of \(text) cannot hold" }
+        guard let now = use.judgedAt else {
+            return """
+                \(TheRule.opening) limits a signature's lifetime to \(text), but the current time is unknown, so that \
+                can't be checked
+                """
+        }
         let latest = Amount(UInt64(clamping: (now.milliseconds + milliseconds) / 1000))
         guard end > latest else { return nil }
         // 2^37 seconds are more than 4,000 years.
-        let until = end.bitCount <= 37 ? "until \(Moment(milliseconds: Int64(end.low) * 1000).text)" : "for ever"
-        return "This can be used \(until); the limit is \(text) from now"
+        let until = end.bitCount <= 37 ? "until \(Moment(milliseconds: Int64(end.low) * 1000).text)" : "forever"
+        return """
+            The signature's lifetime exceeds the \(text) limit of \(TheRule.inline). The signature would be valid \
+            \(until)
+            """
     }
 
     func statements(in names: RuleNames) -> [Statement] { milliseconds == nil ? [] : [("lifetime", "at most \(text)")] }

@@ -30,7 +30,7 @@ package struct Memos: ContentCondition {
         guard let node = rule[name] else { return rule.kind.permitsUnread }
         if try node.truth() { return true }
         guard rule.family?.memos != .inInstruction else {
-            throw node.refusal(.badRules, "cannot be false, because memos always pass on this chain")
+            throw node.refusal(.badRules, "cannot be false, because memos are always allowed on this chain")
         }
         return false
     }
@@ -47,12 +47,12 @@ package struct Memos: ContentCondition {
         guard let memo = intent.memos.first(where: { !passes($0, in: intent) }) else { return nil }
         let what =
             switch memo.carrier {
-            case .output: "\(memo.bytes.count) bytes of data in an OP_RETURN, which need"
-            case .callData: "\(memo.bytes.count) bytes of data after the arguments, which need"
-            case .tag: "a tag that no address in \"to\" has as its memo, and so needs"
-            case .instruction, .note, .attachment: "a memo, which needs"
+            case .output: "\(memo.bytes.count) bytes of OP_RETURN data, which require"
+            case .callData: "\(memo.bytes.count) bytes of extra data after the arguments, which require"
+            case .tag: #"a tag that doesn't match the memo of any address in "to", so it requires"#
+            case .instruction, .note, .attachment: "a memo, which requires"
             }
-        return "This has \(what) \"memo\": true"
+        return "\(TheRule.opening) doesn't permit this memo. This request contains \(what) \"memo\": true"
     }
 
     private func passes(_ memo: Memo, in intent: Intent) -> Bool {

@@ -28,14 +28,20 @@ struct Method: ContentCondition {
         case .anyCall: return nil
         case .coins, .tokens, .coinsAndTokens:
             guard let call = calls.first(where: { intent.kind == .transaction || !$0.isOfToken }) else { return nil }
-            return "It permits no call, and this calls \(call.words)"
+            return "\(TheRule.opening) doesn't permit contract calls. This request calls \(call.words)"
         case .tokenMethod(let signature), .method(let signature):
-            guard !calls.isEmpty else { return "It is for calls of \(signature.canonical), and this has no call data" }
+            guard !calls.isEmpty else {
+                return "\(TheRule.opening) only permits calls to \(signature.canonical). This request has no call data"
+            }
             guard let call = calls.first(where: { $0.method != signature.canonical }) else { return nil }
             guard call.data.starts(with: signature.selector) else {
-                return "It is for calls of \(signature.canonical), and this calls \(call.words)"
+                return
+                    "\(TheRule.opening) only permits calls to \(signature.canonical). This request calls \(call.words)"
             }
-            return "The call data is no exact encoding of \(signature.canonical); check padding, offsets and lengths"
+            return """
+                \(TheRule.opening) requires call data that is an exact encoding of \(signature.canonical). Check the \
+                padding, offsets and lengths
+                """
         }
     }
 

@@ -23,11 +23,17 @@ package struct Payers: ContentCondition, ShownCondition {
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let accounts else {
             guard let other = use.controlledAccount else { return nil }
-            return "It is for the key's own account, and this spends from \(other), which a rule must name in \"from\""
+            return """
+                \(TheRule.opening) only covers the key's own account. This request spends from \(other), which a rule \
+                must list explicitly
+                """
         }
         guard let intent = use.intent, intent.kind == .transaction else { return nil }
-        guard let payer = intent.payer else { return "This names no account" }
-        return accounts.contains(payer) ? nil : "This spends from \(payer), which the rule does not name"
+        guard let payer = intent.payer else {
+            return "\(TheRule.opening) only permits listed source accounts, but this request doesn't specify one"
+        }
+        return accounts.contains(payer)
+            ? nil : "This source account isn't on the allowlist of \(TheRule.inline). This request spends from \(payer)"
     }
 
     func statements(in names: RuleNames) -> [Statement] {

@@ -24,7 +24,7 @@ struct PrimaryType: ContentCondition, ShownCondition {
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let message = use.intent?.typedMessage, message.primaryType != type else { return nil }
-        return "It is for the type \(ForeignText.quoted(type ?? ""))"
+        return "\(TheRule.opening) only permits typed data of the type \(ForeignText.quoted(type ?? ""))"
     }
 
     func statements(in names: RuleNames) -> [Statement] {

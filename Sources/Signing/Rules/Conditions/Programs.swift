@@ -23,7 +23,9 @@ package struct Programs: ContentCondition {
         let listed = try rule[Self.name]?.set { entry -> Address? in
             let program = try entry.string() == "*" ? nil : try rule.names.address(entry)
             guard rule.kind.reliesOnApprovers || program.map({ !core.contains($0.description) }) == true else {
-                throw entry.refusal(.badRules, "can move all that the wallet owns, so the rule needs \"approvals\"")
+                throw entry.refusal(
+                    .badRules,
+                    #"allows a program that can move everything in the wallet, so the rule needs "approvals""#)
             }
             return program
         }
@@ -37,7 +39,10 @@ package struct Programs: ContentCondition {
             guard case .instruction(let instruction) = unread.reach, !permitted.contains(instruction.program) else {
                 continue
             }
-            return "The enclave cannot read \(instruction.place), of the program \(instruction.program): \(unread.why)"
+            return """
+                The program \(instruction.program) isn't on the allowlist of \(TheRule.inline). The enclave can't read \
+                \(instruction.place): \(unread.why)
+                """
         }
         return nil
     }
@@ -58,7 +63,7 @@ package struct Programs: ContentCondition {
     func statements(in names: RuleNames) -> [Statement] {
         guard permitted?.isEmpty != true else { return [] }
         return [
-            ("programs", "\(permitted?.map(names.text).listed ?? "ANY"); UNREAD, so no limit holds for what they do")
+            ("programs", "\(permitted?.map(names.text).listed ?? "ANY"); UNREAD, so no limits apply to what they do")
         ]
     }
 }

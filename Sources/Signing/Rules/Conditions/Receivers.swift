@@ -72,8 +72,8 @@ package struct Receivers: ContentCondition {
         let tokens = maxAmount?.entries.compactMap(\.asset.contract) ?? []
         if let node = rule[Self.name], kind.typedData == .safePayments, !addresses.isDisjoint(with: tokens) {
             throw node.refusal(
-                .badRules, "names the token, but lists who gets it",
-                hint: "the symbol in \"max_amount\" names the token")
+                .badRules, "must list the recipients, not the token's contract",
+                hint: #"specify the token with the symbol in "max_amount""#)
         }
     }
 
@@ -82,7 +82,7 @@ package struct Receivers: ContentCondition {
         guard let node = named ?? types else { return nil }
         let isForPayments = rule.kind.allowed == [.sign(.transaction)] && rule.kind.transactions.isPayment
         guard isForPayments, rule.family?.paysOwnWallets == true else {
-            throw node.refusal(.badRules, "is only for a rule that allows just payments, on ethereum, solana or tron")
+            throw node.refusal(.badRules, "is only allowed in a payments-only rule on ethereum, solana or tron")
         }
         return try NamedWallets(seedTypes: types, wallets: named, names: rule.names.vocabulary.names)
     }
@@ -107,34 +107,50 @@ package struct Receivers: ContentCondition {
     }
 
     private func objection(to intent: Intent, of use: WalletUse, withMemos memos: [[UInt8]]) -> Wording? {
-        guard !intent.deploys || intent.coins == .zero else { return "A new contract can pass its coins on to anyone" }
+        guard !intent.deploys || intent.coins == .zero else {
+            return """
+                A new contract can't be on the allowlist of \(TheRule.inline). This deployment includes coins, which \
+                the contract could forward to anyone
+                """
+        }
         for delegation in intent.delegations where delegation.target.map({ names($0, memos) }) != true {
-            return "This \(delegation.words), which the rule does not name"
+            return "The new controller isn't on the allowlist of \(TheRule.inline). This request \(delegation.words)"
         }
         if role == .calledContracts, !intent.calls.isEmpty {
             guard let call = intent.calls.first(where: { !names($0.contract, memos) }) else { return nil }
-            return "The Safe calls \(call.contract), which the rule does not name"
+            return "This contract isn't on the allowlist of \(TheRule.inline). The Safe would call \(call.contract)"
         }
         if role == .payeesAndPaidContracts,
             let call = intent.calls.first(where: { $0.value != .zero && !names($0.contract, memos) })
         {
-            return "\(Money(call.value, .coin)) goes to \(call.contract), which the rule does not name"
+            return """
+                This recipient isn't on the allowlist of \(TheRule.inline). This request sends \
+                \(Money(call.value, .coin)) to \(call.contract)
+                """
         }
         let payments = intent.transfers.filter { !isToOwnWallet($0, in: use) }
         for transfer in payments + intent.stakes where !transfer.receiver.isOwn {
             if let proxy = transfer.receiver.proxy, names(proxy, memos) { continue }
             if transfer.isFee {
                 if permitsFeeInToken { continue }
-                return "The fee is \(transfer.money). Beside \"to\", a fee in a token needs its symbol in \"max_fee\""
+                return """
+                    The allowlist of \(TheRule.inline) doesn't cover a fee paid in a token. The fee is \
+                    \(transfer.money); to permit it, use that token's symbol in "max_fee"
+                    """
             }
             let owner = owner(of: transfer.receiver)
             guard !names(owner, memos) else { continue }
-            let flaw =
-                addresses.contains(owner) ? "without the memo that the rule demands" : "which the rule does not name"
+            let flaw: Wording =
+                addresses.contains(owner)
+                ? "The allowlist of \(TheRule.inline) requires a specific memo for this recipient"
+                : "This recipient isn't on the allowlist of \(TheRule.inline)"
             var advice = addresses.contains(owner) ? "" : intent.advice(for: transfer)
-            if ownWallets != nil, use.ownRecipient == nil { advice += ". If it's your wallet, name it in to_wallet" }
+            if ownWallets != nil, use.ownRecipient == nil {
+                advice += ". If this is one of your own wallets, specify it in to_wallet"
+            }
             let place = transfer.place.map { " in \($0)" } ?? ""
-            return "\(transfer.amountWords)\(place) goes to \(transfer.receiver.address), \(flaw)\(advice)"
+            return
+                "\(flaw). This request sends \(transfer.amountWords)\(place) to \(transfer.receiver.address)\(advice)"
         }
         return nil
     }

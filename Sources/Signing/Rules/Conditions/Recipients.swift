@@ -28,7 +28,7 @@ package struct Recipients: ContentCondition, ShownCondition {
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard case .export(let recipient, let fingerprint) = use.act, !keys.contains(recipient) else { return nil }
-        return "It does not name the key \(Hex.encode(fingerprint))"
+        return "The export key \(Hex.encode(fingerprint)) isn't on the allowlist of \(TheRule.inline)"
     }
 
     func statements(in names: RuleNames) -> [Statement] {

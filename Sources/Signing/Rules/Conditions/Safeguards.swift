@@ -23,9 +23,14 @@ struct Delegations: Safeguard {
         if kind.handOver != nil { return nil }
         if intent.kind == .typedData, kind.typedData == .anyContent { return nil }
         let isWholeBatch = intent.batch != nil && delegation.target != intent.payer
-        let way = isWholeBatch ? #". It is a batch, whose calls a rule with "also":["batches"] judges one by one"# : ""
-        let subject = delegation.instruction?.place ?? "This"
-        return "\(subject) \(delegation.words), which needs delegate in \"allows\"\(way)"
+        let way =
+            isWholeBatch
+            ? #". This is a batch; a rule with "also":["batches"] checks each of its calls separately"# : ""
+        let subject = delegation.instruction?.place ?? "This request"
+        return """
+            \(TheRule.opening) doesn't permit a change of control. \(subject) \(delegation.words), which requires \
+            delegate in "allows"\(way)
+            """
     }
 }
 
@@ -46,8 +51,13 @@ package struct Understood: Safeguard {
         guard let intent = use.intent else { return nil }
         for unread in intent.unread where kinds.contains(intent.kind) {
             if case .everything = unread.reach {
-                let way = intent.kind == .transaction ? ". Members can approve it under unread in \"allows\"" : ""
-                return "They cannot hold for what the enclave cannot read: \(unread.why)\(way)"
+                let way =
+                    intent.kind == .transaction
+                    ? #". Members can approve it under a rule that has unread in "allows""# : ""
+                return """
+                    The limits of \(TheRule.inline) can't be enforced, because the enclave can't read all of this \
+                    request: \(unread.why)\(way)
+                    """
             }
         }
         return nil
@@ -73,6 +83,9 @@ package struct CanWait: Safeguard {
             return nil
         }
         guard use.flexible == nil, !intent.features.contains(.accounts) else { return nil }
-        return "Approvals need a durable nonce or \"flexible\", because a blockhash ends after about a minute"
+        return """
+            \(TheRule.opening) requires approvals, but this transaction's blockhash expires in about a minute. Use a \
+            durable nonce or "flexible"
+            """
     }
 }

@@ -16,13 +16,13 @@ package struct Callers: ShownCondition {
     init(_ node: JSONNode, among known: Set<String>) throws {
         names = try node.set { caller in
             let name = try caller.string()
-            guard known.contains(name) else { throw caller.refusal(.badRules, "is not in the list \"callers\"") }
+            guard known.contains(name) else { throw caller.refusal(.badRules, #"is not in the "callers" list"#) }
             return name
         }
     }
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
-        names.contains(caller) ? nil : "It is for other callers"
+        names.contains(caller) ? nil : "This caller isn't on the allowlist of \(TheRule.inline)"
     }
 
     func statements(in _: RuleNames) -> [Statement] { [("callers", names.listed)] }
@@ -61,15 +61,15 @@ package struct NamedWallets: ShownCondition {
         case nil:
             guard Hex.decode(text) != nil else {
                 throw node.refusal(
-                    .badRules, "is not the id of a wallet, nor a name in the list \"wallets\"",
-                    hint: "use its wallet_id, the 64 hexadecimal digits in the wallet's file, or give it a name")
+                    .badRules, #"is neither a wallet ID nor a name from the "wallets" list"#,
+                    hint: "use the wallet_id (the 64 hexadecimal digits in the wallet file), or give the wallet a name")
             }
             return .identifier(try node.hex(count: 32))
         }
     }
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
-        names(use) ? nil : "It is for other wallets"
+        names(use) ? nil : "This wallet isn't on the allowlist of \(TheRule.inline)"
     }
 
     private func names(_ use: WalletUse) -> Bool {
@@ -117,7 +117,7 @@ struct Allowed: Condition {
         if kind.allowed.contains(subject) { return nil }
         let delegations = use.intent?.delegations ?? []
         if subject == kind.handOver, delegations.contains(where: { !$0.isSideEffect }) { return nil }
-        return "It does not allow \(subject.word)"
+        return "\(TheRule.opening) doesn't allow this kind of operation (\(subject.word))"
     }
 
     /// A rule for `delegate` seems to be for every hand-over, also one in an instruction that stays unread.
@@ -132,8 +132,8 @@ struct Allowed: Condition {
             switch allowed {
             case .sign(.digest): "digest (ANY payment)"
             case .export: "export of the PHRASE (the same for every passphrase)"
-            case .delegate, .sign(.authorization): "delegate (HANDS OVER the account)"
-            case .unread: "unread (ANY transaction; no limit holds for what the enclave cannot read)"
+            case .delegate, .sign(.authorization): "delegate (HANDS OVER control of the account)"
+            case .unread: "unread (ANY transaction; no limits apply to what the enclave cannot read)"
             case .deploy: "deploy (ANY code)"
             case .sign(.transaction), .sign(.message), .sign(.typedData): allowed.word
             }
@@ -154,12 +154,13 @@ struct OnNetwork: ShownCondition {
         if case .sign(let kind) = subject, rule.kind.network?.signs.contains(kind) == true { return }
         if subject == .deploy, rule.family?.readsDeployments == true { return }
         throw node.refusal(
-            .badRules, "names a chain that cannot sign a \(subject.word)", hint: "say in \"allows\" what may be signed")
+            .badRules, "specifies a chain that doesn't support signing a \(subject.word)",
+            hint: #"use "allows" to specify what may be signed"#)
     }
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, intent.network != network else { return nil }
-        return "It is for another chain"
+        return "\(TheRule.opening) is for a different chain"
     }
 
     func statements(in names: RuleNames) -> [Statement] { network.map { [("chain", $0.shown)] } ?? [] }

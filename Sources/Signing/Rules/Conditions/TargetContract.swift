@@ -44,7 +44,10 @@ package struct TargetContract: ContentCondition {
         case .typedData(let message):
             guard !hasDomain else { return nil }
             guard let contract = message.contract else {
-                return "This names no contract; a rule for it needs \"domain\""
+                return """
+                    \(TheRule.opening) requires a verifying contract, which this request doesn't have. To permit such \
+                    requests, use a rule with "domain"
+                    """
             }
             return objection(to: [contract])
         case .authorization: return objection(to: intent.delegations.compactMap(\.target))
@@ -70,19 +73,28 @@ package struct TargetContract: ContentCondition {
 
     private func objection(to contracts: [Address]) -> Wording? {
         guard let address, let other = contracts.first(where: { $0 != address }) else { return nil }
-        return "It is for \(address), not for \(other)"
+        return "\(TheRule.opening) only permits the contract \(address). This request uses \(other)"
     }
 
     private func objection(toToken transfer: Transfer, in intent: Intent) -> Wording? {
         guard case .token(let contract, _) = transfer.money.asset else { return nil }
         if contract == nil, intent.network.family.hasCoinObjects, !kind.permitsUnread {
-            let way = "Pay with 0x2::coin::send_funds, which names it, or let members approve under unread"
-            return "No limit holds for the coin object in \(transfer.place ?? "this"), whose type is not named. \(way)"
+            let way = """
+                Pay with 0x2::coin::send_funds, which specifies the type, or have members approve it under a rule that \
+                allows unread
+                """
+            return """
+                The limits of \(TheRule.inline) can't be enforced for the coin object in \
+                \(transfer.place ?? "this request"), because its type isn't specified. \(way)
+                """
         }
         let movesTokens = kind.transactions.canMoveTokens
         if movesTokens, address == nil || contract == address { return nil }
         let advice = movesTokens ? intent.advice(for: transfer) : ""
-        return "It does not permit the token in \(transfer.place ?? "this"): \(transfer.money)\(advice)"
+        return """
+            \(TheRule.opening) doesn't permit this token. The amount in \(transfer.place ?? "this request") is \
+            \(transfer.money)\(advice)
+            """
     }
 
     func statements(in names: RuleNames) -> [Statement] {

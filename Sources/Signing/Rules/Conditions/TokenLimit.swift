@@ -45,16 +45,18 @@ package struct TokenLimit: ContentCondition, ShownCondition {
 
     private func requireMovable(_ limit: Quantity, _ node: JSONNode, contract: Address?) throws {
         guard limit.entries.allSatisfy({ $0.asset.contract != nil }) else {
-            throw node.refusal(.badRules, "names the chain's coin, but limits tokens", hint: "coins have \"max_value\"")
+            throw node.refusal(
+                .badRules, "limits tokens, but specifies the chain's coin", hint: #"use "max_value" to limit coins"#)
         }
         let isContractTheToken = kind.isContractTheToken(of: .sign(kind.allowsTypedData ? .typedData : .transaction))
         guard case .named(let entries) = limit else {
             guard !kind.allowsTransactions, !isContractTheToken, kind.typedData != .safeCalls else { return }
-            throw node.refusal(.badRules, "must have a symbol, because this typed data can name any token")
+            throw node.refusal(.badRules, "must include a symbol, because this typed data can refer to any token")
         }
         guard isContractTheToken, let contract else { return }
         guard entries.contains(where: { $0.asset.contract == contract }) else {
-            throw node.refusal(.badRules, "names another token than \"contract\", so the rule cannot move it")
+            throw node.refusal(
+                .badRules, #"specifies a different token than "contract", so the rule could never move it"#)
         }
     }
 
@@ -64,15 +66,19 @@ package struct TokenLimit: ContentCondition, ShownCondition {
         // The symbol may be all that keeps a rule for calls to its chains, and it must not cancel on others.
         guard !tokens.isEmpty || kind.transactions.isCall && intent.isCancellation else { return nil }
         guard let most = limit.amount(on: intent.chainID) else {
-            return "Its limit of \(limit.text) is for other chains"
+            return "The \(limit.text) limit of \(TheRule.inline) only covers other chains"
         }
         guard let first = tokens.first else { return nil }
         if let other = tokens.first(where: { !isFor($0.money.asset, limit, in: intent) }) {
             let place = other.place.map { " in \($0)" } ?? ""
-            return "It does not permit the token of \(other.money)\(place)\(intent.advice(for: other))"
+            return """
+                The limit of \(TheRule.inline) doesn't cover this token. This request moves \
+                \(other.money)\(place)\(intent.advice(for: other))
+                """
         }
         guard intent.tokens > most else { return nil }
-        return "This moves \(Money(intent.tokens, first.money.asset)); the limit is \(Money(most, first.money.asset))"
+        let moved = Money(intent.tokens, first.money.asset)
+        return limit.excess(of: "The amount", over: Money(most, first.money.asset), "This request moves \(moved)")
     }
 
     /// Without a symbol, the limit is for the token that `contract`, `spends` or a Safe's `to` names.

@@ -33,19 +33,32 @@ package enum Limit: Hashable, Sendable {
 
     /// Why an amount of coins is above this limit.
     ///
-    /// - Parameter verb: such as "It pays".
-    func objection(toCoins coins: Amount, of intent: Intent, _ verb: String) -> Wording? {
+    /// - Parameters:
+    ///   - subject: such as "The amount".
+    ///   - verb: such as "This request pays".
+    func objection(toCoins coins: Amount, of intent: Intent, subject: String, verb: String) -> Wording? {
         guard let quantity else { return nil }
         guard let most = quantity.amount(on: intent.chainID) else {
-            return "Its limit of \(quantity.text) is for other chains"
+            return "The \(quantity.text) limit of \(TheRule.inline) only covers other chains"
         }
-        return coins <= most ? nil : "\(verb) \(Money(coins, .coin)); the limit is \(Money(most, .coin))"
+        if coins <= most { return nil }
+        return quantity.excess(of: subject, over: Money(most, .coin), "\(verb) \(Money(coins, .coin))")
+    }
+}
+
+extension Quantity {
+    /// Says that something exceeds this limit. Without a symbol, the limit is too long for the first sentence.
+    func excess(of subject: String, over most: Money, _ detail: Wording) -> Wording {
+        switch self {
+        case .named: return "\(subject) exceeds the \(text) limit of \(TheRule.inline). \(detail)"
+        case .units: return "\(subject) exceeds the limit of \(TheRule.inline). \(detail), but the limit is \(most)"
+        }
     }
 }
 
 extension RuleKind {
     /// What members see in place of a limit.
-    var withoutLimit: String { budgets.isEmpty ? "ANY amount" : "as much as its budgets have left" }
+    var withoutLimit: String { budgets.isEmpty ? "ANY amount" : "up to what's left in its budgets" }
 
     /// A limit of coins, for members.
     func text(ofCoins limit: Limit) -> String {

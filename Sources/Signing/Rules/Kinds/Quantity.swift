@@ -47,7 +47,7 @@ package enum Quantity: Hashable, Sendable {
         try self.init(node, in: names)
         guard entries.allSatisfy({ $0.asset.contract == nil }) else {
             throw node.refusal(
-                .badRules, "names a token, but limits the chain's coin", hint: "tokens have \"max_amount\"")
+                .badRules, "limits the chain's coin, but specifies a token", hint: #"use "max_amount" to limit tokens"#)
         }
     }
 
@@ -77,15 +77,15 @@ extension JSONNode {
     func amount(_ number: Substring, of symbol: String, decimals: Int) throws -> Amount {
         guard !number.contains(",") else {
             throw refusal(
-                .badRules, "must not have a comma",
-                hint: "write thousands without a separator, and decimals after a point, such as 20000.5")
+                .badRules, "must not contain a comma",
+                hint: "leave out thousands separators and use a decimal point, such as 20000.5")
         }
         guard number.allSatisfy({ "0123456789.".contains($0) }) else {
-            throw refusal(.badRules, "must have only digits and a point before its symbol")
+            throw refusal(.badRules, "must contain only digits and a decimal point before the symbol")
         }
         guard let amount = Amount(String(number), decimals: decimals), amount.bitCount <= 256 else {
             throw refusal(
-                .badRules, "must be a number with at most \(decimals) digits after its point, as \(symbol) has")
+                .badRules, "must be a number with at most \(decimals) decimal places, the precision of \(symbol)")
         }
         return amount
     }

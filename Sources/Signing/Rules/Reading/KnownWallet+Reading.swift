@@ -21,10 +21,11 @@ extension Names.KnownWallet {
         for node in try list?.elements(atMost: Limits.namedWallets) ?? [] {
             let new = try Self(node)
             guard !wallets.contains(where: { $0.name == new.name }) else {
-                throw node.refusal(.badRules, "has the name of an earlier wallet")
+                throw node.refusal(.badRules, "has the same name as an earlier wallet")
             }
             if let twin = wallets.first(where: new.isSameWallet) {
-                throw node.refusal(.badRules, "is the same wallet as \"\(twin.name)\"", hint: "give a wallet one name")
+                throw node.refusal(
+                    .badRules, "is the same wallet as \"\(twin.name)\"", hint: "give each wallet only one name")
             }
             wallets.append(new)
         }
@@ -45,7 +46,7 @@ extension Names.KnownWallet {
                 strength: (try object[keys.strength] ?? .bits256).rawValue)
             self.init(name, .derived(origin))
         } else {
-            let hint = "copy \"wallet\" and \"wallet_id\" from the wallet's file, or give seed_type and seed_data"
+            let hint = #"copy "wallet" and "wallet_id" from the wallet file, or specify seed_type and seed_data"#
             let text = try object.required("wallet", hint: hint).string()
             self.init(
                 name, .sealed(text: text, identifier: try object.required("wallet_id", hint: hint).hex(count: 32)))

@@ -36,8 +36,9 @@ struct RuleNames: Sendable {
             return try read(node, network)
         } catch  where text.utf8.count < Self.shortestAddress && !text.hasPrefix("0x") {
             throw node.refusal(
-                .badRules, "is neither an address nor a name that \"addresses\" has for \(network.name)",
-                hint: contracts.isEmpty ? nil : "this symbol has a different contract on each chain; write the address")
+                .badRules, "is neither an address nor a name listed in \"addresses\" for \(network.name)",
+                hint: contracts.isEmpty
+                    ? nil : "this symbol has a different contract on each chain; use the contract address instead")
         }
     }
 
@@ -52,7 +53,7 @@ struct RuleNames: Sendable {
 
     private func withoutMemo(_ payee: Payee, _ node: JSONNode) throws -> Address {
         guard payee.memo == nil else {
-            throw node.refusal(.badRules, "names an address with a memo, which only \"to\" can demand")
+            throw node.refusal(.badRules, #"refers to an address with a memo, which is only allowed in "to""#)
         }
         return payee.address
     }
@@ -72,9 +73,12 @@ struct RuleNames: Sendable {
         guard assets.isEmpty else { return assets }
         throw node.refusal(
             .badRules,
-            "has the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which no asset has on this rule's chains",
+            """
+            uses the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which doesn't match any asset on \
+            this rule's chains
+            """,
             hint: network?.family.hasManyCoins == true
-                ? #"add it to "assets", such as {"symbol":"ETH","chain":"ethereum","chain_id":1}"#
+                ? #"add it to "assets", for example {"symbol":"ETH","chain":"ethereum","chain_id":1}"#
                 : #"add it to "assets", with "chain", "contract" and "decimals""#)
     }
 

@@ -21,7 +21,7 @@ final class Vocabulary: Sendable {
             let new = try Self.asset(node, formats)
             let neighbours = assets.filter { $0.network == new.network && $0.isOn(new.chainID) }
             guard !neighbours.contains(where: { $0.contract == new.contract || $0.symbol == new.symbol }) else {
-                throw node.refusal(.badRules, "has the symbol or the contract of an earlier asset on its chain")
+                throw node.refusal(.badRules, "has the same symbol or contract as an earlier asset on that chain")
             }
             assets.append(new)
         }
@@ -29,7 +29,7 @@ final class Vocabulary: Sendable {
         for node in try document["addresses"]?.elements(atMost: Self.mostEntries) ?? [] {
             let new = try Self.address(node, formats)
             guard !addresses.contains(where: { $0.network == new.network && $0.name == new.name }) else {
-                throw node.refusal(.badRules, "has the name of an earlier address on its chain")
+                throw node.refusal(.badRules, "has the same name as an earlier address on that chain")
             }
             addresses.append(new)
         }
@@ -37,7 +37,7 @@ final class Vocabulary: Sendable {
             assets: assets, addresses: addresses, wallets: try Names.KnownWallet.all(in: document["wallets"]))
         budgets = try document["budgets"]?.elements(atMost: Limits.budgets).map { try Budget($0, names: names) } ?? []
         guard Set(budgets.map(\.name)).count == budgets.count else {
-            throw RequestError(.badRules, "budgets", "has a name twice")
+            throw RequestError(.badRules, "budgets", "contains a duplicate name")
         }
         self.names = names
         self.formats = formats
@@ -48,7 +48,7 @@ final class Vocabulary: Sendable {
         let names = try node.set { entry in
             let name = try entry.string()
             guard budgets.contains(where: { $0.name == name }) else {
-                throw entry.refusal(.badRules, "is not in the list \"budgets\"")
+                throw entry.refusal(.badRules, #"is not in the "budgets" list"#)
             }
             return name
         }
@@ -61,7 +61,7 @@ final class Vocabulary: Sendable {
         let symbol = try written.string()
         let isPlain = symbol.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
         guard isPlain, (1...16).contains(symbol.count) else {
-            throw written.refusal(.badRules, "must have 1 to 16 letters, digits, points or hyphens")
+            throw written.refusal(.badRules, "must have 1 to 16 letters, digits, periods or hyphens")
         }
         let network = try NetworkName().read(object.required("chain"))
         if network.family.chainIDs == nil, let identifier = object["chain_id"] {
@@ -72,7 +72,8 @@ final class Vocabulary: Sendable {
         guard let contract = object["contract"] else {
             if let decimals = object["decimals"], try decimals.number(in: 0...77) != network.coin.decimals {
                 throw decimals.refusal(
-                    .badRules, "must be \(network.coin.decimals) for the coin", hint: "a token needs \"contract\"")
+                    .badRules, "must be \(network.coin.decimals) for the coin",
+                    hint: #"to define a token, add "contract""#)
             }
             return Names.KnownAsset(
                 symbol, on: network, chainID: chainID, contract: nil, decimals: network.coin.decimals)
@@ -81,7 +82,7 @@ final class Vocabulary: Sendable {
             throw contract.refusal(.badRules, "does not apply to this chain")
         }
         guard network.family.hasManyCoins || symbol != network.coin.symbol else {
-            throw written.refusal(.badRules, "is that of the chain's coin")
+            throw written.refusal(.badRules, "is already the symbol of the chain's coin")
         }
         return Names.KnownAsset(
             symbol, on: network, chainID: chainID, contract: try formats.token(in: contract, on: network),
@@ -114,7 +115,7 @@ final class Vocabulary: Sendable {
         guard memo?.isEmpty != true else { throw try object.required("memo").refusal(.badRules, "must not be empty") }
         let payee = try formats.payee(in: object.required("address"), on: network, mayBeOfOtherChain: true)
         if let memo, let tag = payee.memo, memo != tag {
-            throw try object.required("memo").refusal(.badRules, "is not the tag that the address has")
+            throw try object.required("memo").refusal(.badRules, "doesn't match the tag embedded in the address")
         }
         return Names.KnownAddress(name, on: network, address: payee.address, memo: payee.memo ?? memo)
     }

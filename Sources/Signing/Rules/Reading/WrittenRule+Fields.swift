@@ -22,21 +22,22 @@ extension WrittenRule {
     func requireSoundKinds() throws {
         if kind.handOver != nil {
             _ = try object.required(
-                "approvals", hint: "delegate hands over the account, so members must approve each time")
+                "approvals", hint: "delegate hands over control of the account, so members must approve each request")
         }
         if kind.permitsUnread {
-            _ = try object.required("approvals", hint: "no limit holds for unread, so members must approve each time")
+            _ = try object.required(
+                "approvals", hint: "no limits apply to unread, so members must approve each request")
         }
         if kind.handOver != nil, kind.isForSafe, method?.signature != nil {
             throw try object.required(Method.name.rawValue).refusal(
-                .badRules, "would not hold for a Safe's delegate calls and changes of owners",
-                hint: "give delegate a rule of its own")
+                .badRules, "can't be enforced for a Safe's delegate calls and owner changes",
+                hint: "move delegate to a separate rule")
         }
         let isSpecific = has(.arguments) || has(.domain) || namesOtherMethod
         guard isSpecific, kind.allowsTransactions, kind.allowsTypedData else { return }
         throw try object.required(Allowed.name.rawValue).refusal(
-            .badRules, "cannot have both transactions and typed data in a rule with these fields",
-            hint: "give typed data a rule of its own")
+            .badRules, "can't include both transactions and typed data in a rule with these fields",
+            hint: "move typed data to a separate rule")
     }
 
     /// Whether it names a method outside ERC-20. The enclave does not know whom that pays.
@@ -61,15 +62,17 @@ extension WrittenRule {
 
     private func hint(forUseless field: String) -> String? {
         switch ConditionName(rawValue: field) {
-        case .payers: return "it is for transactions on Tron and XRP"
-        case .lifetimeLimit: return "it is for permits and authorizations in typed data; a Safe's signature has no end"
+        case .payers: return "it only applies to transactions on Tron and XRP"
+        case .lifetimeLimit:
+            return "it only applies to permits and authorizations in typed data; a Safe's signature never expires"
         default: break
         }
-        if kind.permitsUnread { return "unread permits every call, program, memo and word of \"also\"" }
+        if kind.permitsUnread { return #"unread already permits every call, program, memo and "also" value"# }
         guard family?.tokens == .byMethod, kind.allowsTransactions else { return nil }
         guard method != nil else { return "a rule for tokens needs \"contract\" and \"method\"" }
         guard namesOtherMethod, [.receivers, .tokenLimit].contains(ConditionName(rawValue: field)) else { return nil }
-        return "the enclave does not know whom this method pays, or how much; name it, and limit its \"arguments\""
+        return
+            #"the enclave can't tell who this method pays, or how much; specify the method, and limit its "arguments""#
     }
 
     private func fields(_ need: Need, for subject: OperationKind) -> [String] {
@@ -85,7 +88,8 @@ extension WrittenRule {
             limits.append(.coinLimit)
         }
         for limit in limits {
-            _ = try object.required(limit.rawValue, hint: "a rule without approvals limits the fee and the amount")
+            _ = try object.required(
+                limit.rawValue, hint: "a rule without approvals must limit both the fee and the amount")
         }
     }
 }

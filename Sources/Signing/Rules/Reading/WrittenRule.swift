@@ -20,7 +20,8 @@ extension TransactionKind {
             self = TokenMethod(rawValue: signature.canonical) == nil ? .method(signature) : .tokenMethod(signature)
         } catch {
             throw node.refusal(
-                .badRules, error.words, hint: "write a signature such as transfer(address to,uint256 amount), or \"*\"")
+                .badRules, error.words,
+                hint: #"use a method signature such as transfer(address to,uint256 amount), or "*""#)
         }
     }
 }
@@ -72,7 +73,7 @@ struct WrittenRule {
         guard impliesTransfer else { return nil }
         guard let token = maxAmount?.entries.first?.asset.contract else {
             throw try object.required(ConditionName.tokenLimit.rawValue).refusal(
-                .badRules, "must have the symbol of a token, unless the rule has \"contract\"")
+                .badRules, #"must include a token symbol, unless the rule has "contract""#)
         }
         return token
     }

@@ -4,14 +4,15 @@
 // One request. Its card keeps its text for as long as it is on the page, and its buttons sign that text.
 
 const MOST_REASON_BYTES = 256;
-// By the reason of the nearest rule, or else by its condition that fails.
+// Headings for a budget's reason, and for the condition in a text that an earlier release has stored.
 const CAUSES = {
   over_budget: "Over budget", no_grant: "Budgets are paused", max_value: "Over the limit", max_amount: "Over the limit",
   max_fee: "Fee over the limit", to: "Recipient not listed",
 };
 
 // An amount in a sentence of the enclave or the tool. The word before it tells it from a chain id or a version.
-const AMOUNT = /(?<=^|": |\b(?:to|from|with|within|and|most|moves|pays|is|has|needs) )\d+(?:\.\d+)?(?= [A-Za-z])/;
+const BEFORE_AMOUNT = "to|from|with|within|and|most|moves|pays|sends|spend|reach|covers|the|is|has|needs";
+const AMOUNT = new RegExp(String.raw`(?<=^|(?:"|limit): |\b(?:${BEFORE_AMOUNT}) )\d+(?:\.\d+)?(?= [A-Za-z])`);
 // A name in quotation marks stays as it is.
 const withGroupedAmounts = (text) => withoutRepeats(text).replace(new RegExp(`"[^"]*"|${AMOUNT.source}`, "g"), grouped);
 
@@ -19,15 +20,24 @@ const withGroupedAmounts = (text) => withoutRepeats(text).replace(new RegExp(`"[
 const withShortAddresses = (text) => text.replace(/(\w{25,})(?: \("?([^")]+)"?\))?/g,
   (whole, address, name) => (/\D/.test(address) ? name ?? shortAddress(address) : whole));
 
+// The first sentence names the limit or the list. The rule's field is of use only to those who edit the rules.
+const FIRST_SENTENCE = /^((?:"[^"]*"|[^"])*?\.(?= |$))(.*)$/s;
+const FIELD_POINTER = / See the rule's "\w+"(?: and "\w+")? fields?\./;
+const EARLIER_FORMAT = /^The nearest rule "([^"]*)" fails: [\w ]+\. (.*)$/;
+
 function causeOf({ approval, because }) {
-  if (!because.text) return ["The rule “", foreign(approval.rule), "” requires approvals for it."];
-  const cause = lookUp(CAUSES, because.reason) ?? lookUp(CAUSES, because.condition);
-  const nearest = /^The nearest rule "([^"]*)" fails: \w+\. (.*)$/.exec(because.text);
-  const words = foreign(withShortAddresses(withGroupedAmounts(nearest ? nearest[2] : because.text)));
-  if (!nearest) return [cause && el("strong", `${cause}. `), words];
-  const rule = ["“", foreign(nearest[1]), "”"];
-  return cause ? [el("strong", cause), " in the rule ", rule, ". ", words]
-    : [el("strong", "The rule ", rule, " does not fit. "), words];
+  if (!because.text) return ["The rule “", foreign(approval.rule), "” requires approvals for this request."];
+  const readable = (text) => foreign(withShortAddresses(withGroupedAmounts(text)));
+  const earlier = EARLIER_FORMAT.exec(because.text);
+  if (earlier) {
+    const [cause, rule] = [lookUp(CAUSES, because.condition), ["“", foreign(earlier[1]), "”"]];
+    return cause ? [el("strong", cause), " in the rule ", rule, ". ", readable(earlier[2])]
+      : [el("strong", "The rule ", rule, " doesn't permit this request. "), readable(earlier[2])];
+  }
+  const cause = lookUp(CAUSES, because.reason);
+  if (cause) return [el("strong", `${cause}. `), readable(because.text)];
+  const parts = FIRST_SENTENCE.exec(because.text.replace(FIELD_POINTER, ""));
+  return parts ? [el("strong", readable(parts[1])), readable(parts[2])] : [readable(because.text)];
 }
 
 function progressOf(entry, isFrozen) {
@@ -39,9 +49,9 @@ function progressOf(entry, isFrozen) {
     el("div.head", badge(tone, state === "rejected" ? word : `${word} · ${tally(entry)}`),
       el("p.source", "Reported by the gateway")),
     state === "waiting" && el("p.because", causeOf(entry)),
-    state === "approved" && el("p", isFrozen ? "The caller gets no signature while signing is frozen."
-      : "The caller gets its signature when it asks again, unless a budget is short or signing is frozen."),
-    state === "stale" && el("p", "The caller must ask again. Then approve the request that waits."),
+    state === "approved" && el("p", isFrozen ? "The caller won't get a signature while signing is frozen."
+      : "The caller gets its signature when it retries, unless that exceeds a budget or signing is frozen."),
+    state === "stale" && el("p", "The caller must send this request again. You can then approve the new request."),
     rejection && el("p", foreign(rejection.name), " rejected it: “", foreign(rejection.reason), "”"),
     transaction && el("p", "Transaction ", el("code", transaction)),
     el("p.muted.people", names.length > 0 && ["Approved by ", listed(names), ". "],
@@ -55,11 +65,11 @@ function whoCanApprove({ approval, approvers, approvals }, people) {
   const no = (why) => ({ signers: [], why });
   if (approval.members_only || approval.passkeys === 0) return no("Passkeys do not count for this request.");
   if (approvals.filter((each) => each.isByPasskey).length >= approval.passkeys) {
-    return no(`This rule counts only ${counted(approval.passkeys, "passkey")}, so no further one counts.`);
+    return no(`This rule accepts at most ${counted(approval.passkeys, "passkey")}, and that limit has been reached.`);
   }
-  if (!people) return no("The gateway does not tell who has a passkey. Its enclave may be locked.");
+  if (!people) return no("Can't load the list of passkeys from the gateway. Its enclave may be locked.");
   const signers = people.filter(({ name }) => approvers.includes(name) && !approvals.some((by) => by.name === name));
-  return signers.length ? { signers } : no("No one who can still approve has a passkey for this page.");
+  return signers.length ? { signers } : no("None of the remaining approvers has a passkey for this console.");
 }
 
 class Card {
@@ -88,7 +98,7 @@ class Card {
     const isDone = isApprovedHere(entry);
     const canReject = this.people?.length > 0 && (entry.state === "waiting" || entry.state === "approved");
     const approve = signers.length > 0 && (isDone
-      ? button(".again", "Approve as another…", () => this.approve(signers))
+      ? button(".again", "Approve as someone else…", () => this.approve(signers))
       : button(".primary.approve", "Approve", () => this.approve(signers)));
     const leave = !approve && (isDone || entry.state !== "waiting")
       && el("a.button.primary", { href: "#inbox" }, "Back to the inbox");
@@ -98,7 +108,7 @@ class Card {
     }
     if (isDone) fill(this.outcome, el("span.notice.good", "You approved as ", foreign(recall(OWN_NAME)), "."));
     fill(this.actions,
-      why && [el("p.muted", why, isDone ? " The others approve with a key:" : " Approve with a key:"),
+      why && [el("p.muted", why, isDone ? " Others can approve with a key:" : " Approve with a key:"),
         command(`renclave inbox approve ${this.approval.id}`)],
       (approve || leave || canReject) && el("div.buttons", this.rejectButton, approve, leave));
   }
@@ -108,8 +118,8 @@ class Card {
   }
 
   askForReason() {
-    const [input, reason] = field("reason", "Why do you reject it?",
-      "The caller and the other approvers read this.", { required: "", autocapitalize: "sentences" });
+    const [input, reason] = field("reason", "Why are you rejecting this request?",
+      "The caller and the other approvers will see this.", { required: "", autocapitalize: "sentences" });
     const cancel = () => {
       this.show(this.entry);
       this.rejectButton.focus();
@@ -123,7 +133,7 @@ class Card {
 
   reject(reason) {
     if (!reason || utf8(reason).length > MOST_REASON_BYTES || /[\p{C}\p{Zl}\p{Zp}]/u.test(reason)) {
-      return this.tell("bad", `Give a reason of at most ${MOST_REASON_BYTES} bytes, without invisible characters.`);
+      return this.tell("bad", `Enter a reason of at most ${MOST_REASON_BYTES} bytes, without invisible characters.`);
     }
     const message = rejectionMessage(this.approval, reason);
     return this.decide("/inbox/reject", message, this.people, { reason }, "You rejected it as ");
@@ -141,7 +151,7 @@ class Card {
       this.show({ approval: this.approval, ...readProgress(answer) });
       const [peers, stored] = [asNumber(answer.peers) ?? 0, asNumber(answer.stored_by_peers) ?? 0];
       this.tell(stored < peers ? "bad" : "good", done, foreign(signed.name), stored < peers
-        ? `, but only ${stored} of ${peers} other gateways stored that. The rest can still sign until they catch up.`
+        ? `, but only ${stored} of ${peers} other gateways saved it. The rest can still sign until they catch up.`
         : ".");
       this.element.dispatchEvent(new Event("decided", { bubbles: true }));
     } catch (error) {
@@ -164,5 +174,5 @@ async function loadRequest(comingOverview, id) {
 }
 
 const showRequest = ({ entry, people, isFrozen }) => (entry ? new Card(entry, people, isFrozen).element
-  : empty("This request is not in the inbox", "It may have ended.", "inbox",
+  : empty("This request is not in the inbox", "It may have expired.", "inbox",
     el("a.button", { href: "#inbox" }, "Open the inbox")));

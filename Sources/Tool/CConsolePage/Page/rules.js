@@ -25,7 +25,7 @@ async function loadRules(comingOverview) {
 // null if there are rules to show.
 function missingRules({ isLocked, words }) {
   if (isLocked) return empty("The enclave is locked", "The rules appear after members run `renclave unlock`.", "lock");
-  return words.length ? null : empty("No rules", "Members write some with `renclave rules new`.", "rules");
+  return words.length ? null : empty("No rules", "Members can create them with `renclave rules new`.", "rules");
 }
 
 // The enclave indents the lines of a rule. `head` has the lines before the first rule.
@@ -48,12 +48,12 @@ const withoutNames = (sentence) => sentence.replace(/"[^"]*"/g, "");
 const paysAnyone = (rule) => /\bANYONE\b/.test(withoutNames(rule.sentence));
 const isWideOpen = (rule) => WIDE_OPEN.test(withoutNames(rule.sentence));
 
-// The enclave writes the ids of chains.
+// The enclave names the EVM chains that it knows, and writes the ids of others. Earlier releases wrote only ids.
 function sentenceOf({ sentence }) {
   const named = (_, network, ids = "") =>
     `On ${ids ? ids.replace(/\d+/g, (id) => chainTitle(network, id)) : chainTitle(network)}, `;
-  return withGroupedAmounts(sentence.replace(/^On any chain of ethereum, /, "On any EVM chain, ")
-    .replace(/^On (\w+)(?: (\d+(?:(?:, | or )\d+)*))?, /, named));
+  return withGroupedAmounts(sentence.replace(/^On any (?:ethereum chain|chain of ethereum), /, "On any EVM chain, ")
+    .replace(/^On ([a-z_]+)(?: (?:chain )?(\d+(?:(?:, | or )\d+)*))?, /, named));
 }
 
 const factsOf = (lines) =>
@@ -90,12 +90,12 @@ function showRules(answer) {
     past.length > 0 && item({ first: "Earlier proposals", end: el("span.muted", String(past.length)),
       opened: el("ul.rows.inner", past.map(proposalRow)) }),
     head.length > 0 && item({ first: "Details", opened: [factsOf(grant ? [...head, grant] : head),
-      el("p.muted", prose("Members verify all this with `renclave rules show`."))] }),
+      el("p.muted", prose("Members can verify these details with `renclave rules show`."))] }),
   ].filter(Boolean);
   return [
     waiting.length > 0 && section("Proposed", list(waiting.map(proposalRow))),
     missingRules(answer) ?? [directoryLinks(answer), budgetsSection(budgets, rules, asObjects(fields.assets, 1024)),
-      section("What is signed",
+      section("What can be signed",
         el("p.muted.lead", "The first matching rule with budget left applies. Everything else is refused."),
         list(rules.map(ruleRow)))],
     more.length > 0 && list(more),

@@ -19,12 +19,12 @@ struct DailyLimitOptions: ParsableArguments {
     @Option(
         name: .customLong("wallet"),
         help: ArgumentHelp(
-            "A sealed wallet's file, or its name at the gateway. (default: the derived ones of the type hot)",
+            "A sealed wallet's file, or its name at the gateway. (default: all derived wallets of type hot)",
             valueName: "wallet"),
         completion: .file())
     var wallets: [String] = []
 
-    @Option(help: ArgumentHelp("A recipient. Repeat it for more. (default: anyone)", valueName: "name=address"))
+    @Option(help: ArgumentHelp("An allowed recipient. Can be repeated. (default: anyone)", valueName: "name=address"))
     var to: [String] = []
 
     var caller: String { asset.caller }
@@ -63,27 +63,30 @@ struct DailyLimitOptions: ParsableArguments {
 struct DailyAssetOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The caller. Its key is NAME.pem, or else the one with which it has joined, or else a new NAME.pem.",
+            """
+            The caller's name. Uses the key in NAME.pem, or the key that the caller joined with; otherwise creates \
+            NAME.pem.
+            """,
             valueName: "name"))
     var caller = "payouts"
 
-    @Option(help: "The chain. Name any other EVM chain by its id. (default: ethereum)")
+    @Option(help: "The chain. For other EVM chains, use the chain ID. (default: ethereum)")
     var chain: ChainWord?
 
     @Option(
         help: ArgumentHelp(
-            "The chain's id: a number, or on cosmos and osmosis a text such as noble-1. (default for ethereum: 1 with "
-                + "--daily, otherwise \(FirstRules.sepolia), the test network Sepolia)",
+            "The chain ID: a number, or on cosmos and osmosis a string such as noble-1. (default for ethereum: "
+                + "1 with --daily, otherwise \(FirstRules.sepolia), the Sepolia testnet)",
             valueName: "id"))
     var chainId: String?
 
     @Option(
         help: ArgumentHelp(
-            "For an EVM chain that the tool does not know: its coin, such as xDAI. (default: ask)", valueName: "symbol")
+            "The coin of an EVM chain that renclave doesn't know, such as xDAI. (default: ask)", valueName: "symbol")
     )
     var coin: String?
 
-    @Option(help: ArgumentHelp("The most in any 24 hours, in whole coins or tokens.", valueName: "amount"))
+    @Option(help: ArgumentHelp("The spending limit for any 24 hours, in whole coins or tokens.", valueName: "amount"))
     var daily: String?
 
     @Option(
@@ -91,13 +94,13 @@ struct DailyAssetOptions: ParsableArguments {
         help: ArgumentHelp("The token, such as USDC or USDT. (default: the chain's coin)", valueName: "symbol"))
     var tokens: [String] = []
 
-    @Option(help: ArgumentHelp("For a token that the tool does not know: its contract.", valueName: "address"))
+    @Option(help: ArgumentHelp("The contract address of a token that renclave doesn't know.", valueName: "address"))
     var contract: String?
 
-    @Option(help: ArgumentHelp("Its decimals.", valueName: "number"))
+    @Option(help: ArgumentHelp("The number of decimals that the token uses.", valueName: "number"))
     var decimals: Int?
 
-    @Option(help: ArgumentHelp("With a token: the most for fees in any 24 hours, in coins.", valueName: "amount"))
+    @Option(help: ArgumentHelp("With --token: the fee limit for any 24 hours, in coins.", valueName: "amount"))
     var dailyFees: String?
 
     @OptionGroup var comparison: ComparisonOptions
@@ -108,27 +111,30 @@ struct DailyAssetOptions: ParsableArguments {
 
     /// The parser would take the last one, and the limit would be for another asset than was meant.
     fileprivate static let repeated = ValidationError(
-        "Give one --token and one --wallet. renclave rules add limit adds another.")
+        "Pass --token and --wallet only once each. To add more, run renclave rules add limit.")
     fileprivate static let withoutDaily = ValidationError(
-        "--token, --contract, --daily-fees, --wallet and --to need --daily.")
+        "--token, --contract, --daily-fees, --wallet and --to require --daily.")
     var network: Network { chain?.network ?? FirstRules.usualNetwork }
 
     /// The chain that `--chain-id` or `--chain` names, in the form of the network's ids.
     func namedChainID() throws -> ChainID? {
         guard let chainId else { return chain?.chainID }
         guard let form = network.family.chainIDs, chain?.chainID == nil else {
-            throw ValidationError("--chain-id is only for ethereum, aptos, cosmos and osmosis.")
+            throw ValidationError("--chain-id only applies to ethereum, aptos, cosmos and osmosis.")
         }
         switch form {
         case .numbers:
             guard let number = UInt64(chainId) else {
                 throw ValidationError(
-                    "--chain-id must be a number for \(network.name). A text needs --chain cosmos or osmosis.")
+                    """
+                    --chain-id must be a number for \(network.name). For a non-numeric ID, pass --chain cosmos or \
+                    osmosis.
+                    """)
             }
             return .number(Amount(number))
         case .texts:
             guard let text = ChainID(text: Array(chainId.utf8)) else {
-                throw ValidationError("--chain-id must have 1 to 50 letters, digits, points or hyphens.")
+                throw ValidationError("--chain-id must have 1 to 50 letters, digits, periods or hyphens.")
             }
             return text
         }
@@ -137,24 +143,25 @@ struct DailyAssetOptions: ParsableArguments {
     /// The symbol of an EVM chain's coin; nil on other networks.
     func coin(on chain: ChainID?, among names: Names, in session: CommandSession) throws(CommandFailure) -> String? {
         guard network.family.hasManyCoins, let chain else {
-            guard coin == nil else { throw .misuse("--coin is only for an EVM chain that --chain-id names.") }
+            guard coin == nil else { throw .misuse("--coin only applies to an EVM chain specified with --chain-id.") }
             return nil
         }
         let inRules = names.assets(on: network).first { $0.contract == nil && $0.chainID == chain }?.symbol
         if let known = KnownChain.find(network, on: chain)?.coin ?? inRules {
             guard (coin ?? known).uppercased() == known.uppercased() else {
-                throw .misuse("The coin of this chain is \(known).", hint: "Leave out --coin.")
+                throw .misuse("This chain's coin is \(known).", hint: "Leave out --coin.")
             }
             return known
         }
         guard let symbol = coin ?? Self.askForCoin(of: chain, in: session) else {
             session.output.remark(
-                "Warning: The tool doesn't know the coin of chain \(chain), and ASSUMES that it is ETH. If it isn't, "
-                    + "undo this, and add --coin SYMBOL.")
+                "Warning: renclave doesn't know the coin of chain \(chain), and ASSUMES that it's ETH. If it "
+                    + "isn't, undo this change and run the command again with --coin SYMBOL.")
             return network.coin.symbol
         }
         guard (1...16).contains(symbol.count), symbol.utf8.isAlphanumeric(or: "._-") else {
-            throw .misuse("The coin's symbol must have 1 to 16 letters or digits.", hint: "Name it with --coin SYMBOL.")
+            throw .misuse(
+                "The coin's symbol must have 1 to 16 letters or digits.", hint: "Specify it with --coin SYMBOL.")
         }
         return symbol
     }
@@ -162,7 +169,7 @@ struct DailyAssetOptions: ParsableArguments {
     /// nil without a terminal.
     private static func askForCoin(of chain: ChainID, in session: CommandSession) -> String? {
         guard session.input.isTerminal else { return nil }
-        session.output.prompt("Symbol of the coin that pays the fees on chain \(chain), such as ETH: ")
+        session.output.prompt("Symbol of the coin used for fees on chain \(chain), such as ETH: ")
         let answer = try? session.input.line(limit: 256)
         if answer == nil { session.output.endPrompt() }
         return String(decoding: answer ?? [], as: UTF8.self).trimmed
@@ -173,11 +180,11 @@ struct DailyAssetOptions: ParsableArguments {
         guard caller.isPlainName else { throw ValidationError("--caller must have \(String.plainNameRule).") }
         _ = try namedChainID()
         guard daily == nil || chain != nil || chainId != nil else {
-            throw ValidationError("--daily needs --chain, such as base, ethereum, solana or tron.")
+            throw ValidationError("--daily requires --chain, such as base, ethereum, solana or tron.")
         }
         guard daily != nil || [token, contract, dailyFees].allSatisfy({ $0 == nil }) else { throw Self.withoutDaily }
         guard (contract == nil) == (decimals == nil), contract == nil || token != nil else {
-            throw ValidationError("--contract and --decimals need each other, and --token.")
+            throw ValidationError("--contract and --decimals must be used together, and require --token.")
         }
     }
 
@@ -187,7 +194,9 @@ struct DailyAssetOptions: ParsableArguments {
         guard parts.count == 2, (1...3).contains(parts[0].count), !parts[0].hasPrefix("0"), parts[1].count == 3,
             parts.joined().allSatisfy(\.isNumber)
         else { return }
-        throw .misuse("\(option) \(amount) can be read in two ways.", hint: "Write \(parts.joined()), or \(amount)0.")
+        throw .misuse(
+            "\(option) \(amount) is ambiguous: the period could be a decimal point or a thousands separator.",
+            hint: "Use \(parts.joined()) or \(amount)0 instead.")
     }
 
     /// nil without `--daily`.

@@ -14,10 +14,11 @@ import TextFormats
 /// `renclave rules add approver`
 struct RulesAddApproverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "approver", abstract: "Add a person whose approvals count under the rules with approvals.",
+        commandName: "approver", abstract: "Add a person who can approve requests.",
         discussion: """
-            Without a file, it fetches the passkey that the person has created in the console, and you compare its \
-            eight words with them. A member needs neither. Only members approve exports and hand-overs.
+            The person's approvals count in rules that require approvals. If you don't pass a file, this command \
+            fetches the passkey that they created in the console, and asks you to compare its eight words with them. \
+            Members need neither a file nor a passkey. Only members can approve exports and changes of control.
             """,
         examples: ["renclave rules add approver dora dora.pub"])
 
@@ -26,21 +27,23 @@ struct RulesAddApproverCommand: ToolCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "Their public key, or the entry for their passkey. (default: NAME.pub, if it exists)", valueName: "key"),
+            "Their public key file, or their passkey entry. (default: NAME.pub, if it exists)", valueName: "key"),
         completion: .file())
     var key: String?
 
-    @Flag(help: "Fetch a passkey also for a member or an approver. It replaces the one that they have.")
+    @Flag(help: "Fetch a passkey for an existing member or approver, replacing their current one.")
     var newPasskey = false
 
     @Option(
-        help: ArgumentHelp("The eight words that the person reads to you, instead of a question.", valueName: "text"))
+        help: ArgumentHelp("The eight words that the person reads to you. Skips the prompt.", valueName: "text"))
     var words: String?
 
-    @Option(help: ArgumentHelp("Let this many approvals under those rules come from passkeys.", valueName: "number"))
+    @Option(
+        help: ArgumentHelp("Allow up to this many approvals in those rules to come from passkeys.", valueName: "number")
+    )
     var passkeys: Int?
 
-    @Flag(inversion: .prefixedNo, help: "Let them stop all signing with their key or passkey.")
+    @Flag(inversion: .prefixedNo, help: "Allow them to freeze all signing with their key or passkey.")
     var mayFreeze: Bool?
 
     @OptionGroup var rules: RuleChoiceOptions
@@ -50,7 +53,9 @@ struct RulesAddApproverCommand: ToolCommand {
     private var asksForPasskey: Bool { newPasskey || words != nil }
 
     func validate() throws {
-        guard key == nil || !asksForPasskey else { throw ValidationError("A file excludes --new-passkey and --words.") }
+        guard key == nil || !asksForPasskey else {
+            throw ValidationError("A key file can't be combined with --new-passkey or --words.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -61,7 +66,7 @@ struct RulesAddApproverCommand: ToolCommand {
         if case .passkey(let new) = credential {
             let origins = draft.before.approvers.compactMap(\.passkey?.origin)
             if !origins.isEmpty, !origins.contains(new.passkey.origin) {
-                session.output.remark("Warning: No other passkey in the rules was made on \(new.passkey.origin).")
+                session.output.remark("Warning: No other passkey in the rules was created on \(new.passkey.origin).")
             }
             if words == nil { try compare(new, in: session) }
         }
@@ -95,8 +100,8 @@ struct RulesAddApproverCommand: ToolCommand {
         }
         guard let entry = try? JSONValue(parsing: bytes), entry.member("name") == .string(name) else {
             throw CommandFailure.failed(
-                "The file has neither a public key, nor an entry for \"approvers\" with the name \(name.quoted).",
-                hint: "That person runs renclave key generate NAME, and sends you NAME.pub.")
+                "The file contains neither a public key nor an \"approvers\" entry named \(name.quoted).",
+                hint: "Ask that person to run renclave key generate NAME and send you NAME.pub.")
         }
         return entry
     }
@@ -110,20 +115,26 @@ struct RulesAddApproverCommand: ToolCommand {
         let new = offers.filter { offer in !rules.approvers.contains { $0.passkey == offer.passkey } }
         guard let first = new.first else {
             throw CommandFailure.failed(
-                "The gateway has no new passkey of \(name.quoted). Nothing was written.",
+                "The gateway has no new passkey for \(name.quoted). Nothing was written.",
                 hint:
-                    "Ask them to open Passkey in the console, and keep it open. For a person with a key, name its file."
+                    """
+                    Ask them to open the Passkey page in the console and keep it open. If they use a key instead, \
+                    pass their public key file.
+                    """
             )
         }
         guard words == nil else {
             throw CommandFailure.failed(
-                "No passkey of \(name.quoted) at the gateway has these words. Nothing was written.",
-                hint: "Check your typing. If it is right, find out who has left another passkey under this name.")
+                "These words don't match any passkey for \(name.quoted) at the gateway. Nothing was written.",
+                hint: """
+                    Check for typos. If the words are correct, find out who submitted a different passkey under this \
+                    name.
+                    """)
         }
         guard new.count == 1 else {
             throw CommandFailure.failed(
                 "The gateway has \(new.count) new passkeys under the name \(name.quoted). Nothing was written.",
-                hint: "Let that person read their eight words to you, and add --words \"THE WORDS\".")
+                hint: #"Ask that person to read their eight words to you, then add --words "THE WORDS"."#)
         }
         return first
     }
@@ -131,15 +142,16 @@ struct RulesAddApproverCommand: ToolCommand {
     private func compare(_ new: NamedPasskey, in session: CommandSession) throws {
         guard session.input.isTerminal else {
             throw CommandFailure.misuse(
-                "You must compare the passkey's words with \(name.quoted), but there is no terminal.",
-                hint: "Let that person read their eight words to you, and add --words \"THE WORDS\".")
+                "Can't compare the passkey's words with \(name.quoted) without a terminal.",
+                hint: #"Ask that person to read their eight words to you, then add --words "THE WORDS"."#)
         }
         var page = LabelledLines()
-        page.add("Passkey of", name.quoted)
-        page.add("Made on", new.passkey.origin)
+        page.add("Passkey for", name.quoted)
+        page.add("Created on", new.passkey.origin)
         page.add("Words", new.words.text)
         for line in page.lines { session.output.remark(line) }
-        session.output.remark("Let \(name.quoted) read the words on their screen to you, in person or by phone.")
-        try Confirmation.ask("Is that your console, and are all eight words the same?", isGiven: false, in: session)
+        session.output.remark("Ask \(name.quoted) to read you the words on their screen, in person or by phone.")
+        try Confirmation.ask(
+            "Is that your console's address, and do all eight words match?", isGiven: false, in: session)
     }
 }

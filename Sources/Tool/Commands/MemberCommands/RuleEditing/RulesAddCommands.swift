@@ -17,8 +17,9 @@ import TextFormats
 /// `renclave rules add …`
 struct RulesAddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Add a receiver, a caller, a wallet, an approver, a limit or deposits.",
-        discussion: "Each raises the version, and shows the change. Members then approve and load the file.",
+        commandName: "add", abstract: "Add a recipient, caller, wallet, approver, limit or deposits.",
+        discussion:
+            "Each subcommand increments the version and shows the change. Members then approve and load the file.",
         subcommands: [
             RulesAddReceiverCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
             RulesAddApproverCommand.self, RulesAddLimitCommand.self, RulesAddDepositsCommand.self,
@@ -28,22 +29,22 @@ struct RulesAddCommand: ParsableCommand {
 /// `renclave rules add receiver`
 struct RulesAddReceiverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "receiver", abstract: "Name an address, and add it to the rules that list their receivers.",
+        commandName: "receiver", abstract: "Name an address, and add it to the rules' recipient allowlists.",
         examples: ["renclave rules add receiver Acme 0x52908400098527886E0F7030069857D2E4169EE7"])
 
-    @Argument(help: "The name that screens show, and that renclave send takes.")
+    @Argument(help: "The name to show on screens and to use with renclave send.")
     var name: String
 
     @Argument(help: "The address.")
     var address: String
 
-    @Option(help: ArgumentHelp("The memo or tag that each payment to it must carry.", valueName: "text"))
+    @Option(help: ArgumentHelp("The memo or tag that every payment to this address must include.", valueName: "text"))
     var memo: String?
 
-    @Option(help: "The chain. ethereum stands for every EVM chain. (default: the one with such addresses)")
+    @Option(help: "The chain. ethereum means every EVM chain. (default: detected from the address)")
     var chain: ChainWord?
 
-    @Flag(help: "Give a list also to the rules that pay anyone without approvals.")
+    @Flag(help: "Also add an allowlist to rules that currently pay anyone without approvals.")
     var only = false
 
     @OptionGroup var rules: RuleChoiceOptions
@@ -62,15 +63,16 @@ struct RulesAddCallerCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "caller", abstract: "Add a caller, and let it use the rules.",
         discussion: """
-            Its key is NAME.pem, or else the one with which it has joined, or else a new NAME.pem. A rule for exports \
-            needs --rule.
+            Uses the key in NAME.pem, or the key that the caller joined with; otherwise creates NAME.pem. To add the \
+            caller to an export rule, pass --rule.
             """,
         examples: ["renclave rules add caller refunds"])
 
     @Argument(help: "The caller's name.")
     var name: String
 
-    @Option(help: ArgumentHelp("Instead of NAME.pem: the key that renclave caller create printed.", valueName: "hex"))
+    @Option(
+        help: ArgumentHelp("The public key printed by renclave caller create, instead of NAME.pem.", valueName: "hex"))
     var publicKey: String?
 
     @OptionGroup var comparison: ComparisonOptions
@@ -80,7 +82,7 @@ struct RulesAddCallerCommand: ToolCommand {
 
     func validate() throws {
         guard name.isPlainName else { throw ValidationError("The name must have \(String.plainNameRule).") }
-        guard !name.hasSuffix(".pem") else { throw ValidationError("Give the caller's name, without .pem.") }
+        guard !name.hasSuffix(".pem") else { throw ValidationError("Specify the caller's name without .pem.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -88,7 +90,8 @@ struct RulesAddCallerCommand: ToolCommand {
         if let known = draft.before.callers.first(where: { $0.name == name }) {
             guard publicKey.map({ Hex.decode($0).flatMap { P256.uncompressed($0) } == known.point }) ?? true else {
                 throw CommandFailure.failed(
-                    "The caller \(name) already has another key.", hint: "Give a new key a new name.")
+                    "The caller \(name) already exists with a different key.",
+                    hint: "Use a new caller name for the new key.")
             }
             try draft.addCaller(name, entry: nil, to: rules.choice)
             return try edit.finish(draft, in: session)
@@ -104,7 +107,10 @@ struct RulesAddCallerCommand: ToolCommand {
 struct RulesAddWalletCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "wallet", abstract: "Name a wallet, and let the rules use it.",
-        discussion: "A wallet that a rule already covers only gets the name. A rule for exports needs --rule.",
+        discussion: """
+            If a rule already covers the wallet, this command only names it. To add the wallet to an export rule, pass \
+            --rule.
+            """,
         examples: ["renclave rules add wallet cold.wallet --name cold"])
 
     @Argument(
@@ -112,13 +118,13 @@ struct RulesAddWalletCommand: ToolCommand {
         completion: .file())
     var wallet: String?
 
-    @Option(help: "Its name. (default: that of its file, without the ending)")
+    @Option(help: "The wallet's name. (default: the file name without its extension)")
     var name: String?
 
-    @Option(help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
+    @Option(help: ArgumentHelp("Add a derived wallet of this seed type instead of a sealed wallet.", valueName: "text"))
     var type: [String] = []
 
-    @Option(help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
+    @Option(help: ArgumentHelp("The seed data that identifies the derived wallet.", valueName: "text"))
     var data: [String] = []
 
     @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
@@ -147,7 +153,7 @@ struct RulesAddWalletCommand: ToolCommand {
         }
         guard wallet == nil, let name, let type = type.first, let data = data.first else {
             throw CommandFailure.misuse(
-                "Name either the file of a wallet, or a derived wallet with --name, --type and --data.")
+                "Specify either a wallet file, or a derived wallet with --name, --type and --data.")
         }
         let origin = WalletOrigin(type: type, data: data, strength: (strength ?? .bits256).rawValue)
         return Names.KnownWallet(name, .derived(origin))
@@ -157,17 +163,17 @@ struct RulesAddWalletCommand: ToolCommand {
 /// `renclave rules add limit`
 struct RulesAddLimitCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "limit", abstract: "Let a caller pay an asset, within a daily budget of its own.",
+        commandName: "limit", abstract: "Let a caller pay in an asset, within its own daily budget.",
         discussion: """
-            It takes the options of rules new, and --wallet also takes a name. With --approvals or --approver, each \
-            payment within the budget needs approvals too.
+            Accepts the same options as rules new, and --wallet also accepts a wallet name. With --approvals or \
+            --approver, even payments within the budget require approvals.
             """,
         examples: [
             "renclave rules add limit --caller agent --chain base --token USDC --daily 100",
             "renclave rules add limit --chain base --daily 50 --approver fay",
         ])
 
-    @Option(help: "The name of the rule and of its budget. (default: such as \"agent pays USDC on Base\")")
+    @Option(help: #"The name of the rule and its budget. (default: a name like "agent pays USDC on Base")"#)
     var name: String?
 
     @Option(
@@ -178,7 +184,7 @@ struct RulesAddLimitCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A person who can give them. Repeat it for more. (default: as in the other rules)", valueName: "name"))
+            "A person who can approve. Can be repeated. (default: same as in the other rules)", valueName: "name"))
     var approver: [String] = []
 
     @OptionGroup var limit: DailyLimitOptions
@@ -190,14 +196,14 @@ struct RulesAddLimitCommand: ToolCommand {
 
     func validate() throws {
         guard approvals ?? 1 > 0 else {
-            throw ValidationError("--approvals must be at least 1. For none, leave it out.")
+            throw ValidationError("--approvals must be at least 1. To require no approvals, leave it out.")
         }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try edit.draft(in: session)
         guard let terms = try await limit.terms(among: draft.before.names, in: session) else {
-            throw CommandFailure.misuse("Give the limit with --daily AMOUNT, and its chain with --chain.")
+            throw CommandFailure.misuse("Specify the limit with --daily AMOUNT, and the chain with --chain.")
         }
         let subject = try DailyRules(terms).subject
         let name = name ?? (required == nil ? "\(limit.caller) pays \(subject)" : "approved \(subject)")

@@ -13,9 +13,9 @@ struct RulesAddDepositsCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "deposits", abstract: "Let a caller sweep customers' deposits into one of your wallets.",
         discussion: """
-            Each customer has a derived wallet of one type. The new rules move an asset only from those wallets to \
-            the one in --to, and pay them only the coins for their fees. --daily limits what is swept, and \
-            --daily-fees counts both the top-ups and the fees.
+            Each customer has a derived wallet, and all of these wallets share one seed type. The new rules only allow \
+            moving an asset from those wallets to the wallet in --to, and sending them the coins they need for fees. \
+            --daily limits the amount swept, and --daily-fees covers both top-ups and fees.
             """,
         examples: ["renclave rules add deposits --chain base --token USDC --to hot --daily 100000"])
 
@@ -25,10 +25,12 @@ struct RulesAddDepositsCommand: ToolCommand {
     @Option(help: ArgumentHelp("The name of the wallet that receives the deposits.", valueName: "wallet"))
     var to: String
 
-    @Option(help: ArgumentHelp("The name of the wallet that pays a token's fees. (default: --to)", valueName: "wallet"))
+    @Option(
+        help: ArgumentHelp(
+            "The name of the wallet that pays the fees for token sweeps. (default: --to)", valueName: "wallet"))
     var gasFrom: String?
 
-    @Option(help: "The name of the rule and of its budget. (default: such as \"sweep USDC on Base\")")
+    @Option(help: #"The name of the rule and its budget. (default: a name like "sweep USDC on Base")"#)
     var name: String?
 
     @OptionGroup var limit: DailyAssetOptions
@@ -39,7 +41,8 @@ struct RulesAddDepositsCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try edit.draft(in: session)
         guard let terms = try limit.terms(among: draft.before.names, in: session) else {
-            throw CommandFailure.misuse("Give the most to sweep with --daily AMOUNT, and its chain with --chain.")
+            throw CommandFailure.misuse(
+                "Specify the daily sweep limit with --daily AMOUNT, and the chain with --chain.")
         }
         let name = try name ?? "sweep \(DailyRules(terms).subject)"
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }

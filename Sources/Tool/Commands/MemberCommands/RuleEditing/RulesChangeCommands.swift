@@ -18,29 +18,31 @@ struct RulesRemoveCommand: ToolCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Remove a receiver, a caller, a wallet, an approver or a budget from the rules.",
-        discussion: "It raises the version, and shows the change. Members then approve and load the file.",
+        abstract: "Remove a recipient, caller, wallet, approver or budget from the rules.",
+        discussion: "Increments the version and shows the change. Members then approve and load the file.",
         examples: ["renclave rules remove receiver Acme"])
 
     @Argument(help: "What to remove.")
     var kind: Kind
 
-    @Argument(help: "Its name; or a receiver's address, or a wallet's id.")
+    @Argument(help: "Its name. You can also pass a recipient's address or a wallet ID.")
     var name: String
 
-    @Option(help: ArgumentHelp("Remove it only from this rule. Repeat it for more.", valueName: "name"))
+    @Option(help: ArgumentHelp("Remove it only from this rule. Can be repeated.", valueName: "name"))
     var rule: [String] = []
 
-    @Flag(help: "Also remove each rule whose list has no other entry, or that needs this budget.")
+    @Flag(help: "Also remove any rule that would be left with an empty list, or that depends on this budget.")
     var withRules = false
 
-    @Option(help: "Remove a recipient only on this chain. ethereum stands for every EVM chain.")
+    @Option(help: "Remove a recipient only on this chain. ethereum means every EVM chain.")
     var chain: ChainWord?
 
     @OptionGroup var edit: RulesEditOptions
 
     func validate() throws {
-        guard chain == nil || kind == .receiver else { throw ValidationError("--chain is only for a receiver.") }
+        guard chain == nil || kind == .receiver else {
+            throw ValidationError("--chain only applies when removing a recipient.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -60,10 +62,11 @@ struct RulesRemoveCommand: ToolCommand {
 /// `renclave rules budget`
 struct RulesBudgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "budget", abstract: "Set the budget of an asset in the rules.",
+        commandName: "budget", abstract: "Set an asset's budget in the rules.",
         discussion: """
-            If the asset has no budget, or none with this window, a new one counts the rules that pay it without \
-            approvals. It raises the version, and shows the change. Members then approve and load the file.
+            If the asset has no budget, or none with this window, this command creates one and applies it to the rules \
+            that pay the asset without approvals. It increments the version and shows the change. Members then approve \
+            and load the file.
             """,
         examples: ["renclave rules budget 30000 USDC"])
 
@@ -73,13 +76,14 @@ struct RulesBudgetCommand: ToolCommand {
     @Argument(help: "The asset, such as USDC.")
     var symbol: String
 
-    @Option(help: ArgumentHelp("The period, such as 7d. (default: as it is, or 24h)", valueName: "time"))
+    @Option(
+        help: ArgumentHelp("The period, such as 7d. (default: unchanged, or 24h for a new budget)", valueName: "time"))
     var window: String?
 
-    @Option(help: "Which budget, if the asset has several; or the name of a new one.")
+    @Option(help: "The budget to change, if the asset has several, or the name of a new budget.")
     var name: String?
 
-    @Option(help: ArgumentHelp("Let it count this rule. Repeat it for more.", valueName: "name"))
+    @Option(help: ArgumentHelp("Apply the budget to this rule. Can be repeated.", valueName: "name"))
     var rule: [String] = []
 
     @OptionGroup var edit: RulesEditOptions
@@ -96,23 +100,23 @@ struct RulesRenewCommand: ToolCommand {
     private static let mostDays = 36_500
 
     static let configuration = CommandConfiguration(
-        commandName: "renew", abstract: "Move the end of the rules.",
-        discussion: "It raises the version. Members then approve and load the file, which also renews the grant.",
+        commandName: "renew", abstract: "Change when the rules expire.",
+        discussion: "Increments the version. Members then approve and load the file, which also renews the grant.",
         examples: ["renclave rules renew --days 180"])
 
-    @Option(help: ArgumentHelp("End this many days from today. (default: \(FirstRules.days))", valueName: "number"))
+    @Option(help: ArgumentHelp("Expire this many days from today. (default: \(FirstRules.days))", valueName: "number"))
     var days: Int?
 
-    @Option(help: ArgumentHelp("End at this day or time, such as 2027-06-30.", valueName: "day"))
+    @Option(help: ArgumentHelp("Expire at this date or time, such as 2027-06-30.", valueName: "day"))
     var until: String?
 
     @OptionGroup var edit: RulesEditOptions
 
     func validate() throws {
         guard let days else { return }
-        guard until == nil else { throw ValidationError("--days and --until exclude each other.") }
+        guard until == nil else { throw ValidationError("--days and --until can't be used together.") }
         guard (1...Self.mostDays).contains(days) else {
-            throw ValidationError("--days must be from 1 to \(Self.mostDays).")
+            throw ValidationError("--days must be between 1 and \(Self.mostDays).")
         }
     }
 

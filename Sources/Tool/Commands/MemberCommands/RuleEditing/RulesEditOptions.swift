@@ -16,7 +16,7 @@ import TextFormats
 struct RulesEditOptions: ParsableArguments {
     static let usualFile = "rules.json"
 
-    @Option(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("The rules file.", valueName: "file"), completion: .file())
     var file = Self.usualFile
 
     @OptionGroup var own: QuorumOptions
@@ -33,7 +33,7 @@ struct RulesEditOptions: ParsableArguments {
     ) throws -> CommandStatus {
         var draft = changed
         guard draft.isChanged else {
-            try session.output.lines(["\(file) already says that. Nothing was written."])
+            try session.output.lines(["\(file) already contains this change. Nothing was written."])
             for remark in draft.remarks { session.output.remark(remark) }
             return .done
         }
@@ -54,16 +54,17 @@ struct RulesEditOptions: ParsableArguments {
 
 /// The rules that an addition is for.
 struct RuleChoiceOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Add it to this rule. Repeat it for more. (default: all that fit)", valueName: "name"))
+    @Option(
+        help: ArgumentHelp("Add it to this rule. Can be repeated. (default: all applicable rules)", valueName: "name"))
     var rule: [String] = []
 
-    @Flag(help: "Add it to no rule.")
+    @Flag(help: "Don't add it to any rule.")
     var noRule = false
 
     var choice: RulesDraft.Choice { rule.isEmpty && !noRule ? .fitting : .named(rule) }
 
     func validate() throws {
-        guard rule.isEmpty || !noRule else { throw ValidationError("--rule and --no-rule exclude each other.") }
+        guard rule.isEmpty || !noRule else { throw ValidationError("--rule and --no-rule can't be used together.") }
     }
 }
 
@@ -93,7 +94,7 @@ struct CallerKeyFile {
     func saveIfNew(in session: CommandSession) throws(CommandFailure) -> [String] {
         guard let unsaved else { return [] }
         try CommandFailure.explaining { try unsaved.save(in: session) }
-        return ["Created: \(unsaved.name).pem, the secret key of the caller"]
+        return ["Created: \(unsaved.name).pem, the caller's secret key"]
     }
 }
 
@@ -105,13 +106,14 @@ extension Names.KnownWallet {
         let wallet = try WalletFile(file, in: session)
         guard let identifier = wallet.identifier else {
             throw .failed(
-                "This file has no wallet_id.", hint: "Use the file as renclave wallet new or import wrote it.")
+                "This wallet file is missing wallet_id.",
+                hint: "Use the unmodified file from renclave wallet new or renclave wallet import.")
         }
         let ofFile = String((file.split(separator: "/").last ?? "").prefix { $0 != "." })
         guard name != nil || Self.isName(ofFile) else {
             throw .failed(
-                "A wallet is named after its file, and a name has \(Self.nameRule).",
-                hint: "Rename the file, such as to hot.wallet.")
+                "The wallet's name comes from its file name, and must have \(Self.nameRule).",
+                hint: "Rename the file, for example to hot.wallet.")
         }
         self.init(name ?? ofFile, .sealed(text: wallet.sealed, identifier: identifier))
     }

@@ -32,15 +32,19 @@ struct RulesSources {
             known = try await uploads()
         } catch let failure as CommandFailure {
             session.output.remark(
-                "Warning: \(failure.sentence) So \(name) gets a new key here. If it has joined with its own, undo this."
+                """
+                Warning: \(failure.sentence) A new key is being created here for \(name) instead. If that caller \
+                has already joined with its own key, undo this change.
+                """
             )
             known = nil
         }
         guard let upload = known?.upload(.callerKey, named: name) else {
             if let invited = known?.names(invitedAs: .seed), !invited.isEmpty {
                 session.output.remark(
-                    "Warning: No caller \(name) has joined, so its secret key is created here, and you must move it. "
-                        + "These callers have invitations: \(invited.joined(separator: ", ")).")
+                    "Warning: No caller named \(name) has joined, so its secret key is being created here, and "
+                        + "you must move it to the caller's machine. These callers have invitations: "
+                        + "\(invited.joined(separator: ", ")).")
             }
             return try CallerKeyFile(name, in: session)
         }
@@ -62,7 +66,9 @@ struct RulesSources {
             let names = known.names(of: .wallet).map(\.quoted).joined(separator: ", ")
             throw CommandFailure.failed(
                 "There is no such wallet file, and the gateway has no wallet with this name.",
-                hint: names.isEmpty ? "On the caller's machine, run renclave wallet import." : "It has \(names).")
+                hint: names.isEmpty
+                    ? "On the caller's machine, run renclave wallet import."
+                    : "The gateway has these wallets: \(names).")
         }
         let wallet = try UploadedWallet(upload)
         let subject = "the wallet \(word.quoted)"
