@@ -43,7 +43,7 @@ struct MisuseTests {
     func state(arguments: [String]) async {
         let run = await RecordedSession.run(arguments, typed: [])
         #expect(run.status == .misuse)
-        #expect(run.errors.hasPrefix("Error: There is no home directory for the record of nonces.\n"))
+        #expect(run.errors.hasPrefix("Error: Can't store the record of nonces because there is no home directory.\n"))
     }
 
     @Test("--passphrase-prompt without a terminal is reported before any file is read")
@@ -69,7 +69,7 @@ struct MisuseTests {
     func stray(arguments: [String]) async {
         let run = await RecordedSession.run(arguments + ["s3cret"])
         #expect(run.status == .misuse)
-        #expect(run.errors.hasPrefix("Error: There is an unexpected argument."))
+        #expect(run.errors.hasPrefix("Error: Unexpected argument."))
         #expect(!(run.output + run.errors).contains("s3cret"))
     }
 
@@ -105,7 +105,9 @@ struct MisuseTests {
             let path = try folder.write(text, "share.json")
             let run = await RecordedSession.run(line + ["--share-json", path])
             #expect(run.status == .failed)
-            #expect(run.errors.contains("File 1 has decrypted shares and is longer than 4096 bytes.") == isRefused)
+            #expect(
+                run.errors.contains("File 1 contains decrypted shares and exceeds the limit of 4096 bytes.")
+                    == isRefused)
         }
     }
 

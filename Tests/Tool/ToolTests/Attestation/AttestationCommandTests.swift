@@ -48,7 +48,7 @@ struct AttestationCommandTests {
         #expect(run.errors.isEmpty)
         let fingerprint = Hex.encode(quorum.ephemeral.publicKey.fingerprint)
         for part in [
-            "Verdict       NOT VERIFIED: the content may be false\n", "Time          2027-01-15 08:00:00 UTC\n",
+            "Verdict       NOT VERIFIED: the contents may be forged\n", "Time          2027-01-15 08:00:00 UTC\n",
             "Digest        \"SHA384\"\n", "PCR0          \(Hex.encode(TrialModule.registers[0]))\n",
             "PCR3          \(Hex.encode(TrialModule.registers[3]))  all zero: not bound to a role\n",
             "User data     \(Hex.encode(quorum.genesis.manifest.hash))\n", "Nonce         010203\n",
@@ -105,7 +105,10 @@ struct AttestationCommandTests {
                 """))
         #expect(
             run.errors
-                == "Not compared: the measurements, so this does not show which program runs. Add --policy.\n")
+                == """
+                Not compared: the measurements, so this doesn't show which program is running. To compare them, \
+                add --policy.\n
+                """)
     }
 
     @Test("AWS's root is the default, and --root or a policy can name another")
@@ -156,14 +159,19 @@ struct AttestationCommandTests {
         let late = Moment(milliseconds: TrialModule.moment.milliseconds + 86_400_000)
         let expired = await verify(policy, clock: late)
         #expect(expired.status == .failed)
-        #expect(expired.output.contains("NOT VALID: a certificate had expired at the checked time\n"))
-        #expect(expired.errors.hasPrefix("A document's certificate is valid for a few hours only. --at document "))
+        #expect(expired.output.contains("NOT VALID: a certificate had expired at the verification time\n"))
+        #expect(
+            expired.errors.hasPrefix(
+                """
+                A document's certificate is valid for only a few hours. To verify the document as of its own \
+                timestamp, add --at document.
+                """))
         for time in ["document", "2027-01-15T08:00:00Z", "1800000000"] {
             let run = await verify(policy + ["--at", time], clock: late)
             #expect(run.status == .done, "\(time)")
         }
         let early = await verify(policy + ["--at", "2020-01-01T00:00:00Z"])
-        #expect(early.output.contains("NOT VALID: a certificate was not valid yet at the checked time\n"))
+        #expect(early.output.contains("NOT VALID: a certificate was not yet valid at the verification time\n"))
     }
 
     @Test("the document must contain the nonce given with --nonce")

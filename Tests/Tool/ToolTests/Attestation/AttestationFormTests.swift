@@ -47,7 +47,7 @@ struct AttestationFormTests {
             ("{}", "The JSON has no attestation_doc."),
             (#"{"attestation_doc":null}"#, "The JSON has no attestation_doc."),
             ("[256]", "The attestation document is not a list of integers from 0 to 255."),
-            ("[1,", "The file is not valid JSON: it ends too early (line 1, column 4)."),
+            ("[1,", "The file is not valid JSON: unexpected end of input (line 1, column 4)."),
             (#"{"attestation_doc":7}"#, "The attestation document is not a list of integers from 0 to 255."),
             ("hello, world", "The file is not an attestation document in CBOR, hexadecimal, base64 or JSON."),
             ("-----BEGIN", "The file is not an attestation document in CBOR, hexadecimal, base64 or JSON."),

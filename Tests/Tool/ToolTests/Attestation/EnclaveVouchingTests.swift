@@ -51,7 +51,8 @@ struct EnclaveVouchingTests {
         let hash = manifest.hash
         let other = try TrialQuorum(nonce: 8)
         let module = try TrialModule()
-        let none = "The attestation document binds no key to a manifest: the enclave is not waiting for a quorum key."
+        let none =
+            "The attestation document doesn't bind a key to a manifest: the enclave is not waiting for a quorum key."
         #expect(await refusal(try module.module.attest(userData: nil, nonce: nil, publicKey: nil)) == none)
         #expect(await refusal(try module.module.attest(userData: hash, nonce: nil, publicKey: nil)) == none)
         #expect(
@@ -66,7 +67,7 @@ struct EnclaveVouchingTests {
         #expect(await refusal(noKey) == "The attested key is invalid: a public key is shorter than 130 bytes.")
         #expect(
             await refusal(try TrialModule().setup(of: quorum, nonce: [1]), nonce: [2])
-                == "The attestation document is not accepted: it does not have the expected nonce.")
+                == "The attestation document was rejected: it does not have the expected nonce.")
     }
 
     @Test("PCR0 to PCR3 must match the manifest, even if the policy does not name them", arguments: 0..<4)
@@ -77,7 +78,10 @@ struct EnclaveVouchingTests {
         let lax = EnclaveVouching(
             policy: try AttestationPolicy(parsing: Array(TrialModule.roots.utf8)), clock: { TrialModule.moment })
         let expected = CommandFailure.failed(
-            "PCR\(index) of the attested enclave differs from the manifest's: \(Hex.encode(registers[index])).",
+            """
+            PCR\(index) of the attested enclave doesn't match the manifest. The enclave reports: \
+            \(Hex.encode(registers[index])).
+            """,
             hint: "The manifest has \(Hex.encode(TrialModule.registers[index])).")
         await #expect(throws: expected) {
             _ = try await lax.setupKey(in: document, under: manifest, nonce: nil)
@@ -94,7 +98,10 @@ struct EnclaveVouchingTests {
             policy: try AttestationPolicy(parsing: Array(TrialModule.roots.utf8)), clock: { TrialModule.moment })
         await #expect(
             throws: CommandFailure.failed(
-                "The attested enclave is in debug mode, where others can inspect it: PCR0, PCR1 or PCR2 is zero.")
+                """
+                The attested enclave is running in debug mode, which lets others inspect it (PCR0, PCR1 or PCR2 is \
+                zero). Restart it without debug mode.
+                """)
         ) {
             _ = try await lax.setupKey(in: document, under: debugged.genesis.manifest, nonce: nil)
         }
@@ -118,8 +125,8 @@ struct EnclaveVouchingTests {
         let aws = EnclaveVouching(policy: AttestationPolicy(), clock: { TrialModule.moment })
         await #expect(
             throws: CommandFailure.failed(
-                "The attestation document is not accepted: its certificates lead to a root that is not trusted.",
-                hint: "Name the roots that you trust with --root or --policy.")
+                "The attestation document was rejected: its certificates lead to a root that is not trusted.",
+                hint: "Specify the roots that you trust with --root or --policy.")
         ) {
             _ = try await aws.setupKey(in: document, under: manifest, nonce: nil)
         }
@@ -141,7 +148,7 @@ struct EnclaveVouchingTests {
         let before = EnclaveVouching(policy: vouching.policy, clock: { early })
         await #expect(
             throws: CommandFailure.failed(
-                "The attestation document is not accepted: its time is in the future; check the clocks.")
+                "The attestation document was rejected: its timestamp is in the future; check the clocks.")
         ) { _ = try await before.verify(record, nonce: nil, isKept: true) }
     }
 
@@ -163,7 +170,7 @@ struct EnclaveVouchingTests {
         await #expect(
             throws: CommandFailure.failed(
                 "The genesis has no attestation document to verify.",
-                hint: "Use the gateway's complete answer to the genesis, which has the document in attestation_doc.")
+                hint: "Use the gateway's complete genesis response, which includes the document in attestation_doc.")
         ) { _ = try await vouching.verify(bare, nonce: nil, isKept: true) }
     }
 }

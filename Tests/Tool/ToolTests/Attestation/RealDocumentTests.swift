@@ -100,7 +100,7 @@ struct RealDocumentTests {
             #expect(try await run(document, ["--at", "\(document.fields.chainEnd)"]).status == .done)
             let late = try await run(document, ["--at", "\(document.fields.chainEnd + 1)"])
             #expect(late.status == .failed)
-            #expect(late.output.contains("NOT VALID: a certificate had expired at the checked time\n"))
+            #expect(late.output.contains("NOT VALID: a certificate had expired at the verification time\n"))
         }
     }
 

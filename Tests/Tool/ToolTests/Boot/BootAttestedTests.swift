@@ -57,11 +57,11 @@ struct BootAttestedTests {
     }
 
     private static let noNonce =
-        "Not compared: the nonce. The request has none, so this may be an old genesis from an enclave that "
-        + "no longer exists.\n"
+        "Not compared: the nonce. The request doesn't have one, so this could be an old genesis from an "
+        + "enclave that no longer exists.\n"
 
     private static let attested =
-        "Attested: an enclave made exactly this genesis on 2027-01-15 08:00:00 UTC, according to "
+        "Attested: an enclave created this exact genesis on 2027-01-15 08:00:00 UTC, verified against "
         + "\(KnownRoot.development.meaning).\n"
 
     @Test("the document of a genesis is verified, and a remark lists only what it does not cover")
@@ -100,7 +100,7 @@ struct BootAttestedTests {
                 run.errors.hasPrefix(
                     "Not compared: the pivot's hash, which is not in the request; PCR0 to PCR3.\n" + Self.noNonce
                         + Self.attested
-                        + "Warning: The program of that enclave was not checked, "))
+                        + "Warning: The program running in that enclave wasn't verified, "))
         }
     }
 
@@ -114,7 +114,7 @@ struct BootAttestedTests {
             (bare, [], "Error: The genesis has no attestation document to verify.\n"),
             (
                 [:], ["--request", path("asked.json")],
-                "Error: The attestation document is not accepted: it does not have the expected nonce.\n"
+                "Error: The attestation document was rejected: it does not have the expected nonce.\n"
             ),
         ]
         for (faults, more, error) in cases {
@@ -122,7 +122,7 @@ struct BootAttestedTests {
                 let run = await genesis(url, policy + more)
                 #expect(run.status == .failed)
                 #expect(run.output.isEmpty)
-                #expect(run.errors.hasPrefix("The enclave's answer is saved in \(path("genesis.json"))"))
+                #expect(run.errors.hasPrefix("The enclave's response is saved in \(path("genesis.json"))"))
                 #expect(run.errors.contains(error))
                 let saved = try folder.text("genesis.json")
                 #expect(saved.hasPrefix(#"{"quorum_public_key":"#))
@@ -169,7 +169,8 @@ struct BootAttestedTests {
             let run = await RecordedSession.run(line + ["--url", url])
             #expect(run.status == .failed)
             #expect(
-                run.errors.hasPrefix("Error: The gateway's ephemeral key is not the one that the enclave attests, "))
+                run.errors.hasPrefix(
+                    "Error: The gateway's ephemeral key doesn't match the key in the enclave's attestation, "))
             #expect(!stub.requests.contains { $0.path == "/enclave/inject-shares" })
         }
         try await StubGateway.with(answering: gateway(["alice", "bob"])) { _, url in
@@ -195,6 +196,6 @@ struct BootAttestedTests {
     func misuse() async {
         let run = await genesis("http://127.0.0.1:1", policy + ["--insecure-development"])
         #expect(run.status == .misuse)
-        #expect(run.errors.hasPrefix("Error: --insecure-development verifies nothing"))
+        #expect(run.errors.hasPrefix("Error: --insecure-development skips verification"))
     }
 }

@@ -50,9 +50,9 @@ struct BootGenesisTests {
             #expect(
                 run.errors == """
                     Not compared: the pivot's hash, which is not in the request; PCR0 to PCR3 and the root.
-                    Warning: No verified attestation document shows that an enclave made this genesis. The gateway \
-                    could have made the key itself, or could hide a recovery key. Add --root or --policy to verify the \
-                    document.
+                    Warning: No verified attestation document shows that an enclave created this genesis. The gateway \
+                    could have generated the key itself, or could be hiding a recovery key. Add --root or --policy to \
+                    verify the document.
 
                     """)
             let saved = try folder.text("genesis.json")
@@ -97,7 +97,7 @@ struct BootGenesisTests {
         }
         #expect(
             printed.withLock { $0 } == """
-                The enclave's answer is not saved in a file. Keep the copy on standard output.
+                The enclave's response wasn't saved to a file. Keep the copy printed on standard output.
                 {"a":1}
 
                 """)
@@ -138,7 +138,7 @@ struct BootGenesisTests {
             #expect(run.status == .failed)
             #expect(run.output.isEmpty)
             let path = folder.path(of: "genesis.json")
-            #expect(run.errors.hasPrefix("The enclave's answer is saved in \(path), but it was not accepted."))
+            #expect(run.errors.hasPrefix("The enclave's response is saved in \(path), but it wasn't accepted."))
             #expect(run.errors.contains("Error: The genesis does not match the request.\n"))
             #expect(run.errors.contains("differs: the nonce is 8, not 7"))
             #expect(run.errors.contains("differs: the seed is also sealed to a disaster recovery key"))
@@ -146,7 +146,7 @@ struct BootGenesisTests {
             #expect(saved == other.answer.line)
             let printed = await RecordedSession.run(arguments(url))
             #expect(printed.output == other.answer.line + "\n")
-            #expect(printed.errors.hasPrefix("The enclave's answer is not saved in a file."))
+            #expect(printed.errors.hasPrefix("The enclave's response wasn't saved to a file."))
         }
     }
 
@@ -230,14 +230,14 @@ struct BootGenesisTests {
         let output = ["--output", folder.path(of: "trial")]
         let consent = ["--insecure-development"]
         let cases: [([String], CommandStatus, String)] = [
-            (["--keys", all], .misuse, "--keys needs --output with a directory"),
+            (["--keys", all], .misuse, "--keys requires --output with a directory"),
             (["--keys", all] + output, .failed, "No verified attestation document"),
             (
                 ["--keys", folder.path(of: "few")] + output + consent, .failed,
-                "contains 1 of the 2 share members' keys"
+                "contains only 1 of the 2 required member keys"
             ),
-            (["--keys", folder.path(of: "wrong")] + output + consent, .failed, #"The key of "alice" in "#),
-            (["--passphrase-file", "p"], .misuse, "--passphrase-file needs --keys."),
+            (["--keys", folder.path(of: "wrong")] + output + consent, .failed, #"The key for "alice" in "#),
+            (["--passphrase-file", "p"], .misuse, "--passphrase-file requires --keys."),
             (["--request", folder.path(of: "keys/bob.secret")], .failed, "This is not a valid genesis request"),
         ]
         try await StubGateway.with(answers) { gateway, url in

@@ -136,14 +136,14 @@ struct BootStandardTests {
             let run = await RecordedSession.run(arguments(url, kept))
             #expect(run.status == .failed)
             #expect(run.output.hasPrefix(#"{"state":"WaitingForQuorumShards","#))
-            #expect(run.errors.hasPrefix("The enclave's answer is not saved in a file."))
+            #expect(run.errors.hasPrefix("The enclave's response wasn't saved to a file."))
             #expect(run.errors.contains("Error: The enclave accepted a different manifest: "))
         }
         answers["/enclave/boot-standard"] = StubGateway.json(200, "{}")
         try await StubGateway.with(answers) { _, url in
             let run = await RecordedSession.run(arguments(url, kept))
             #expect(run.status == .failed)
-            #expect(run.errors.contains("sent an unexpected answer"))
+            #expect(run.errors.contains("sent an unexpected response"))
         }
     }
 
@@ -157,18 +157,18 @@ struct BootStandardTests {
         try folder.write(quorum.answer.line, "mixed/genesis.json")
         try folder.write(quorum.commitments.line, "mixed/commitments.json")
         let cases: [([String], CommandStatus, String)] = [
-            ([], .misuse, "Name either --manifest or --directory."),
-            (manifest + kept, .misuse, "Name either --manifest or --directory."),
+            ([], .misuse, "Specify either --manifest or --directory."),
+            (manifest + kept, .misuse, "Specify either --manifest or --directory."),
             (manifest + ["--commitments", "c", "--answer", "a"], .misuse, "Use only one of --commitments, --answer"),
-            (manifest + ["--keys", keys], .misuse, "--keys needs --directory"),
+            (manifest + ["--keys", keys], .misuse, "--keys requires --directory"),
             (kept + ["--keys", keys], .failed, "No verified attestation document"),
             (
                 manifest + ["--commitments", foreign], .failed,
                 "The share commitments do not belong to this manifest's quorum key"
             ),
             (manifest + ["--commitments", keys + "/bob.secret"], .failed, "they are not valid JSON."),
-            (manifest + ["--answer", foreign], .failed, "The answer contains no share_commitments."),
-            (["--directory", folder.path(of: "mixed")], .failed, "and its genesis have different quorum keys"),
+            (manifest + ["--answer", foreign], .failed, "The --answer file doesn't contain share_commitments."),
+            (["--directory", folder.path(of: "mixed")], .failed, #"/mixed" have different quorum keys."#),
             (["--directory", folder.path(of: "nowhere")], .failed, "cannot be read: No such file or directory."),
             (kept + ["--output", folder.path, "--force"], .failed, "is a directory. Nothing was written."),
         ]

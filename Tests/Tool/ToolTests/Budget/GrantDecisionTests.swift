@@ -18,7 +18,7 @@ struct GrantDecisionTests {
     private static let lost = GrantMemory.Record.of(9, until: 150)
     private static let newGrant = "approve 1 from 0 to 107, remember 1 until 200"
     private static let renewal = "renew 9, remember 9 until 200"
-    private static let unsteady = "the enclaves have changed meanwhile"
+    private static let unsteady = "the enclaves changed while the command was running"
 
     private static let shownGrants: [Case] = [
         Case("an active one is renewed", lost, sees: active, does: renewal),
@@ -35,11 +35,12 @@ struct GrantDecisionTests {
             "other members replace an ended one", .of(9, until: 90, members: 2), sees: ended,
             does: "ask beyond [1]", "assume everything", "prove", newGrant),
         Case(
-            "a replaced one is not renewed", .of(8, until: 150), sees: active, does: "a run holds a grant that you have"
+            "a replaced one is not renewed", .of(8, until: 150), sees: active,
+            does: "a run still holds a grant that you have"
         ),
         Case(
             "none is renewed while an approval is open", .of(8, since: 40, until: 150, lapses: 101), sees: active,
-            does: "you approved another one"),
+            does: "you approved a different grant"),
         Case("it is after that", .of(8, since: 40, until: 150, lapses: 100), sees: active, does: renewal),
         Case(
             "but not one that ended while the approval was open", .of(8, since: 40, until: 150, lapses: 91),
@@ -53,10 +54,10 @@ struct GrantDecisionTests {
 
     private static let unseenGrants: [Case] = [
         Case("the member's grant is renewed", lost, sees: .nothing.offline, does: renewal),
-        Case("a member without one approves nothing", sees: .nothing.offline, does: "no enclave with the key"),
+        Case("a member without one approves nothing", sees: .nothing.offline, does: "no enclave that has the key"),
         Case(
             "nor does one with other members' record", .of(9, until: 150, members: 2), sees: .nothing.offline,
-            does: "no enclave with the key"),
+            does: "no enclave that has the key"),
         Case("a stored grant is renewed", lost, sees: one.server(.stored), does: renewal),
         Case("it is not replaced", sees: one.server(.stored), does: "the machine \"first\" may still have"),
         Case(
@@ -79,8 +80,10 @@ struct GrantDecisionTests {
         Case(
             "the later end of the old one is remembered", .of(9, until: 300), sees: one,
             does: "ask beyond [1]", "assume everything", "prove", "approve 1 from 0 to 107, remember 1 until 300"),
-        Case("no means no", lost, sees: one, does: "ask beyond [1]", "no run shows the grant") { $0.confirms = false },
-        Case("figures are required", sees: one, does: "assume none", "you have accepted no") {
+        Case("no means no", lost, sees: one, does: "ask beyond [1]", "no running enclave reports the grant") {
+            $0.confirms = false
+        },
+        Case("figures are required", sees: one, does: "assume none", "you haven't accepted any") {
             $0.acceptsFigures = false
         },
         Case("new members confirm", sees: one, does: "ask beyond [1]", "assume everything", "prove", newGrant) {
@@ -105,24 +108,27 @@ struct GrantDecisionTests {
             does: "ask beyond [2]", "assume", "prove", newGrant),
         Case(
             "no other while that one is left out of the question", lost, sees: .waiting(2).run(1).approved(1),
-            does: "it would go to another run"),
+            does: "the grant would go to a different run"),
         Case(
             "another if it has proved that it holds none", lost, sees: .waiting(2).run(1).run(2).approved(1),
             does: "ask beyond [1, 2]", "assume", "prove", newGrant),
         Case("or if there is no question", sees: .waiting(2).run(1).approved(1), does: "assume", "prove", newGrant),
-        Case("none during a handover", sees: one.run(2, .expected), does: "a grant may be on its way to the run 02"),
+        Case(
+            "none during a handover", sees: one.run(2, .expected),
+            does: "a grant may be in the middle of a handover to the run 02"),
         Case(
             "none if two could come to hold one", .of(2, since: 95, until: 150, lapses: 105), sees: ended.run(2),
-            does: "more than one enclave has an ended grant or your approval: the run 01010101; the run 02020202"),
+            does: "more than one enclave has an expired grant or your approval: the run 01010101; the run 02020202"),
     ]
 
     private static let secondProofs: [Case] = [
         Case("a grant that has appeared is renewed", sees: one, active, does: "assume", "prove", renewal),
-        Case("a run must respond again", sees: one.run(2), one, does: "assume", "prove", "the run 02020202 no longer"),
+        Case(
+            "a run must respond again", sees: one.run(2), one, does: "assume", "prove", "the run 02020202 has stopped"),
         Case(
             "with the same ticket", sees: one.run(2), one.run(2, ticket: 3),
             does: "assume", "prove", "the run 02020202 has changed"),
-        Case("so must a server", sees: one.server(), one, does: "assume", "prove", "the machine \"first\" no longer"),
+        Case("so must a server", sees: one.server(), one, does: "assume", "prove", #"the machine "first" has stopped"#),
         Case(
             "a server that has joined proves twice", sees: one.server(), one.run(2).server(run: 2),
             does: "assume", "prove", "prove", newGrant),

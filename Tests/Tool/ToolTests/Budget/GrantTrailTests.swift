@@ -36,7 +36,7 @@ struct GrantTrailTests {
     func recipient() {
         #expect(
             trail(of: [Self.first: [gave]]).gaps(after: .none)
-                == ["The grant was handed to the run \"bbbbbbbb\", whose log is missing."])
+                == [#"The grant was handed over to the run "bbbbbbbb", whose audit log is missing."#])
     }
 
     @Test("a handover that never arrived is no gap if the recipient's log is there")
@@ -46,7 +46,7 @@ struct GrantTrailTests {
 
     @Test("the log of each run that gave the grant away is required")
     func sender() {
-        let gap = "The run \"bbbbbbbb\" received the grant from a run whose log is missing."
+        let gap = #"The run "bbbbbbbb" received the grant from a run whose audit log is missing."#
         #expect(trail(of: [Self.second: [received]]).gaps(after: .none) == [gap])
         #expect(trail(of: [Self.first: [gave], Self.second: [received, received]]).gaps(after: .none) == [gap])
     }
@@ -57,7 +57,12 @@ struct GrantTrailTests {
         let took = AuditEvent(.grant, at: 3100, "took the grant cccccccc until 2100, approved by alice, bob")
         #expect(
             trail(of: [Self.first: [paid(at: 3050)]]).gaps(after: grant)
-                == ["No log shows which run took the last grant. Either none did, or its instance has left the DNS."])
+                == [
+                    """
+                    No audit log shows which run accepted the last grant. Either none did, or its instance is no \
+                    longer listed in DNS.
+                    """
+                ])
         #expect(trail(of: [Self.second: [took]]).gaps(after: grant).isEmpty)
     }
 
@@ -67,7 +72,8 @@ struct GrantTrailTests {
     func older(payments: [Int64], gaps: Int) {
         for grant in [LastGrant.Identity.known([0xCC], since: 500, until: 9000), .unknown] {
             let found = trail(of: [Self.first: payments.map(paid)]).gaps(after: grant)
-            #expect(found.count == gaps && found.allSatisfy { $0.hasPrefix("No log shows which run held the grant") })
+            #expect(
+                found.count == gaps && found.allSatisfy { $0.hasPrefix("No audit log shows which run held the grant") })
         }
     }
 

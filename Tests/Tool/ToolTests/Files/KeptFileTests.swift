@@ -36,7 +36,8 @@ struct KeptFileTests {
         let bytes = try copy("treasury.quorum", from: 2, to: folder)
         let mark = Hex.encode(try QuorumFile(bytes).genesis.manifest.quorumKey.fingerprint).prefix(8)
         let path = folder.path(of: "treasury.quorum")
-        #expect("\(CommandFailure.alreadyThere(path).details)".contains("\"To load its key: renclave unlock \(path)."))
+        #expect(
+            "\(CommandFailure.alreadyThere(path).details)".contains("\"To load its key, run renclave unlock \(path)."))
         _ = try KeptFile(path)
         #expect(try folder.bytes("treasury.quorum.\(mark).old") == bytes)
     }

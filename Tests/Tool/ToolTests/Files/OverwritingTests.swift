@@ -86,7 +86,9 @@ struct OverwritingTests {
                 for output in [path(input), "\(folder.path)/./\(input)", path("other")] {
                     let run = await RecordedSession.run(line + ["--output", output, "--force"], typed: [])
                     #expect(run.status == .misuse, "\(line) \(input)")
-                    #expect(run.errors.hasSuffix("would overwrite a file that it reads. Write to another file.\n"))
+                    #expect(
+                        run.errors.hasSuffix(
+                            "would overwrite one of its input files. Choose a different output file.\n"))
                 }
                 #expect(try folder.bytes(input) == before)
                 try folder.remove("other")

@@ -50,7 +50,7 @@ struct AlreadyHeldTests {
                       ApplicationReady: already holds the same quorum key, with the same fingerprint and key check
                       Document: contains a fresh nonce, the manifest's hash, and PCR0 to PCR3 of the manifest
                       Document: PCR17 binds the key of an enclave that holds the quorum key to the manifest
-                      Document: verified here, according to \(KnownRoot.development.meaning)
+                      Document: verified locally against \(KnownRoot.development.meaning)
 
                     """))
             #expect(!again.errors.contains("Not verified"))
@@ -67,8 +67,8 @@ struct AlreadyHeldTests {
             #expect(run.status == .done)
             #expect(
                 run.errors
-                    == "Not verified: whether the enclave of \(to[0]) holds the key. Only its gateway says so. "
-                    + "Add --root or --policy.\n")
+                    == "Not verified: the gateway at \(to[0]) reports that its enclave has the key, but this "
+                    + "hasn't been checked. To verify it, add --root or --policy.\n")
             #expect(stubs[1].requests.map(\.path) == ["/enclave/info"])
         }
     }
@@ -106,20 +106,20 @@ struct AlreadyHeldTests {
             (waiting, hash, key, true, "PCR17 of the attested enclave does not bind this key to this manifest: the "),
             (
                 waiting, hash, nil, true,
-                "The attestation document binds no key to a manifest: the enclave does not hold "
+                "The attestation document doesn't bind a key to a manifest: the enclave does not hold "
             ),
             (
                 waiting, nil, live, true,
-                "The attestation document binds no key to a manifest: the enclave does not hold "
+                "The attestation document doesn't bind a key to a manifest: the enclave does not hold "
             ),
             (waiting, elsewhere, live, true, "The attested enclave has a different manifest: "),
             (
                 waiting, hash, live, false,
-                "The attestation document is not accepted: it does not have the expected nonce"
+                "The attestation document was rejected: it does not have the expected nonce"
             ),
             (
                 other, hash, key, true,
-                "The attestation document is not accepted: PCR1 does not match the accepted measurements"
+                "The attestation document was rejected: PCR1 does not match the accepted measurements"
             ),
         ]
         let info = try claim()
@@ -157,7 +157,7 @@ struct AlreadyHeldTests {
             try await StubGateway.with(answering: answer) { _, url in
                 let run = await run(from, [url], ["--policy", roots])
                 #expect(run.status == .failed)
-                #expect(run.errors.contains("Error: \(url): PCR\(index) of the attested enclave differs "))
+                #expect(run.errors.contains("Error: \(url): PCR\(index) of the attested enclave doesn't match "))
             }
         }
     }

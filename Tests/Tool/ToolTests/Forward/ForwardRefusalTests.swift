@@ -62,12 +62,12 @@ struct ForwardRefusalTests {
             ("/enclave/share-manifest", shared(zeros), "The enclave accepted a different manifest: 0000"),
             (
                 "/enclave/share-manifest", shared(hash),
-                "The gateway's ephemeral key is not the one that the enclave attests"
+                "The gateway's ephemeral key doesn't match the key in the enclave's attestation"
             ),
-            ("/enclave/share-manifest", StubGateway.json(200, "{}"), "sent an unexpected answer"),
+            ("/enclave/share-manifest", StubGateway.json(200, "{}"), "sent an unexpected response"),
             (
                 "/enclave/generate-attestation", StubGateway.json(200, TrialModule.answer(foreign)),
-                "The attestation document does not contain the nonce, so it may be old."
+                "The attestation document doesn't contain the expected nonce, so it may be an old one."
             ),
             (
                 "/enclave/generate-attestation", StubGateway.json(200, TrialModule.answer([1, 2, 3])),
@@ -79,7 +79,7 @@ struct ForwardRefusalTests {
             ),
             (
                 "/enclave/inject-key", StubGateway.json(200, TrialModule.wrapped("InjectKeyResponse", .fields([:]))),
-                "The enclave is in state \"WaitingForForwardedKey\", without the quorum key."
+                #"The enclave is in state "WaitingForForwardedKey" and doesn't have the quorum key."#
             ),
             (
                 "/enclave/info", StubGateway.json(200, info),
@@ -153,7 +153,7 @@ struct ForwardRefusalTests {
         try await source.with([StubEnclave.fresh(quorum)]) { from, to, _ in
             let run = await run(from, to)
             #expect(run.status == .failed)
-            #expect(run.errors == "Error: \(from) holds a different quorum key than its manifest names.\n")
+            #expect(run.errors == "Error: \(from) holds a quorum key that doesn't match its manifest.\n")
         }
     }
 }

@@ -46,17 +46,17 @@ struct ForwardTests {
                     "  Manifest: \(hash), namespace \"trial\", nonce 7, with the same quorum key",
                     "  Compared: the quorum key is the expected one", "Target \(to[0])",
                     "  In state WaitingForBootInstruction",
-                    "  Has the manifest: it computes the same hash, \(hash)",
-                    "  Challenged by the source: a nonce that is valid for one document",
+                    "  Received the manifest and computed the same hash, \(hash)",
+                    "  Received a challenge from the source: a nonce that is valid for one attestation document",
                 ])
             #expect(lines[8] == "  Document: contains the nonce")
             #expect(lines[9] == "  Document: contains the manifest's hash")
             #expect(lines[10] == "  Document: PCR0 to PCR3 match the manifest")
-            #expect(lines[11].hasPrefix("  Document: the key matches the gateway's answer, "))
+            #expect(lines[11].hasPrefix("  Document: the key matches the gateway's response, "))
             #expect(lines[12] == "  Document: PCR16 binds the key to the manifest")
             #expect(
                 Array(lines.dropFirst(13)) == [
-                    "  Document: only the source verifies it; add --root or --policy to verify it here",
+                    "  Document: verified only by the source. To verify it locally, add --root or --policy",
                     "  Exported: the source accepted the document, and the quorum key signed the sealed key",
                     "  ApplicationReady: holds the same quorum key, with the same fingerprint and key check", "",
                 ])
@@ -122,7 +122,7 @@ struct ForwardTests {
             #expect(run.status == .done)
             #expect(
                 run.output.contains(
-                    "  Document: verified here, according to \(KnownRoot.development.meaning)\n"))
+                    "  Document: verified locally against \(KnownRoot.development.meaning)\n"))
         }
     }
 
@@ -133,7 +133,7 @@ struct ForwardTests {
         try await source.with([target]) { from, to, stubs in
             let run = await run(from, to, ["--policy", aws])
             #expect(run.status == .failed)
-            #expect(run.errors.contains("Error: \(to[0]): The attestation document is not accepted: "))
+            #expect(run.errors.contains("Error: \(to[0]): The attestation document was rejected: "))
             #expect(!stubs[0].requests.contains { $0.path == "/enclave/export-key" })
         }
     }
@@ -183,7 +183,7 @@ struct ForwardTests {
     func silent() async throws {
         try await StubGateway.with(answering: { _ in nil }) { _, url in
             let address = try #require(GatewayAddress(url))
-            let expected = CommandFailure.unreachable(address, because: "no answer within 0 s")
+            let expected = CommandFailure.unreachable(address, because: "no response within 0 s")
             _ = try await GatewayClient.withClients(of: [.standard, address], timeLimit: .milliseconds(20)) { clients in
                 await #expect(throws: expected) { _ = try await clients[1].call(EnclaveInformation.call) }
             }
@@ -222,8 +222,8 @@ struct ForwardTests {
         let cases: [(Manifest, String)] = [
             (try TrialQuorum().manifest, "has a different quorum key"),
             (elsewhere, #"is for the namespace "other", not "trial""#),
-            (try quorum.manifest(nonce: 6), "has nonce 6, which is not above 7"),
-            (try quorum.manifest(nonce: 7, arguments: ["x"]), "has nonce 7, which is not above 7"),
+            (try quorum.manifest(nonce: 6), "has nonce 6, which must be greater than 7"),
+            (try quorum.manifest(nonce: 7, arguments: ["x"]), "has nonce 7, which must be greater than 7"),
             (approvers, "has a different manifest set"), (share, "has a different share set"),
             (try quorum.manifest(nonce: 8), "has 0 of the 2 valid approvals that it needs"),
         ]
@@ -234,7 +234,10 @@ struct ForwardTests {
                 #expect(run.status == .failed)
                 #expect(
                     run.errors
-                        == "Error: The source would refuse to forward its key: the manifest of --manifest \(reason).\n")
+                        == """
+                        Error: The source would refuse to forward its key: the manifest passed with --manifest \
+                        \(reason).\n
+                        """)
             }
             #expect(stubs[1].requests.isEmpty)
         }
@@ -252,8 +255,8 @@ struct ForwardTests {
             #expect(run.status == .failed)
             #expect(
                 run.errors
-                    == "Error: The source would refuse to forward its key: the manifest of --manifest has "
-                    + "\(valid) of the 2 valid approvals that it needs.\n")
+                    == "Error: The source would refuse to forward its key: the manifest passed with --manifest "
+                    + "has only \(valid) of the 2 valid approvals that it needs.\n")
             #expect(stubs[1].requests.isEmpty)
         }
     }

@@ -52,8 +52,8 @@ struct GatewayFailureTests {
         let (text, url) = try await errors(StubGateway.json(status, "", headers: ["Location: /health"]))
         #expect(
             text == """
-                Error: \(url) answered with a redirect (HTTP \(status)), which is never followed.
-                  hint: Give the final address with --url or RENCLAVE_URL.
+                Error: \(url) responded with a redirect (HTTP \(status)). renclave never follows redirects.
+                  hint: Specify the final address with --url or RENCLAVE_URL.
 
                 """
         )
@@ -62,7 +62,7 @@ struct GatewayFailureTests {
     @Test("an error page of another server is not shown")
     func foreignError() async throws {
         let (text, url) = try await errors(StubGateway.json(502, "<h1>Bad gateway</h1>"))
-        #expect(text.hasPrefix("Error: \(url) sent an unexpected answer (HTTP 502), which is not shown."))
+        #expect(text.hasPrefix("Error: \(url) sent an unexpected response (HTTP 502), which is not shown."))
         #expect(!text.contains("h1"))
     }
 
@@ -77,7 +77,8 @@ struct GatewayFailureTests {
     func large() async throws {
         let body = #"{"error":"\#(String(repeating: "x", count: 16 << 20 + 64 << 10))"}"#
         let (text, url) = try await errors(StubGateway.json(500, body))
-        #expect(text == "Error: \(url) sent more than 16842752 bytes, which are not shown.\n")
+        #expect(
+            text == "Error: The response from \(url) is larger than the limit of 16842752 bytes, so it isn't shown.\n")
     }
 
     @Test("an answer in UTF-16 is refused")
@@ -92,10 +93,10 @@ struct GatewayFailureTests {
         "an answer that is not HTTP, or is cut off, is reported as such",
         arguments: [
             ("SSH-2.0-OpenSSH_9.2\r\n", "the server there does not speak HTTP"),
-            ("", "the connection was closed before the answer was complete"),
+            ("", "the connection was closed before the response was complete"),
             (
                 "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{",
-                "the connection was closed before the answer was complete"
+                "the connection was closed before the response was complete"
             ),
         ]
     )
@@ -115,7 +116,7 @@ struct GatewayFailureTests {
         try await StubGateway.with(["/generate-seed": nil]) { _, url in
             let run = await RecordedSession.run(["seed", "generate", "--url", url], timeLimit: .seconds(1))
             #expect(run.status == .failed)
-            #expect(run.errors.hasPrefix("Error: The gateway at \(url) cannot be reached: no answer within 1 s.\n"))
+            #expect(run.errors.hasPrefix("Error: The gateway at \(url) cannot be reached: no response within 1 s.\n"))
         }
     }
 

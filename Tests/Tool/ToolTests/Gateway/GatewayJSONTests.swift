@@ -53,7 +53,7 @@ struct GatewayJSONTests {
             let run = await RecordedSession.run(line + [url], piped: "legal winner")
             #expect(run.status == .failed)
             #expect(run.output.isEmpty)
-            #expect(run.errors.contains("sent an unexpected answer"))
+            #expect(run.errors.contains("sent an unexpected response"))
         }
         try await StubGateway.with(["/validate-seed": StubGateway.json(200, steering)]) { _, url in
             let run = await RecordedSession.run(line + [url], piped: "legal winner")

@@ -160,7 +160,8 @@ struct KeyGeneratorTests {
         let run = await run()
         #expect(run.status == .failed)
         #expect(
-            run.errors.contains("already exists. Nothing was written.\n  hint: Choose another name, or add --force. ")
+            run.errors.contains(
+                "already exists. Nothing was written.\n  hint: Choose a different name, or add --force, ")
         )
         #expect(try folder.text(name) == "older")
         #expect(try names() == [name.prefix { $0 != "/" }.description])
@@ -193,10 +194,10 @@ struct KeyGeneratorTests {
     @Test(
         "an invalid number of members or threshold is misuse",
         arguments: [
-            (1, 2, "--member-count must be 2 to 255."), (0, 0, "--member-count must be 2 to 255."),
-            (256, 2, "--member-count must be 2 to 255."), (-1, 2, "--member-count must be 2 to 255."),
-            (3, 1, "--threshold must be 2 to 3, the number of members."),
-            (3, 4, "--threshold must be 2 to 3, the number of members."),
+            (1, 2, "--member-count must be between 2 and 255."), (0, 0, "--member-count must be between 2 and 255."),
+            (256, 2, "--member-count must be between 2 and 255."), (-1, 2, "--member-count must be between 2 and 255."),
+            (3, 1, "--threshold must be between 2 and 3, the number of members."),
+            (3, 4, "--threshold must be between 2 and 3, the number of members."),
         ]
     )
     func numbers(members: Int, threshold: Int, sentence: String) async throws {

@@ -96,7 +96,7 @@ struct KeyGenerateCommandTests {
         #expect(asked.output.contains(try folder.text("alice.pub").dropLast()))
         let wrong = await RecordedSession.run(show, typed: ["password"])
         #expect(wrong.status == .failed)
-        #expect(wrong.errors.hasSuffix("The passphrase is wrong, or the file of the secret key was changed.\n"))
+        #expect(wrong.errors.hasSuffix("The passphrase is incorrect, or the secret key file has been modified.\n"))
         let noTerminal = await RecordedSession.run(show)
         #expect(noTerminal.status == .failed)
         #expect(noTerminal.errors.hasSuffix("hint: Put the passphrase in a file and add --passphrase-file FILE.\n"))
@@ -144,7 +144,7 @@ struct KeyGenerateCommandTests {
         try folder.write("older", name)
         let run = await RecordedSession.run(arguments())
         #expect(run.status == .failed)
-        #expect(run.errors.contains("\(name) already exists. Nothing was written.\n  hint: Choose another name, "))
+        #expect(run.errors.contains("\(name) already exists. Nothing was written.\n  hint: Choose a different name, "))
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path) == [name])
         #expect(try folder.text(name) == "older")
         let forced = await RecordedSession.run(arguments(["--force", "--no-passphrase"]))
@@ -152,7 +152,7 @@ struct KeyGenerateCommandTests {
         #expect(try folder.text(name) != "older")
         #expect(try folder.text("\(name).old") == "older")
         let path = folder.path(of: name)
-        #expect(forced.errors == "Note: The previous \(path) is kept as \(path).old.\n")
+        #expect(forced.errors == "Note: The previous \(path) was renamed to \(path).old.\n")
     }
 
     @Test("nothing is written if the directory cannot be created")

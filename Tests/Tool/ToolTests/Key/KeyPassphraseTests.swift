@@ -107,6 +107,6 @@ struct KeyPassphraseTests {
             #expect(run.errors.contains(words))
         }
         let plain = await RecordedSession.run(show + [try folder.write("other\n", "passphrase")])
-        #expect(plain.errors == "Error: The passphrase is wrong, or the file of the secret key was changed.\n")
+        #expect(plain.errors == "Error: The passphrase is incorrect, or the secret key file has been modified.\n")
     }
 }

@@ -100,12 +100,12 @@ struct ManifestApproveTests {
         let alias = try await RecordedSession.run(arguments(alias: "mallory") + yes())
         #expect(alias.status == .failed)
         #expect(
-            alias.errors.hasSuffix(#"Error: There is no "mallory" in the manifest set of this manifest."# + "\n"))
+            alias.errors.hasSuffix("Error: \"mallory\" isn't in this manifest's manifest set.\n"))
         let key = try await RecordedSession.run(arguments(key: "mallory") + yes())
         #expect(key.status == .failed)
         #expect(
             key.errors.hasSuffix(
-                #"Error: This manifest has another key for "alice" in its manifest set."# + "\n"))
+                "Error: Your key doesn't match the key for \"alice\" in this manifest's manifest set.\n"))
         #expect((alias.output + key.output).isEmpty)
         #expect(!FileManager.default.fileExists(atPath: folder.path(of: "deep")))
     }
@@ -137,7 +137,7 @@ struct ManifestApproveTests {
         for more in [[], ["--pivot-hash", hash], ["--pcrs", "p"]] {
             let run = await RecordedSession.run(arguments() + ["--yes"] + more)
             #expect(run.status == .misuse)
-            #expect(run.errors.contains("--yes needs --request or --manifest-hash"))
+            #expect(run.errors.contains("--yes requires --request or --manifest-hash"))
         }
     }
 
@@ -145,7 +145,7 @@ struct ManifestApproveTests {
     func nothingCompared() async throws {
         let run = await RecordedSession.run(arguments(), typed: ["yes"])
         #expect(run.status == .done)
-        #expect(run.errors.contains("Warning: Nothing was compared, so all of this is only what the file says."))
+        #expect(run.errors.contains("Warning: Nothing was compared, so this shows only what the file claims."))
     }
 
     @Test("the manifest must match the given hash, pivot hash and measurements")
@@ -171,7 +171,7 @@ struct ManifestApproveTests {
             (["--yes", "--manifest-hash", zeros], "The manifest's hash differs from --manifest-hash"),
             (try yes() + ["--pivot-hash", zeros], "The pivot's hash differs from --pivot-hash"),
             (try yes() + ["--pcrs", others], "The manifest's PCR2 differs from --pcrs"),
-            (try yes() + ["--pcrs", noPCRs], "The file of --pcrs must have a line for each of PCR0, PCR1 and PCR2"),
+            (try yes() + ["--pcrs", noPCRs], "The --pcrs file must have one line each for PCR0, PCR1 and PCR2"),
         ]
         for (more, sentence) in cases {
             let run = await RecordedSession.run(arguments() + more)
@@ -198,8 +198,8 @@ struct ManifestApproveTests {
         #expect(
             lower.errors.hasSuffix(
                 """
-                Error: This conflicts with what you accepted before in the namespace "trial/one": you accepted nonce \
-                8, and this manifest has nonce 7.
+                Error: This manifest conflicts with what you previously accepted in the namespace "trial/one": you \
+                accepted nonce 8, but this manifest has nonce 7.
                   hint: If all members agreed to this, add --rollback.
 
                 """))
@@ -233,8 +233,8 @@ struct ManifestApproveTests {
         #expect(
             run.errors.hasSuffix(
                 """
-                Error: This conflicts with what you accepted before in the namespace "trial/one": you accepted a \
-                different quorum key, \(quorum.fingerprint).
+                Error: This manifest conflicts with what you previously accepted in the namespace "trial/one": you \
+                accepted a different quorum key, \(quorum.fingerprint).
                   hint: If all members agreed on a new key, add --new-quorum-key.
 
                 """))
@@ -253,7 +253,7 @@ struct ManifestApproveTests {
         #expect(try await RecordedSession.run(arguments() + yes()).status == .done)
         let run = try await RecordedSession.run(arguments("older.json") + yes("older.json") + ["--new-quorum-key"])
         #expect(run.status == .failed)
-        #expect(run.errors.contains("you accepted nonce 7, and this manifest has nonce 6"))
+        #expect(run.errors.contains("you accepted nonce 7, but this manifest has nonce 6"))
     }
 
     @Test("an approval by another command in the meantime is noticed before the record is written")
@@ -297,7 +297,7 @@ struct ManifestApproveTests {
         #expect(try folder.permissions("home/.local/state/renclave/nonces.json") == 0o600)
         let none = await RecordedSession.run(line)
         #expect(none.status == .misuse)
-        #expect(none.errors.hasSuffix("hint: Name a directory with --state.\n"))
+        #expect(none.errors.hasSuffix("hint: Specify a directory with --state.\n"))
     }
 
     @Test("no approval is given if its nonce cannot be recorded")

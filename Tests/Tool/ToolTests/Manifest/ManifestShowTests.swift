@@ -104,9 +104,10 @@ struct ManifestShowTests {
         let shown = await RecordedSession.run(["manifest", "show", "-"], piped: with.answer.line)
         #expect(shown.output.contains("Recovery key  \(key)  ITS HOLDER ALONE CAN RECOVER THE QUORUM KEY\n"))
         let none = await RecordedSession.run(["manifest", "show", "-"], piped: without.answer.line)
-        #expect(none.output.contains("Recovery key  none named (not attested)\n"))
+        #expect(none.output.contains("Recovery key  none listed (not attested)\n"))
         #expect(
-            none.errors.hasPrefix("Warning: No verified attestation document shows that an enclave made this genesis")
+            none.errors.hasPrefix(
+                "Warning: No verified attestation document shows that an enclave created this genesis")
         )
         let bare = await RecordedSession.run(["manifest", "show", "-"], piped: without.envelope.json.line)
         #expect(bare.output.contains("Recovery key  unknown"))
@@ -155,7 +156,7 @@ struct ManifestShowTests {
         let less = await RecordedSession.run(["manifest", "show", bare, "--request", same])
         #expect(
             less.errors.hasPrefix(
-                "The manifest matches the request, except for the recovery key, which a manifest does not contain.\n"))
+                "The manifest matches the request, except for the recovery key, which manifests don't include.\n"))
         let refused = await RecordedSession.run(["manifest", "show", file, "--request", other])
         #expect(refused.status == .failed)
         #expect(
@@ -188,8 +189,8 @@ struct ManifestShowTests {
         #expect(run.status == .failed)
         #expect(run.output.isEmpty)
         #expect(
-            run.errors.hasPrefix("Error: This answer to a genesis is incomplete.")
-                || run.errors.hasPrefix("Error: The genesis contradicts itself: dr_key_wrapped_quorum_key"))
+            run.errors.hasPrefix("Error: This genesis response is incomplete.")
+                || run.errors.hasPrefix("Error: The genesis is inconsistent: dr_key_wrapped_quorum_key"))
     }
 
     @Test("--request refuses a manifest that renclave did not create")
@@ -202,7 +203,7 @@ struct ManifestShowTests {
         let request = try folder.write(quorum.request.line, "request.json")
         let run = await RecordedSession.run(["manifest", "show", file, "--request", request])
         #expect(run.status == .failed)
-        #expect(run.errors.contains(#"differs: the manifest's commit is "abc", which is not one of renclave"#))
+        #expect(run.errors.contains(#"differs: the manifest's commit is "abc", which is not a renclave release"#))
     }
 
     @Test("aliases that differ only in normalisation do not match, and are shown with escapes")
@@ -232,10 +233,10 @@ struct ManifestShowTests {
             (#"{"version":"v3"}"#, "Error: This is not a manifest: a field is missing, unknown or of the wrong type."),
             (
                 #"{"manifest_envelope":{}}"#,
-                "Error: This is not a valid answer from a gateway. The field \"manifest_envelope\" is wrong: "
-                    + "a field is missing, unknown or of the wrong type."
+                "Error: This is not a valid gateway response. The field \"manifest_envelope\" is wrong: a "
+                    + "field is missing, unknown or of the wrong type."
             ),
-            (#"{"manifest_envelope":null}"#, "Error: The answer has no manifest: manifest_envelope is null."),
+            (#"{"manifest_envelope":null}"#, "Error: The response has no manifest: manifest_envelope is null."),
         ]
     )
     func refused(text: String, sentence: String) async {
@@ -250,7 +251,7 @@ struct ManifestShowTests {
         let quorum = try TrialQuorum()
         let other = try TrialQuorum(nonce: 8)
         let changes: [(String, JSONValue, String)] = [
-            ("manifest_hash", .list(of: [UInt8](repeating: 0, count: 32)), "manifest_hash is not the hash"),
+            ("manifest_hash", .list(of: [UInt8](repeating: 0, count: 32)), "manifest_hash doesn't match the manifest"),
             ("quorum_public_key", .list(of: other.genesis.manifest.quorumKey.bytes), "quorum_public_key is not"),
             ("genesis_output", .list(of: other.genesis.output.encoded()), "genesis_output and the manifest"),
             ("encrypted_shares", .array([]), "encrypted_shares do not match"),
@@ -260,7 +261,7 @@ struct ManifestShowTests {
                 try quorum.answer.members().map { $0.isNamed(name) ? JSONMember(name: name, value: value) : $0 })
             let run = await RecordedSession.run(["manifest", "show", "-"], piped: changed.line)
             #expect(run.status == .failed)
-            #expect(run.errors.hasPrefix("Error: The answer contradicts itself: \(part)"))
+            #expect(run.errors.hasPrefix("Error: The gateway's response is inconsistent: \(part)"))
         }
     }
 

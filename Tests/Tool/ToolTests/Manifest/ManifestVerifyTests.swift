@@ -142,7 +142,7 @@ struct ManifestVerifyTests {
             ["manifest", "join", file, "--output", output, "--approval"] + approvals)
         #expect(again.status == .failed)
         #expect(
-            again.errors.firstMatch(of: #/keeps the existing file as (.+)\.[0-9a-f]{8}\.old\.\n$/#)?.1 == output[...])
+            again.errors.firstMatch(of: #/renames the existing file to (.+)\.[0-9a-f]{8}\.old\.\n$/#)?.1 == output[...])
     }
 
     @Test("join refuses an approval of another manifest, and a file that is not an approval")
@@ -154,7 +154,7 @@ struct ManifestVerifyTests {
         let run = await RecordedSession.run(["manifest", "join", file, "--approval", bad])
         #expect(run.status == .failed)
         #expect(run.output.isEmpty)
-        #expect(run.errors.hasPrefix(#"Error: An approval cannot be added: "alice" "#))
+        #expect(run.errors.hasPrefix(#"Error: Can't add an approval: "alice" "#))
         let none = try folder.write("{}", "none.approval")
         let refused = await RecordedSession.run(["manifest", "join", file, "--approval", none])
         #expect(refused.status == .failed)

@@ -31,9 +31,9 @@ struct NetworkCommandTests {
             run.output == """
                 tap0   created
                        address set to 192.168.100.1/24
-                       switched on
-                       packet filter: the guest's packets leave with the host's addresses
-                       net.ipv4.ip_forward switched on
+                       brought up
+                       packet filter: the guest's outgoing packets use the host's addresses
+                       net.ipv4.ip_forward enabled
                 Guest  192.168.100.2/24, gateway 192.168.100.1
 
                 """)
@@ -100,14 +100,14 @@ struct NetworkCommandTests {
         let run = await RecordedSession.run(["network", "down"], tap: full)
         #expect(
             run.output == """
-                tap0  net.ipv4.ip_forward switched off, as it was before
+                tap0  net.ipv4.ip_forward disabled, as it was before
                       packet filter: rules removed
                       removed
 
                 """)
         let nothing = await RecordedSession.run(["network", "down"], tap: TrialTAP(downResult: .success([])))
         #expect(nothing.status == .done)
-        #expect(nothing.output == "There is no tap0; nothing was changed.\n")
+        #expect(nothing.output == "tap0 doesn't exist; nothing was changed.\n")
     }
 
     @Test(
@@ -134,7 +134,7 @@ struct NetworkCommandTests {
         (
             .notPermitted,
             """
-            Error: Permission denied: this needs root or the capability CAP_NET_ADMIN.
+            Error: Permission denied: this command requires root or the CAP_NET_ADMIN capability.
               hint: Run this command with sudo. For a container, add --cap-add NET_ADMIN.
 
             """
@@ -142,7 +142,7 @@ struct NetworkCommandTests {
         (
             .deviceFileMissing,
             """
-            Error: /dev/net/tun does not exist, but TAP interfaces need it.
+            Error: /dev/net/tun doesn't exist. TAP interfaces require it.
               hint: Run: modprobe tun. For a container, add --device /dev/net/tun.
 
             """
@@ -150,7 +150,7 @@ struct NetworkCommandTests {
         (
             .deviceFileClosed,
             """
-            Error: This process has no permission to open /dev/net/tun.
+            Error: This process doesn't have permission to open /dev/net/tun.
               hint: Run this command as root. For a container, add --device /dev/net/tun.
 
             """
@@ -174,7 +174,7 @@ struct NetworkCommandTests {
         (
             .madeByOthers,
             """
-            Error: tap0 was created by another program, so it is not changed.
+            Error: tap0 was created by another program, so renclave won't change it.
               hint: Choose another name with --interface, or remove it: ip link delete tap0
 
             """
@@ -182,7 +182,7 @@ struct NetworkCommandTests {
         (
             .otherOwner(nil),
             """
-            Error: tap0 belongs to no user, not to the user of --owner.
+            Error: tap0 belongs to no user, which doesn't match --owner.
               hint: Remove it first: renclave network down --interface tap0
 
             """
@@ -190,8 +190,8 @@ struct NetworkCommandTests {
         (
             .ruleProgramMissing,
             """
-            Error: NAT needs the program nft, which is not installed.
-              hint: Install nftables. Without NAT it is not needed.
+            Error: NAT requires nft, which isn't installed.
+              hint: Install nftables, or run the command without --nat.
 
             """
         ),
@@ -207,8 +207,8 @@ struct NetworkCommandTests {
         (
             .forwardingReadOnly,
             """
-            Error: NAT needs net.ipv4.ip_forward, which is off, and /proc/sys is read-only here.
-              hint: Switch it on from outside. For a container, add --sysctl net.ipv4.ip_forward=1.
+            Error: NAT requires net.ipv4.ip_forward, but it's disabled and /proc/sys is read-only here.
+              hint: Enable it from outside this environment. For a container, add --sysctl net.ipv4.ip_forward=1.
 
             """
         ),
@@ -243,7 +243,7 @@ struct NetworkCommandTests {
         #expect(run.status == .failed)
         #expect(
             run.errors == """
-                Error: NAT needs the program nft, which is not installed.
+                Error: NAT requires nft, which isn't installed.
                   hint: Install nftables.
 
                 """)
@@ -255,7 +255,7 @@ struct NetworkCommandTests {
         #expect(run.status == .failed)
         #expect(
             run.errors == """
-                Error: tap0 was created by another program, so it is not changed.
+                Error: tap0 was created by another program, so renclave won't change it.
                   hint: To remove it: ip link delete tap0
 
                 """)

@@ -88,8 +88,11 @@ struct NetworkStatusCommandTests {
 
     /// A state of NAT and its text.
     private static let nats: [(TAPStatus.NAT, Bool?, String)] = [
-        (.on, false, "NAT         on, but without effect: ip_forward is off"),
-        (.unknown(.notPermitted), true, "NAT         unknown: reading the packet filter needs root or CAP_NET_ADMIN"),
+        (.on, false, "NAT         on, but not working: ip_forward is off"),
+        (
+            .unknown(.notPermitted), true,
+            "NAT         unknown: reading the packet filter requires root or CAP_NET_ADMIN"
+        ),
         (.unknown(.ruleProgramMissing), nil, "NAT         unknown: nft is not installed"),
         (.unknown(.ruleProgramFailed("no")), nil, "NAT         unknown: nft failed: no."),
     ]

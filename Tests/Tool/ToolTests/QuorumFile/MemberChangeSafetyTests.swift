@@ -104,7 +104,7 @@ struct MemberChangeSafetyTests {
             try folder.write(Hex.encode(try TrialQuorum.pair(name).publicKey.bytes) + "\n", "\(place).pub")
         }
         let ran = await run(["key", "retire", path, "--yes"])
-        #expect(ran.errors.contains("This machine has no old key of this quorum."), "\(ran.errors)")
+        #expect(ran.errors.contains("This machine has no old keys for this quorum."), "\(ran.errors)")
         #expect(try folder.text("data/renclave/treasury/alice.2.secret") == TrialQuorum.secret("alice.2"))
     }
 }

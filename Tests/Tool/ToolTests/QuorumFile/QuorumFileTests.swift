@@ -76,7 +76,11 @@ struct QuorumFileTests {
             #""renclave_quorum":1"#, with: #""renclave_quorum":2"#)
         #expect(
             throws: CommandFailure.failed(
-                "This quorum file was written by a later version of renclave.", hint: "Install that version.")
+                "This quorum file was written by a newer release of renclave.",
+                hint: """
+                    Upgrade to the release that the other members use. The file's latest manifest is for "renclave \
+                    trial".
+                    """)
         ) { try QuorumFile(Array(later.utf8)) }
     }
 

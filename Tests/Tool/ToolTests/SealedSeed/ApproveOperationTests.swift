@@ -50,9 +50,9 @@ struct ApproveOperationTests {
         let run = await approve(own + ["--recipient", recipient])
         #expect(run.status == .done)
         for line in [
-            "Operation   Give a wallet's seed phrase to the recipient", "Seed type   \"hot\"",
+            "Operation   Export a wallet's seed phrase to the recipient", "Seed type   \"hot\"",
             "Seed data   \"a\\u{202E}b\"", "Recipient   \(recipient)", "The recipient matches --recipient.",
-            "The quorum key matches your own copy.",
+            "The quorum key matches the one in your manifest.",
         ] {
             #expect(run.errors.contains(line + "\n"), "\(run.errors)")
         }
@@ -72,20 +72,20 @@ struct ApproveOperationTests {
         let piped = await approve(typed: nil)
         #expect(piped.status == .misuse)
         let unchecked = await approve(own + ["--yes"], typed: nil)
-        #expect(unchecked.status == .misuse && unchecked.errors.contains("--yes needs --recipient and --manifest"))
+        #expect(unchecked.status == .misuse && unchecked.errors.contains("--yes requires --recipient and --manifest"))
     }
 
     @Test("another recipient, another quorum key, a key of another member and an old operation are refused")
     func differences() async throws {
         let other = await approve(["--recipient", quorum.fingerprint])
-        #expect(other.errors.contains("Error: The recipient is not the one that you were told."))
+        #expect(other.errors.contains("Error: The recipient's fingerprint doesn't match --recipient."))
         try folder.write(TrialQuorum().manifest.encoded(), "other.json")
         let foreign = await approve(["--manifest", folder.path(of: "other.json")])
         #expect(foreign.errors.contains("Error: The operation is for a different quorum key"))
         let stranger = await approve(own, key: "mallory")
-        #expect(stranger.errors.contains("Error: This key belongs to none of the members"))
+        #expect(stranger.errors.contains("Error: This key doesn't belong to any member"))
         let late = await approve(clock: Moment(milliseconds: TrialModule.moment.milliseconds + 60_000))
-        #expect(late.errors.contains("Error: The time for approvals was over"))
+        #expect(late.errors.contains("Error: The deadline for approvals passed"))
         for run in [other, foreign, stranger, late] { #expect(run.status == .failed && run.output.isEmpty) }
     }
 

@@ -62,7 +62,7 @@ struct SeedDeriveTests {
         try await StubGateway.with(answering: SealingGateway(quorum, threshold: 2).answer) { _, url in
             let first = await derive(url)
             #expect(first.status == .failed && first.output.isEmpty)
-            #expect(first.errors.contains("2 members of the manifest set must approve this; 0 have."))
+            #expect(first.errors.contains("This needs approval from 2 members of the manifest set (0 so far)."))
             #expect(first.errors.contains(path("request/operation.json")))
             #expect(await approve("alice").status == .done)
             let second = await derive(url)
@@ -92,7 +92,7 @@ struct SeedDeriveTests {
             #expect(await approve("bob").status == .done)
             #expect(await derive(url).status == .done)
             let stranger = await derive(url, ["--yes", "--member-key", path("mallory.secret")])
-            #expect(stranger.errors.hasPrefix("Error: A key of --member-key does not belong to a member"))
+            #expect(stranger.errors.hasPrefix("Error: A key passed with --member-key doesn't belong to any member"))
         }
     }
 
@@ -101,10 +101,10 @@ struct SeedDeriveTests {
         try await StubGateway.with(answering: SealingGateway(quorum, threshold: 2).answer) { _, url in
             _ = await derive(url)
             let other = await derive(url, data: "customer 2")
-            #expect(other.errors.contains("has a request for another wallet"))
+            #expect(other.errors.contains("contains a request for a different wallet"))
             #expect(unsafe chmod(path("request"), 0o755) == 0)
             let open = await derive(url)
-            #expect(open.errors.hasPrefix("Error: Other users may have access to the folder"))
+            #expect(open.errors.hasPrefix("Error: Other users may be able to access the directory"))
             for run in [other, open] { #expect(run.status == .failed && run.output.isEmpty) }
         }
     }
@@ -127,8 +127,9 @@ struct SeedDeriveTests {
     @Test(
         "a gateway that lies is noticed, and nothing is shown or saved",
         arguments: [
-            (.ownPhrase, 0, "The proof is not by the attested enclave"), (.noProof, 0, "The answer has no proof"),
-            (.otherWallet, 0, ""), (.ownRecipient, 2, "The gateway asks members to approve something that"),
+            (.ownPhrase, 0, "The proof wasn't signed by the attested enclave"),
+            (.noProof, 0, "The response has no proof"),
+            (.otherWallet, 0, ""), (.ownRecipient, 2, "The gateway is asking members to approve something that"),
         ] as [(SealingGateway.Lie, Int, String)])
     func lies(lie: SealingGateway.Lie, threshold: Int, words: String) async throws {
         try await StubGateway.with(answering: SealingGateway(quorum, threshold: threshold, lie: lie).answer) { _, url in
@@ -148,7 +149,7 @@ struct SeedDeriveTests {
         try await StubGateway.with(answering: SealingGateway(quorum, lie: .noProof).answer) { _, url in
             let run = await RecordedSession.run(line + ["--strength", "128", "--insecure-development", "--url", url])
             #expect(run.status == .done, "\(run.errors)")
-            #expect(run.errors.hasPrefix("Warning: Nothing is verified. Others may know this phrase."))
+            #expect(run.errors.hasPrefix("Warning: Verification is off. Others may know this phrase."))
         }
     }
 }

@@ -66,7 +66,7 @@ struct SeedGenerateCommandTests {
         try await stub(StubGateway.json(200, Answer.plain)) { _, url in
             let arguments = ["seed", "generate", "--strength", "128", "--url", url]
             let run = await RecordedSession.run(arguments, terminalOutput: true)
-            #expect(run.errors.hasPrefix("Anyone with these words can take the money. "))
+            #expect(run.errors.hasPrefix("Anyone with these words can spend this wallet's funds. "))
             #expect(run.errors.count(where: \.isNewline) == 1)
         }
     }
@@ -112,7 +112,9 @@ struct SeedGenerateCommandTests {
             let kept = await RecordedSession.run(arguments, piped: "pass word \n")
             #expect(kept.status == .done)
             #expect(
-                kept.errors == "Note: The passphrase begins or ends with a space. The space is part of it.\n")
+                kept.errors
+                    == "Note: The passphrase begins or ends with a space. The space counts as part of the passphrase.\n"
+            )
             let sent = try #require(gateway.requests.first)
             #expect(sent.body.contains(#""passphrase":"pass word ""#))
         }
@@ -124,7 +126,7 @@ struct SeedGenerateCommandTests {
             let arguments = ["seed", "generate", "--strength", "128", "--passphrase-file", "-", "--url", url]
             let run = await RecordedSession.run(arguments, typed: ["one", "two"])
             #expect(run.status == .failed)
-            #expect(run.errors.hasSuffix("Error: The two passphrases differ. Nothing was changed.\n"))
+            #expect(run.errors.hasSuffix("Error: The passphrases don't match. Nothing was changed.\n"))
             #expect(gateway.requests.isEmpty)
         }
     }
@@ -162,8 +164,8 @@ struct SeedGenerateCommandTests {
                 #expect(run.output.isEmpty)
                 #expect(
                     run.errors == """
-                        Error: \(url) sent an unexpected answer (HTTP 200), which is not shown.
-                          hint: Is this the address of a renclave gateway, including any path prefix?
+                        Error: \(url) sent an unexpected response (HTTP 200), which is not shown.
+                          hint: Check that this is the address of a renclave gateway, including any path prefix.
                           request id: req-1
 
                         """
@@ -188,7 +190,7 @@ struct SeedGenerateCommandTests {
             let arguments = ["seed", "generate", "--strength", "128", "--url", url]
             let run = await RecordedSession.run(arguments, outputFails: true)
             #expect(run.status == .failed)
-            #expect(run.errors == "Error: The answer could not be written to standard output.\n")
+            #expect(run.errors == "Error: Couldn't write the result to standard output.\n")
         }
     }
 }

@@ -21,15 +21,15 @@ struct SeedValidateCommandTests {
             ),
             (
                 #"{"valid":false,"word_count":24,"reason":"unknown_word","position":6}"#,
-                "not valid: word 7 is not in the list\n", .failed
+                "not valid: word 7 is not in the word list\n", .failed
             ),
             (
                 #"{"valid":false,"word_count":12,"reason":"unknown_word","position":0,"hint":"Use lower case."}"#,
-                "not valid: word 1 is not in the list\nhint: Use lower case.\n", .failed
+                "not valid: word 1 is not in the word list\nhint: Use lower case.\n", .failed
             ),
             (
                 #"{"valid":false,"word_count":12,"reason":"unknown_word"}"#,
-                "not valid: a word is not in the list\n", .failed
+                "not valid: a word is not in the word list\n", .failed
             ),
             (
                 #"{"valid":false,"word_count":12,"reason":"bad_checksum"}"#,
@@ -73,7 +73,7 @@ struct SeedValidateCommandTests {
                     #"{"seed_phrase":"uno due tre"}"#, #"{"seed_phrase":"um dois três"}"#,
                 ]
             )
-            let prompt = "Seed phrase (not shown; if it has several lines, end with an empty one): \n"
+            let prompt = "Seed phrase (not shown; if it spans several lines, finish with an empty line): \n"
             #expect([asked.errors, dash.errors] == [prompt, prompt])
         }
     }
@@ -102,7 +102,7 @@ struct SeedValidateCommandTests {
             let run = await RecordedSession.run(["seed", "validate", "-", "--url", url], piped: "useful b c")
             #expect(run.status == .failed)
             #expect(run.output.isEmpty)
-            #expect(run.errors.contains("sent an unexpected answer"))
+            #expect(run.errors.contains("sent an unexpected response"))
         }
     }
 
@@ -110,6 +110,6 @@ struct SeedValidateCommandTests {
     func nothing() async {
         let run = await RecordedSession.run(["seed", "validate"])
         #expect(run.status == .misuse)
-        #expect(run.errors == "Error: Name the file that holds the phrase, or - for standard input.\n")
+        #expect(run.errors == "Error: Specify the file that contains the phrase, or - for standard input.\n")
     }
 }

@@ -53,7 +53,7 @@ struct WrittenPhraseTests {
     )
     func ambiguous(written: String) {
         let failure = CommandFailure.failed(
-            "The numbers between the words do not show the order of the words.",
+            "Can't determine the order of the words from their numbering.",
             hint: "Number all words, starting from 1, or remove the numbers.")
         #expect(throws: failure) { try read(written.utf8) }
     }

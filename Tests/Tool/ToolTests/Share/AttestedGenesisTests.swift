@@ -49,7 +49,7 @@ struct AttestedGenesisTests {
     }
 
     private static let attested =
-        "Attested: an enclave made exactly this genesis on 2027-01-15 08:00:00 UTC, according to "
+        "Attested: an enclave created this exact genesis on 2027-01-15 08:00:00 UTC, verified against "
         + "\(KnownRoot.development.meaning).\n"
 
     @Test("with measurements, the attestation shows that there is no recovery key")
@@ -72,13 +72,13 @@ struct AttestedGenesisTests {
     func noMeasurements() async throws {
         let share = await decrypt(policy: "roots.json")
         #expect(share.status == .done)
-        #expect(share.errors.contains("Warning: The program of that enclave was not checked, "))
-        #expect(share.errors.contains("Recovery key   none named (attested by an unchecked program)\n"))
+        #expect(share.errors.contains("Warning: The program running in that enclave wasn't verified, "))
+        #expect(share.errors.contains("Recovery key   none listed (attested by an unverified program)\n"))
         let lines = (0..<3).map { "\(Hex.encode(TrialModule.registers[$0])) PCR\($0)\n" }
         try folder.write(lines.joined(), "release.pcrs")
         let approval = await approve(policy: "roots.json", ["--pcrs", path("release.pcrs")])
         #expect(approval.status == .done)
-        #expect(!approval.errors.contains("Warning: which program"))
+        #expect(!approval.errors.contains("Warning: The program running in that enclave"))
     }
 
     @Test("the answer to an attested genesis cannot hide a recovery key")
@@ -136,7 +136,7 @@ struct AttestedGenesisTests {
         ])
         #expect(run.status == .done)
         #expect(run.errors.contains("Warning: No verified attestation document shows that "))
-        #expect(run.errors.contains("Recovery key   none named (not attested)\n"))
+        #expect(run.errors.contains("Recovery key   none listed (not attested)\n"))
     }
 
     @Test("--policy is refused for a file that cannot have an attestation document")
@@ -144,7 +144,7 @@ struct AttestedGenesisTests {
         try folder.write(quorum.manifest.encoded(), "manifest.json")
         let approval = await approve("manifest.json")
         #expect(approval.status == .failed)
-        #expect(approval.errors.contains("This is not the answer to a genesis, so there is no attestation document"))
+        #expect(approval.errors.contains("This file isn't a genesis response, so there is no attestation document"))
         let share = await RecordedSession.run(
             ["share", "decrypt", "--key", "k", "--share", "s", "--policy", path("policy.json")])
         #expect(share.status == .misuse)

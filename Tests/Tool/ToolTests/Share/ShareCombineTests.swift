@@ -102,7 +102,8 @@ struct ShareCombineTests {
         #expect(byKey.errors.hasPrefix("Error: These shares do not produce this quorum key. Nothing was written.\n"))
         let byGenesis = await run(["1.share", "2.share"], byGenesis)
         #expect(byGenesis.status == .failed)
-        #expect(byGenesis.errors == "Error: The share in file 2 is not the one that \"bob\" got in this genesis.\n")
+        #expect(
+            byGenesis.errors == "Error: The share in file 2 is not the one that \"bob\" received in this genesis.\n")
         expectNothingWritten()
     }
 
@@ -112,7 +113,8 @@ struct ShareCombineTests {
         try folder.write(other.answer.line, "genesis.json")
         let foreign = await run(["1.share", "2.share"], byGenesis)
         #expect(foreign.status == .failed)
-        #expect(foreign.errors == "Error: The share in file 1 is not the one that \"alice\" got in this genesis.\n")
+        #expect(
+            foreign.errors == "Error: The share in file 1 is not the one that \"alice\" received in this genesis.\n")
         try folder.write([4] + quorum.share("carol").dropFirst(), "3.share")
         try folder.write(quorum.answer.line, "genesis.json")
         let number = await run(["1.share", "3.share"], byGenesis)
@@ -127,13 +129,16 @@ struct ShareCombineTests {
     @Test("a duplicate, encrypted or invalid share is refused with the number of its file")
     func places() async throws {
         let cases: [([UInt8], String)] = [
-            (try quorum.share("alice"), "Files 1 and 2 both hold share number 1."),
+            (try quorum.share("alice"), "Files 1 and 2 both contain share number 1."),
             ([UInt8](repeating: 0, count: 33), "The share in file 2 is invalid: its number is 0."),
             (
                 quorum.genesis.output.memberOutputs[1].encryptedShare,
-                "The share in file 2 is still encrypted.\n  hint: Its member can decrypt it: renclave share decrypt"
+                """
+                The share in file 2 is still encrypted.\n  hint: The member who owns it can decrypt it with: \
+                renclave share decrypt
+                """
             ),
-            ([1, 2, 3], "File 2 does not hold a share of 33 bytes (raw, in hexadecimal or as a JSON array)."),
+            ([1, 2, 3], "File 2 doesn't contain a 33-byte share (raw, in hexadecimal or as a JSON array)."),
         ]
         for (share, sentence) in cases {
             try folder.write(share, "2.share")

@@ -60,13 +60,14 @@ struct ShareDecryptTests {
             #expect(run.errors.contains("\(index + 1). \"\(alias)\" \(fingerprint)\n"))
         }
         #expect(run.errors.contains("Quorum key     \(quorum.fingerprint)\n"))
-        #expect(run.errors.contains("Recovery key   none named (not attested)\n"))
+        #expect(run.errors.contains("Recovery key   none listed (not attested)\n"))
         #expect(
             run.errors.hasPrefix(
                 """
                 Not compared: the pivot's hash, which is not in the request; PCR0 to PCR3 and the root.
-                Warning: No verified attestation document shows that an enclave made this genesis. The gateway could \
-                have made the key itself, or could hide a recovery key. Add --root or --policy to verify the document.
+                Warning: No verified attestation document shows that an enclave created this genesis. The gateway \
+                could have generated the key itself, or could be hiding a recovery key. Add --root or --policy to \
+                verify the document.
 
                 """))
         #expect(!run.errors.contains(run.output))
@@ -111,15 +112,15 @@ struct ShareDecryptTests {
         try folder.write(recovered.request.line, "request.json")
         let done = await run(request)
         #expect(done.status == .done)
-        let fingerprint = Hex.encode(try TrialQuorum.pair("recovery").publicKey.fingerprint)
-        #expect(done.errors.contains("Recovery key   \(fingerprint): its holder alone can recover the whole key\n"))
+        let key = Hex.encode(try TrialQuorum.pair("recovery").publicKey.fingerprint)
+        #expect(done.errors.contains("Recovery key   \(key): its holder can recover the whole quorum key alone\n"))
     }
 
     @Test("without --request, a warning says that the genesis is not compared")
     func unchecked() async {
         let run = await run()
         #expect(run.status == .done)
-        #expect(run.errors.hasPrefix("Warning: Without --request, this genesis is not compared "))
+        #expect(run.errors.hasPrefix("Warning: Without --request, this genesis isn't checked "))
     }
 
     // MARK: The member
@@ -132,11 +133,11 @@ struct ShareDecryptTests {
         let cases = [
             (
                 "bob", "alice",
-                "\"alice\" has another key in the share set: \(alice).\n  hint: The key \(bob) belongs to \"bob\"."
+                "\"alice\" has a different key in the share set: \(alice).\n  hint: The key \(bob) belongs to \"bob\"."
             ),
             (
                 "mallory", "bob",
-                "\"bob\" has another key in the share set: \(bob).\n  hint: No member has the key \(fingerprint)."
+                "\"bob\" has a different key in the share set: \(bob).\n  hint: No member has the key \(fingerprint)."
             ),
             ("bob", "dave", "The share set has no member \"dave\". This key belongs to \"bob\"."),
             ("mallory", "dave", "The share set has no member \"dave\", and no member with the key \(fingerprint)."),
@@ -170,7 +171,7 @@ struct ShareDecryptTests {
             ),
             (
                 ["dr_key"], .list(of: [UInt8](repeating: 4, count: 130)),
-                "no disaster recovery key was used, although the request names one"
+                "no disaster recovery key was used, although the request specifies one"
             ),
         ] as [([String], JSONValue, String)]
     )
@@ -322,7 +323,7 @@ struct ShareDecryptTests {
                 let run = await run(key: "own", alias: alias, genesis: "genesis_output")
                 #expect(run.status == .done)
                 #expect(run.output == share + "\n")
-                #expect(run.errors.contains("unknown: this genesis_output has none"))
+                #expect(run.errors.contains("unknown: not included in this genesis_output"))
             }
         }
     }
@@ -363,11 +364,10 @@ struct ShareDecryptTests {
         let run = await RecordedSession.run(arguments + [path("bob.secret")])
         #expect(run.status == .done)
         #expect(run.output == Hex.encode(try quorum.share("bob")) + "\n")
-        #expect(
-            run.errors == "Warning: Without --genesis, the owner and the quorum key of this share cannot be checked.\n")
+        #expect(run.errors == "Warning: Without --genesis, this share's owner and quorum key can't be checked.\n")
         let other = await RecordedSession.run(arguments + [path("alice.secret")])
         #expect(other.status == .failed)
-        #expect(other.errors.contains("Error: The share is encrypted for another key, or was changed.\n"))
+        #expect(other.errors.contains("Error: The share is encrypted for a different key, or has been modified.\n"))
     }
 
     @Test("a file that is not an encrypted share is refused", arguments: [0, 129, 131])

@@ -99,11 +99,12 @@ struct ShareInjectTests {
         try await StubGateway.with([Self.path: StubGateway.json(200, Self.partial)]) { gateway, url in
             let missing = await RecordedSession.run(line + [url])
             #expect(missing.status == .failed)
-            #expect(missing.errors.hasPrefix("Error: The approval of the sealed share of \"bob\" is missing"))
+            #expect(missing.errors.hasPrefix(#"Error: The approval for the sealed share from "bob" is missing"#))
             try folder.write(#"{"signature":[1]}"#, "bob.sealed.approval")
             let short = await RecordedSession.run(line + [url])
             #expect(
-                short.errors == "Error: The approval of the sealed share of \"bob\" has no signature of 64 bytes.\n")
+                short.errors
+                    == "Error: The approval for the sealed share from \"bob\" doesn't contain a 64-byte signature.\n")
             #expect(gateway.requests.isEmpty)
             try folder.write(JSONValue.fields(["signature": .list(of: signature)]).line, "bob.sealed.approval")
             let run = await RecordedSession.run(line + [url])
@@ -115,7 +116,7 @@ struct ShareInjectTests {
             #expect(gateway.requests.map(\.body).last?.hasSuffix("\"shares\":[\(element.line)]}") == true)
             try folder.write([UInt8](repeating: 1, count: 33), "bob.sealed")
             let plain = await RecordedSession.run(line + [url])
-            #expect(plain.errors == "Error: The sealed share of \"bob\" is not an envelope of 130 bytes.\n")
+            #expect(plain.errors == "Error: The sealed share from \"bob\" is not an envelope of 130 bytes.\n")
             #expect(gateway.requests.count == 1)
         }
     }
@@ -150,7 +151,7 @@ struct ShareInjectTests {
         try await StubGateway.with([Self.path: StubGateway.json(200, "{}")]) { _, url in
             let run = await RecordedSession.run(arguments(["-", "--url", url]), piped: Self.sealed)
             #expect(run.status == .failed)
-            #expect(run.errors.contains("sent an unexpected answer"))
+            #expect(run.errors.contains("sent an unexpected response"))
         }
     }
 
@@ -166,7 +167,7 @@ struct ShareInjectTests {
     func noShare(text: String) async {
         let run = await RecordedSession.run(arguments(["-", "--url", "http://127.0.0.1:1"]), piped: text)
         #expect(run.status == .failed)
-        #expect(run.errors.hasPrefix("Error: File 1 has no valid share. "))
+        #expect(run.errors.hasPrefix("Error: File 1 doesn't contain a valid share. "))
         #expect(!run.errors.contains("winner"))
     }
 

@@ -100,14 +100,14 @@ struct ShareSealAttestedTests {
             #expect(!run.errors.contains("Not compared"))
             let bare = await seal(genesis + ["--document", path(file)])
             #expect(bare.status == .done)
-            #expect(bare.errors.hasPrefix("Not compared: the nonce. The document may be from an enclave that "))
+            #expect(bare.errors.hasPrefix("Not compared: the nonce. The document could be from an enclave that "))
         }
         let other = await seal(genesis + ["--document", path("setup.cbor"), "--nonce", "010204"])
         #expect(other.status == .failed)
         #expect(other.output.isEmpty)
         #expect(
             other.errors
-                == "Error: The attestation document is not accepted: it does not have the expected nonce.\n")
+                == "Error: The attestation document was rejected: it does not have the expected nonce.\n")
     }
 
     @Test("a key from any other source must be the attested one")
@@ -120,7 +120,9 @@ struct ShareSealAttestedTests {
         let run = await seal(document + genesis + ["--ephemeral-key", path("other.pub")])
         #expect(run.status == .failed)
         #expect(run.output.isEmpty)
-        #expect(run.errors.hasPrefix("Error: The gateway's ephemeral key is not the one that the enclave attests, "))
+        #expect(
+            run.errors.hasPrefix(
+                "Error: The gateway's ephemeral key doesn't match the key in the enclave's attestation, "))
         let key = JSONValue.list(of: try TrialQuorum.pair("mallory").publicKey.bytes)
         let lying = quorum.answer.replacing(["ephemeral_key"], with: key)
         try await StubGateway.with(answering: gateway(genesis: lying)) { _, url in
@@ -128,7 +130,8 @@ struct ShareSealAttestedTests {
             #expect(run.status == .failed)
             #expect(run.output.isEmpty)
             #expect(
-                run.errors.hasPrefix("Error: The gateway's ephemeral key is not the one that the enclave attests, "))
+                run.errors.hasPrefix(
+                    "Error: The gateway's ephemeral key doesn't match the key in the enclave's attestation, "))
         }
     }
 
@@ -139,8 +142,8 @@ struct ShareSealAttestedTests {
         #expect(run.output.isEmpty)
         #expect(
             run.errors == """
-                Error: The attestation document is not accepted: its certificates lead to a root that is not trusted.
-                  hint: Name the roots that you trust with --root or --policy.
+                Error: The attestation document was rejected: its certificates lead to a root that is not trusted.
+                  hint: Specify the roots that you trust with --root or --policy.
 
                 """)
         #expect(!MemberFiles.exists(path("state/nonces.json")))
@@ -154,9 +157,9 @@ struct ShareSealAttestedTests {
             (try module.setup(of: TrialQuorum(nonce: 8)), "The attested enclave has a different manifest: "),
             (
                 try TrialModule(registers: registers).setup(of: quorum),
-                "The attestation document is not accepted: PCR0 does not match the accepted measurements."
+                "The attestation document was rejected: PCR0 does not match the accepted measurements."
             ),
-            (try module.genesis(of: quorum), "The attestation document binds no key to a manifest: "),
+            (try module.genesis(of: quorum), "The attestation document doesn't bind a key to a manifest: "),
         ]
         for (document, sentence) in documents {
             try folder.write(document, "other.cbor")
@@ -172,7 +175,7 @@ struct ShareSealAttestedTests {
         let late = Moment(milliseconds: TrialModule.moment.milliseconds + 86_400_000)
         let run = await seal(genesis + ["--document", path("setup.cbor")], clock: late)
         #expect(run.status == .failed)
-        #expect(run.errors.contains("a certificate had expired at the checked time."))
+        #expect(run.errors.contains("a certificate had expired at the verification time."))
     }
 
     @Test(

@@ -88,7 +88,7 @@ struct ShareSealTests {
         try await StubGateway.with(["/enclave/genesis": StubGateway.json(404, refusal)]) { _, url in
             let run = await RecordedSession.run(arguments(["--genesis", path("genesis.json"), "--url", url]))
             #expect(run.status == .failed)
-            #expect(run.errors.hasSuffix("and --answer for the answer to boot standard.\n"))
+            #expect(run.errors.hasSuffix("and the boot standard response with --answer.\n"))
         }
     }
 
@@ -106,7 +106,7 @@ struct ShareSealTests {
         #expect(try quorum.isGenuine(element, of: "bob"))
         let again = await RecordedSession.run(arguments(more))
         #expect(again.status == .failed)
-        #expect(again.errors.hasSuffix("It keeps the existing file as \(path("bob.sealed")).old.\n"))
+        #expect(again.errors.hasSuffix("which renames the existing file to \(path("bob.sealed")).old.\n"))
         let forced = await RecordedSession.run(arguments(more + ["--force", "--json"]))
         #expect(forced.status == .done)
         #expect(try isGenuine(forced))
@@ -133,16 +133,16 @@ struct ShareSealTests {
     @Test(
         "an answer without a valid ephemeral key is refused",
         arguments: [
-            ("{}", "Error: The answer has no ephemeral_key.\n"),
+            ("{}", "Error: The gateway's response doesn't contain ephemeral_key.\n"),
             (
                 "[",
-                "Error: This is not a valid answer from a gateway. The body is not valid JSON: it ends too early "
-                    + "(line 1, column 2).\n"
+                "Error: This is not a valid gateway response. The body is not valid JSON: unexpected end of "
+                    + "input (line 1, column 2).\n"
             ),
             (
                 #"{"ephemeral_key":[1]}"#,
-                "Error: This is not a valid answer from a gateway. The field \"ephemeral_key\" has the wrong length: "
-                    + "a public key has 130 bytes, this has 1.\n"
+                "Error: This is not a valid gateway response. The field \"ephemeral_key\" has the wrong "
+                    + "length: a public key has 130 bytes, this has 1.\n"
             ),
         ]
     )
@@ -160,7 +160,7 @@ struct ShareSealTests {
             JSONValue.fields(["ephemeral_key": .list(of: quorum.ephemeral.publicKey.bytes)]).line, "poor.json")
         let run = await RecordedSession.run(
             arguments(["--genesis", path("genesis.json"), "--answer", path("poor.json")]))
-        #expect(run.errors == "Error: The answer does not say which manifest the enclave has.\n")
+        #expect(run.errors == "Error: The gateway's response doesn't say which manifest the enclave has.\n")
     }
 
     @Test("a share that is not the member's is refused")
@@ -174,13 +174,16 @@ struct ShareSealTests {
             (other, ["--answer", path("genesis.json")], "The share does not match the genesis: its hash differs."),
             (
                 alice, ["--ephemeral-key", path("ephemeral.pub")],
-                "This is share number 1, but the member's is number 2."
+                "This is share number 1, but this member's share is number 2."
             ),
-            (far, ["--ephemeral-key", path("ephemeral.pub")], "This is share number 9, but the member's is number 2."),
+            (
+                far, ["--ephemeral-key", path("ephemeral.pub")],
+                "This is share number 9, but this member's share is number 2."
+            ),
             ([1, 2, 3], ["--ephemeral-key", path("ephemeral.pub")], "This is not a share. A share has 33 bytes"),
             (
                 quorum.genesis.output.memberOutputs[0].encryptedShare, ["--answer", path("genesis.json")],
-                "The share is encrypted for another key, or was changed."
+                "The share is encrypted for a different key, or has been modified."
             ),
         ]
         for (share, source, sentence) in cases {
@@ -214,7 +217,7 @@ struct ShareSealTests {
         let run = await RecordedSession.run(
             arguments(["--genesis", path("genesis.json"), "--answer", path("other.json")]))
         #expect(run.status == .failed)
-        #expect(run.errors.hasPrefix("Error: The answer names a different quorum key than your manifest"))
+        #expect(run.errors.hasPrefix("Error: The gateway's response has a different quorum key than your manifest"))
     }
 
     @Test("a genesis with a different quorum key than the manifest is refused")
@@ -231,8 +234,8 @@ struct ShareSealTests {
         let source = ["--answer", path("genesis.json")]
         let alias = await RecordedSession.run(arguments(source, alias: "mallory"))
         let key = await RecordedSession.run(arguments(source, key: "mallory"))
-        #expect(alias.errors == #"Error: There is no "mallory" in the share set of this manifest."# + "\n")
-        #expect(key.errors == #"Error: This manifest has another key for "bob" in its share set."# + "\n")
+        #expect(alias.errors == "Error: This manifest's share set has no member named \"mallory\".\n")
+        #expect(key.errors == "Error: Your key doesn't match the key for \"bob\" in this manifest's share set.\n")
         #expect([alias.status, key.status] == [.failed, .failed])
     }
 
@@ -244,7 +247,7 @@ struct ShareSealTests {
         let line = arguments(["--genesis", path("genesis.json"), "--ephemeral-key", path("ephemeral.pub")])
         let lower = await RecordedSession.run(line)
         #expect(lower.status == .failed)
-        #expect(lower.errors.contains("you accepted nonce 7, and this manifest has nonce 6"))
+        #expect(lower.errors.contains("you accepted nonce 7, but this manifest has nonce 6"))
         let allowed = await RecordedSession.run(line + ["--rollback"])
         #expect(allowed.status == .done)
         let element = try JSONValue(parsing: Array(allowed.output.utf8))

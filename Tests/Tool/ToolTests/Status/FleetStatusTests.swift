@@ -104,7 +104,7 @@ struct FleetStatusTests {
                     urls[0], "no", "WaitingForQuorumShards", "-", "-", "adadadadadad", "1 of 2", "0.1.0",
                     "emulated, development",
                 ])
-            #expect(lines[2] == [gone, "no", "no answer"] + Array(repeating: "-", count: 6))
+            #expect(lines[2] == [gone, "no", "no response"] + Array(repeating: "-", count: 6))
             #expect(lines[3] == [urls[1], "no", "connected", "-", "-", "-", "-", "0.1.0", "-"])
             #expect(
                 run.output.hasSuffix(

@@ -69,8 +69,8 @@ struct StatusCommandTests {
             ),
             (#"{"checks":[{"name":"enclave","ok":false}]}"#, "         - enclave\n"),
             (Answer.unavailable, "         - The enclave does not answer.\n"),
-            (#"{"checks":{"enclave":false}}"#, "         - the gateway does not say why\n"),
-            ("not ready", "         - the gateway does not say why\n"),
+            (#"{"checks":{"enclave":false}}"#, "         - the gateway gave no reason\n"),
+            ("not ready", "         - the gateway gave no reason\n"),
         ]
     )
     func notReady(readiness: String, reasons: String) async throws {
