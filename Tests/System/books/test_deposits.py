@@ -30,9 +30,9 @@ def test_a_rule_pays_an_own_wallet_only_if_the_request_names_it_and_it_has_that_
 
     hot, other = {"wallet_name": "hot"}, {"seed_type": "deposit", "seed_data": "2"}
     for reason, words, fields in (
-            ("not_permitted", "name it in to_wallet", request(business.hot)),
+            ("not_permitted", "specify it in to_wallet", request(business.hot)),
             ("bad_wallet", "doesn't pay", request(business.ann, to_wallet=hot)),
-            ("not_permitted", "does not name", request(business.deposit_address(2), to_wallet=other)),
+            ("not_permitted", "isn't on the allowlist", request(business.deposit_address(2), to_wallet=other)),
             ("bad_wallet", "to_wallet.wallet_name", request(business.hot, to_wallet={"wallet_name": "cold"})),
             ("missing_field", "to_wallet", request(business.hot, to_wallet={})),
             ("unknown_field", "passphrase", request(business.hot, to_wallet=other | {"passphrase": "lost"}))):

@@ -25,7 +25,7 @@ def test_the_evidence_of_a_fleet_can_be_read_again(trial, stack):
     said = trial.run(first.url, f"renclave audit reconcile --node {CHAIN_ID}={node} --evidence audit", 3).stdout
     assert "has no node" in said
     assert {"signature", "rules"} & {entry["kind"] for entry in entries(forwarded)} == {"signature"}
-    assert "of 2 runs" in trial.run("", f"{VERIFY} audit && renclave audit verify audit/logs/*").stdout
+    assert "from 2 runs" in trial.run("", f"{VERIFY} audit && renclave audit verify audit/logs/*").stdout
 
 
 def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change(on_evm, subtests):
@@ -41,18 +41,19 @@ def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change
     assert said.count('approved by ["alice", "bob"]') == 2 and "with 1 signatures" in said
     assert (home / "audit/statement.html").exists()
     on_evm.reconcile(f"audit/logs/* --rules audit/rules/*.json --manifest audit/manifests/* --from-block {CHAIN_ID}=1")
-    assert "already has evidence" in on_evm.run(f"renclave audit reconcile {on_evm.node} --evidence audit", 1).stderr
+    again = on_evm.run(f"renclave audit reconcile {on_evm.node} --evidence audit", 1)
+    assert "already contains evidence" in again.stderr
 
     def without_line(text):
         lines = text.splitlines(keepends=True)
         return "".join(lines[:2] + lines[3:])
 
     for words, pattern, change in (
-            ("was changed", "logs/*", lambda text: text.replace('"amount":"9000000"', '"amount":"1"')),
-            ("lacks entries", "logs/*", without_line),
-            ("lacks the approvals", "rules/*", lambda text: text.replace("1000 USD", "9000 USD")),
-            ("another manifest", "manifests/*", lambda text: text.replace('"nonce":"', '"nonce":"9')),
-            ("lacks rules", "rules/*", None)):
+            ("has been modified", "logs/*", lambda text: text.replace('"amount":"9000000"', '"amount":"1"')),
+            ("is missing entries", "logs/*", without_line),
+            ("wasn't approved by enough", "rules/*", lambda text: text.replace("1000 USD", "9000 USD")),
+            ("a different manifest", "manifests/*", lambda text: text.replace('"nonce":"', '"nonce":"9')),
+            ("Rules are missing", "rules/*", None)):
         with subtests.test(words):
             shutil.rmtree(home / "changed", ignore_errors=True)
             for file in shutil.copytree(home / "audit", home / "changed").glob(pattern):

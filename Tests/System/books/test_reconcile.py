@@ -163,7 +163,7 @@ def test_a_theft_before_an_erased_log_is_reported_until_it_is_acknowledged(on_ev
     instance.wait()
     on_evm.trial.unlock(instance)
     on_evm.members.load_file(instance)
-    assert "used 1 nonces that the log lacks" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    assert "used 1 nonces that are missing from the audit log" in found(on_evm.reconcile(code=3), "not_checked")[0]
     for more in "", "--acknowledge":
         assert found(on_evm.reconcile(f"{hourly} {more}", 3), "not_checked") == [stolen]
     on_evm.reconcile(hourly)
@@ -188,14 +188,14 @@ def test_hourly_runs_skip_no_blocks_while_wallets_or_nodes_are_missing(on_evm, s
     ledger.submit(on_evm.sign(1, is_approved=True))
     assert "last signature" in on_evm.run(without, 3).stdout
     late = on_evm.reconcile(f"{hourly} --address {ledger.name}={ledger.address_of(ledger.CUSTOMER)}", 3)
-    assert "used 2 nonces that the log lacks" in found(late, "not_checked")[0]
+    assert "used 2 nonces that are missing from the audit log" in found(late, "not_checked")[0]
 
 
 def test_a_stopped_node_a_start_in_the_future_and_silently_pruned_events_are_not_clean(on_evm):
     ledger = on_evm.ledger
     ledger.deposit(on_evm.ann, dollars=1)
     for start in "--since 2099-01-01", f"--from-block {ledger.name}=250000000":
-        assert "stated start is after" in found(on_evm.reconcile(start, 3), "not_checked")[0]
+        assert "specified starting point is after" in found(on_evm.reconcile(start, 3), "not_checked")[0]
     ledger.prune()
     assert "receipts of block 1" in found(on_evm.reconcile(code=3), "not_checked")[0]
     for block in ledger.node.chain.blocks:
@@ -216,7 +216,7 @@ def test_a_node_without_old_states_still_shows_a_theft(on_evm):
         return node.honest("eth_getTransactionCount", parameters)
 
     node.faults["eth_getTransactionCount"] = recent
-    assert "used 1 nonces that the log lacks" in found(on_evm.reconcile("--state state.json", 1))[0]
+    assert "used 1 nonces that are missing from the audit log" in found(on_evm.reconcile("--state state.json", 1))[0]
 
 
 def test_lamports_that_a_stranger_sends_to_a_token_account_change_nothing(trial, instance, stack):
@@ -305,7 +305,7 @@ def test_spam_transfers_of_nothing_and_a_limit_on_ranges_raise_no_alarm(on_evm):
     ledger.node.most_log_blocks = 2
     assert "block range" in found(on_evm.reconcile(code=3), "not_checked")[0]
     ledger.node.faults["eth_getLogs"] = lambda _: []
-    assert "more than its transactions explain" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    assert "more than its transactions account for" in found(on_evm.reconcile(code=3), "not_checked")[0]
     ledger.node.faults["eth_getBalance"] = raising(Refusal("historical state is not available"))
     assert "historical state" in found(on_evm.reconcile(code=3), "not_checked")[0]
 

@@ -38,7 +38,7 @@ def test_one_list_pays_on_three_families_and_a_second_run_pays_nothing(funded):
     assert all(words in shown for words in ("25 USDC on Solana", f"{payer.tron.address} on Tron", "5 of 5 to pay"))
     with payer.solana.mining(), payer.tron.mining(), payer.node.mining(0.05):
         assert "5 of 5 mined" in payer.run("send --file list.csv --yes").stdout
-        assert "Nothing was paid now" in payer.run("send --file list.csv --yes").stdout
+        assert "Nothing was paid this time" in payer.run("send --file list.csv --yes").stdout
     assert (payer.paid(), payer.dollars(ANN)) == ([ETHER // 2, 0], 3 * DOLLAR)
     assert [each.dollars(each.ann) for each in (payer.solana, payer.tron)] == [25 * DOLLAR, 500 * DOLLAR]
     listed = json.loads(payer.run("payments --json").stdout)["payments"]
@@ -58,14 +58,15 @@ def test_an_asset_that_fits_two_chains_is_a_question(funded):
 def test_a_payment_that_fits_no_chain_is_refused_with_the_cause(funded, subtests):
     tron, solana = funded.tron.stranger, funded.solana.stranger
     for to, amount, fields, words in [
-            (tron, "1 USDC", {}, "one asset of Tron"), (solana, "1 USDT", {}, "one asset of Solana"),
+            (tron, "1 USDC", {}, "one asset on Tron"), (solana, "1 USDT", {}, "one asset on Solana"),
             (tron, "1 USDC", {"chain": "solana"}, "is on Tron, but the payment is for Solana"),
             (ANN, "1 USDT", {"chain": "tron"}, "is on an EVM chain"),
-            (tron[:-1] + "1", "1 USDT", {}, "not an address"),
-            ("Ann", "1 USDC", {"chain": "base"}, "no node for it"), ("Ann", "1 SOL", {"chain": "sol"}, "not a chain"),
-            ("Nobody", "1 USDT", {}, "neither an address nor a name"), ("Miner", "1 BTC", {}, "it only signs"),
-            ("bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4", "1 BTC", {}, "it only signs"),
-            ("Ann", "1 BTC", {"chain": "bitcoin"}, "it only signs"), ("Ann", f"{2**64} SOL", {}, "is more than")]:
+            (tron[:-1] + "1", "1 USDT", {}, "not a valid Tron address"),
+            ("Ann", "1 USDC", {"chain": "base"}, "no node for it"),
+            ("Ann", "1 SOL", {"chain": "sol"}, "not a known chain"),
+            ("Nobody", "1 USDT", {}, "neither an address nor a name"), ("Miner", "1 BTC", {}, "it can only sign"),
+            ("bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4", "1 BTC", {}, "it can only sign"),
+            ("Ann", "1 BTC", {"chain": "bitcoin"}, "it can only sign"), ("Ann", f"{2**64} SOL", {}, "is more than")]:
         with subtests.test(words):
             assert words in funded.order("invoice", amount, to, **fields)["error"]
     assert not funded.gateway.signed
@@ -85,7 +86,8 @@ def test_a_node_that_is_down_holds_up_no_other_chain(payer):
 
 
 @pytest.mark.parametrize(("nodes", "words"), [
-    ("bitcoin=URL", "only signs"), ("base=URL --node URL", "unclear"), ("tron=URL --node tron-nile=URL", "only one"),
+    ("bitcoin=URL", "can sign but not send"), ("base=URL --node URL", "a URL without a chain"),
+    ("tron=URL --node tron-nile=URL", "only one"),
     ("base=URL", "is on chain 1337"), ("URL --node tron=URL --node-header-file key", "CHAIN=FILE"),
     ("tron=URL --node-header-file solana=key", "needs its own")])
 def test_nodes_whose_chains_are_unclear_stop_the_start(payer, nodes, words):

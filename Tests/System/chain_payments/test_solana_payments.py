@@ -37,7 +37,7 @@ def test_a_token_account_or_a_mint_is_no_recipient_unless_the_rules_name_the_acc
                 assert (refusal["reason"], refusal["field"]) == ("out_of_range", "to") and words in refusal["error"]
     assert not payer.gateway.signed
     chain.set_account(VAULT, chain.account(account))
-    assert "another token" in payer.order("invoice", "1 PYUSD", "Vault")["error"]
+    assert "a token other than" in payer.order("invoice", "1 PYUSD", "Vault")["error"]
     payer.order("invoice", "1 USDC", "Vault")
     solana.mine()
     assert token_amount(chain.account(VAULT)) == DOLLAR
@@ -137,7 +137,7 @@ def test_a_node_on_another_cluster_stops_the_start_or_gets_no_payment(payer, sol
     solana.node.genesis = DEVNET
     ran = payer.office.trial.run(payer.gateway.url, "renclave signer --type hot --data 1 --caller payouts.pem "
                                  f"--listen 127.0.0.1:0 --state none --node solana={solana.node.url}", 1)
-    assert "is on solana-devnet, but the command line says solana" in ran.stderr
+    assert "is on solana-devnet, but the command line specifies solana" in ran.stderr
     solana.node.http_status = 502
     payer.start()
     solana.node.http_status = None

@@ -23,7 +23,7 @@ def test_usdt_is_mined_although_its_transfer_returns_false_but_a_token_that_move
     tron.node.add_contract(USDT, Token(returns=True, moves=False))
     payer.order("empty", "25 USDT")
     tron.finalize()
-    assert "no transfer" in payer.reaches("empty", "outcome_unknown", "mined")["explanation"]
+    assert "didn't report a transfer" in payer.reaches("empty", "outcome_unknown", "mined")["explanation"]
 
 
 def test_the_fee_limit_covers_a_recipient_whose_balance_drops_to_zero_before_the_block(payer, tron):
@@ -121,7 +121,7 @@ def test_a_hosted_node_gets_its_key_in_a_header_and_a_test_network_is_refused(pa
     tron.node.api_key = "secret"
     send = (f"renclave send 1 TRX --to Ann --id invoice --yes --type hot --data '{payer.wallet['seed_data']}' "
             f"--caller payouts.pem --state {payer.state} --node tron=")
-    assert "denies access" in trial.run(payer.gateway.url, send + tron.node.url, 1).stderr
+    assert "denied access" in trial.run(payer.gateway.url, send + tron.node.url, 1).stderr
     nile = stack.enter_context(TronNode(GENESIS["tron-nile"]).running())
     assert "is on tron-nile" in trial.run(payer.gateway.url, send + nile.url, 1).stderr
     with tron.mining():

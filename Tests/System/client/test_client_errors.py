@@ -84,6 +84,6 @@ def test_a_bad_url_is_refused_without_its_token(url):
 @pytest.mark.parametrize(("status", "body"), [(502, "Bad gateway"), (200, []), (302, {})])
 def test_another_server_is_unavailable_and_no_message_has_the_token(stack, status, body):
     signer = Signer(stack.enter_context(Canned(status, body).running()).url + "/secret/\n")
-    with pytest.raises(Unavailable, match="is not a signer's") as raised:
+    with pytest.raises(Unavailable, match="didn't come from a signer") as raised:
         signer.address()
     assert "secret" not in f"{raised.value} {signer!r}"

@@ -36,7 +36,7 @@ def test_a_payment_whose_response_is_lost_has_an_unknown_outcome_and_its_repeat_
               "cut": (lambda: (200, b'{"state":'), PATIENCE), "empty": (lambda: (200, b"{}"), PATIENCE),
               "silent": (lambda: gone.wait() and hang_up(), 0.2)}
     for name, (relay.fault, timeout) in faults.items():
-        with pytest.raises(client.OutcomeUnknown, match="same id"):
+        with pytest.raises(client.OutcomeUnknown, match="same ID"):
             client.Signer(relay.url, timeout=timeout).pay("1 USDC", to=ANN, id=name)
         payer.reaches(name, "sent")
         assert signer.pay("1 USDC", to=ANN, id=name).state == "sent"
@@ -48,7 +48,7 @@ def test_a_signer_that_dies_while_it_sends_pays_once_after_its_restart(payer, si
     for _ in "it dies", "it is down":
         with pytest.raises(client.OutcomeUnknown):
             signer.pay("1 USDC", to=ANN, id="a")
-    with pytest.raises(client.StillPending, match="no response"):
+    with pytest.raises(client.StillPending, match="didn't respond"):
         signer.wait("a", timeout=0)
     payer.start()
     client.Signer(payer.signer.url).pay("1 USDC", to=ANN, id="a")
@@ -61,7 +61,7 @@ def test_a_repeat_returns_its_payment_after_its_recipient_was_renamed(payer, sig
     office.load(northwind="Renamed")
     assert signer.check("1 USDC", to=ANN).name == "Renamed"
     assert signer.pay("1 USDC", to="Northwind", id="a") == first
-    with pytest.raises(client.OutcomeUnknown, match="But the payment with this id is sent"):
+    with pytest.raises(client.OutcomeUnknown, match="But the payment with this ID is sent"):
         signer.pay("2 USDC", to="Northwind", id="a")
     with pytest.raises(client.InvalidRequest) as raised:
         signer.pay("1 USDC", to="Northwind", id="b")

@@ -180,7 +180,7 @@ def test_a_check_advises_funding_if_the_estimate_fails_for_lack_of_tokens(agent)
 def test_an_unavailable_node_is_no_reason_to_fund_the_wallet(stack, tool):
     agent, _ = with_canned_signer(stack, {"reason": "node_unavailable", "error": "The node is rate limited."}, 503)
     refusal = agent.call(tool, True, **TERMS)
-    assert "fund" not in refusal["next_step"] and "same id" in refusal["next_step"]
+    assert "fund" not in refusal["next_step"] and "same ID" in refusal["next_step"]
 
 
 def test_an_agent_names_the_chain_of_a_payment_and_of_its_check(stack):

@@ -153,7 +153,7 @@ def test_the_client_buys_on_an_evm_chain_until_the_budget_refuses(agent, trial, 
     refusal = refusal_of_purchase(session, seller)
     assert isinstance(refusal, OverBudget) and refusal.left == "0.05 USDC"
     seller.terms.max_timeout_seconds = 100 * 365 * 86_400
-    assert "fails: max_lifetime" in str(refusal_of_purchase(session, seller))
+    assert 'See the rule\'s "max_lifetime" field.' in str(refusal_of_purchase(session, seller))
     seller.terms.max_timeout_seconds, seller.terms.amount = 300, str(PRICE + 1)
     assert isinstance(refusal_of_purchase(session, seller), NotPermitted)
     assert chain.token.balanceOf(SHOP).call() == 3 * PRICE
@@ -175,7 +175,7 @@ def test_the_client_signs_for_permit2_as_it_does_with_a_private_key(agent):
     payload = client.create_payment_payload(PaymentRequired(accepts=[terms])).payload
     assert Account.recover_message(signer.content, signature=payload["signature"]) == signer.address
     terms.pay_to = USDC
-    with pytest.raises(NotPermitted, match="fails: to"):
+    with pytest.raises(NotPermitted, match='See the rule\'s "to" field'):
         client.create_payment_payload(PaymentRequired(accepts=[terms]))
 
 

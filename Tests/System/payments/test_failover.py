@@ -88,7 +88,7 @@ def test_a_signer_with_nodes_on_two_chains_does_not_start(payer, second, differs
         second.reset()
     with pytest.raises(Failure, match="did not start"):
         payer.start("--node", second.url)
-    assert f"{second.url} is on another chain" in payer.log()
+    assert f"{second.url} is on a different chain" in payer.log()
 
 
 def test_a_node_that_was_down_at_the_start_and_is_on_another_chain_gets_no_payment(payer, stack):

@@ -26,16 +26,16 @@ def test_a_paid_list_whose_ids_a_spreadsheet_has_changed_is_not_paid_again_but_t
     send_list(payer, HEADER + "0041,Ann,31 USD\nmay-001,Ben,32 USD\nrent-2026-01,Ann,35 USD\n")
     lines = send_list(payer, HEADER + "41,Ann,31 USD\nMay-01,Ben,32 USD\n43,Ben,33 USD\n", 1).stderr.splitlines()
     assert [line[:6] for line in lines[:-1]] == ["Row 2:", "Row 3:"] and "Nothing was paid." in lines[-1]
-    assert 'similar id "0041"' in lines[0] and 'similar id "may-001"' in lines[1]
-    assert 'similar id "0041"' in send(payer, "31 USD --to Ann --id 41", 1).stderr
+    assert 'similar ID "0041"' in lines[0] and 'similar ID "may-001"' in lines[1]
+    assert 'similar ID "0041"' in send(payer, "31 USD --to Ann --id 41", 1).stderr
     send_list(payer, HEADER + "rent-2026-02,Ann,35 USD\n41,Ann,1 USD\n")
     assert (payer.dollars(ANN), payer.dollars(BEN)) == (102 * DOLLAR, 32 * DOLLAR)
 
 
 def test_an_id_with_spaces_around_it_is_the_same_on_every_way_to_pay(payer):
     send(payer.start(), "0.5 ETH --to Ann --id 'INV-0007 '")
-    assert "paid before" in send(payer, "0.5 ETH --to Ann --id INV-0007").stdout
-    assert "paid before" in send_list(payer, HEADER + " INV-0007 ,Ann,0.5 ETH\n").stdout
+    assert "Already paid" in send(payer, "0.5 ETH --to Ann --id INV-0007").stdout
+    assert "Already paid" in send_list(payer, HEADER + " INV-0007 ,Ann,0.5 ETH\n").stdout
     assert payer.order(" INV-0007")["transaction_id"] == payer.pay("INV-0007  ", ETHER // 2)
     assert payer.paid() == [ETHER // 2]
 
@@ -63,16 +63,16 @@ def test_the_list_of_another_product_is_paid_or_refused_with_the_column_that_it_
     said = send_list(payer, f"token_type,token_address,receiver,amount,id\nerc20,{TOKEN},{ANN},5,\n", 1).stderr
     assert "no column for id" in said and '"receiver"' in said and "payment_id" in said
     header = "token_type,token_address,receiver,amount,currency,payment_id\n"
-    assert f'names the token "{BEN}"' in send_list(payer, header + f"erc20,{BEN},{ANN},5,USD,s1\n", 1).stderr
+    assert f'specifies the token "{BEN}"' in send_list(payer, header + f"erc20,{BEN},{ANN},5,USD,s1\n", 1).stderr
     send_list(payer, header + f"erc20,{TOKEN},{ANN},5,USD,s1\nnative,,{BEN},0.5,ETH,s2\n")
     assert payer.dollars(ANN) == 125_500_000 and payer.paid() == [0, ETHER // 4, 0, ETHER // 2]
 
 
 def test_a_point_that_may_separate_thousands_is_refused_in_a_list_and_in_a_daily_limit(office, payer):
     said = send_list(payer.start(), "id;to;amount\ng1;Ann;1.500 USD\ng2;Ben;0.25 ETH\n", 1).stderr
-    assert said.startswith("Row 2: ") and "two ways" in said and not payer.gateway.signed
+    assert said.startswith("Row 2: ") and "is ambiguous" in said and not payer.gateway.signed
     said = office.trial.run("", "renclave rules new daily.json --chain base --token USDC --daily 20.000", 2).stderr
-    assert "two ways" in said and "Write 20000" in said
+    assert "is ambiguous" in said and "Use 20000" in said
 
 
 def test_an_open_quotation_mark_before_megabytes_of_rows_is_named_with_its_row(payer):
@@ -87,8 +87,8 @@ def test_a_paid_id_stays_paid_after_members_have_renamed_or_moved_its_recipient(
     for entry in {"name": "Ann Ltd", "address": ANN}, {"name": "Ann", "address": BEN}:
         office.members.load(office.instance, *RULES, approvers=[office.dora.entry],
                             **NAMES | {"addresses": [entry | {"chain": "ethereum"}]})
-        assert "paid before" in send(payer, command).stdout
-        assert "paid before" in send_list(payer, HEADER + "INV-0007,Ann,0.5 ETH\n").stdout
+        assert "Already paid" in send(payer, command).stdout
+        assert "Already paid" in send_list(payer, HEADER + "INV-0007,Ann,0.5 ETH\n").stdout
     assert payer.paid() == [ETHER // 2]
 
 
@@ -99,7 +99,7 @@ def test_a_list_shows_its_progress_with_an_estimate_and_one_line_for_the_row_tha
                           stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
         try:
             row = next(line for line in process.stderr if line.startswith("Row "))
-            assert row.startswith('Row 4: "large" waits.') and "renclave inbox approve" in row
+            assert row.startswith('Row 4: "large" is waiting for approval.') and "renclave inbox approve" in row
             payer.node.mine(payer.node.pooled()[0])
             progress = next(line for line in process.stderr if line.startswith(("Row ", "1 of 3")))
             assert progress.startswith("1 of 3 mined; 1 sent; 1 waiting. About ") and progress.endswith(" left.\n")

@@ -183,7 +183,7 @@ def test_earlier_transactions_win_against_their_bump_and_their_cancellation(paye
 def test_an_id_that_was_stored_as_it_was_typed_is_still_known_as_paid(office, payer, stored, typed):
     restore(payer)
     command = f"renclave send 0.{VALUES[stored]:018} ETH --to Ann --id '{typed}' --yes --timeout 0"
-    assert "paid before" in office.trial.run("", f"{command} --signer {payer.start().signer.url}").stdout
+    assert "Already paid" in office.trial.run("", f"{command} --signer {payer.start().signer.url}").stdout
 
 
 @pytest.mark.parametrize(("stored", "typed"), [("spaced ", "spaced"), ("no\u00a0break", "no break")],
@@ -192,7 +192,7 @@ def test_such_an_id_is_not_paid_again_when_it_is_typed_plainly(office, payer, st
     restore(payer)
     command = f"renclave send 0.{VALUES[stored]:018} ETH --to Ann --id '{typed}' --yes --timeout 0"
     said = office.trial.run("", f"{command} --signer {payer.start().signer.url} 2>&1 || true").stdout
-    assert ("paid before" in said or "similar id" in said) and not payer.gateway.signed
+    assert ("Already paid" in said or "similar ID" in said) and not payer.gateway.signed
 
 
 def test_a_reset_that_no_operator_has_confirmed_still_stops_new_ids(payer):

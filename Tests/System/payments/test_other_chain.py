@@ -25,7 +25,7 @@ def change_node(payer, stack, *mined):
     begin_again(payer, stack.enter_context(GethNode().running()))
     payer.node.mine(*mined)
     payer.start()
-    payer.until("the watch has met the node", lambda: payer.node.offered or "payments are refused" in payer.log())
+    payer.until("the watch has met the node", lambda: payer.node.offered or "refusing payments" in payer.log())
 
 
 def confirm(payer, flag):
@@ -72,7 +72,7 @@ def test_another_provider_gets_the_open_payments_only_after_confirm_resend(payer
     payer.reaches("mined", "mined")
     second = payer.pay("open", 2)
     change_node(payer, stack)
-    assert "The node lacks transactions" in payer.tool("confirm --yes", 1).stderr
+    assert "The node is missing transactions" in payer.tool("confirm --yes", 1).stderr
     assert not payer.node.offered
     confirm(payer, "--resend")
     third = payer.pay("new", 3)
@@ -87,7 +87,7 @@ def test_confirm_does_not_take_a_node_that_lags_for_a_reset(payer):
         assert payer.signer.ask("payments/confirm", fields)[1]["reason"] == "needs_confirmation"
     assert payer.payment("open")["state"] == "sent"
     payer.node.lag = lambda: 0
-    assert payer.tool("confirm --yes --reset").stdout == "Nothing needs a confirmation.\n"
+    assert payer.tool("confirm --yes --reset").stdout == "There is nothing to confirm.\n"
     third = payer.pay("new", 1)
     assert [each.hash for each in payer.settle()] == [first, second, third]
 

@@ -186,9 +186,9 @@ def test_a_moved_journal_keeps_its_payments_and_cursors_and_the_file_signs_nothi
     assert "A signer is using the journal" in renclave(payer, move, 1).stderr
     payer.stop()
     listed = renclave(payer, f"list --json --state {payer.state}").stdout
-    assert renclave(payer, move).stdout == "Moved and checked 2 payments.\n"
+    assert renclave(payer, move).stdout == "Moved and verified 2 payments.\n"
     assert renclave(payer, f"list --json --state {url}").stdout == listed
-    assert "already has a journal" in renclave(payer, move, 1).stderr
+    assert "already contains a journal" in renclave(payer, move, 1).stderr
     assert payer.start().refusal("second", 2)["reason"] == "needs_confirmation"
     cursor = payer.signer.ask("events?limit=1")[1]["cursor"]
     payer.stop()
@@ -241,11 +241,11 @@ def test_a_null_byte_in_the_message_of_a_node_stops_nothing(payer):
     ("postgresql://127.0.0.1:{port}/postgres?password=a&hunter2", "its URL is not valid"),
     ("postgresql://signer:a@hunter2@127.0.0.1:{port}/postgres", "write @ as %40"),
     ("postgresql://signer:hunter2/a@127.0.0.1:{port}/postgres", "write @ as %40"),
-    ("postgresql://signer:hunter2/postgres", "must be a URL such as"),
-    ("host=127.0.0.1 user=signer password=hunter2", "must be a folder, or"),
-    ("signer:hunter2@127.0.0.1/postgres", "must be a folder, or"),
-    ("postgresql//signer@127.0.0.1/postgres", "must be a folder, or"),
-    ("postgress://signer:hunter2@127.0.0.1:{port}/postgres", "must be a folder, or"),
+    ("postgresql://signer:hunter2/postgres", "must have the form postgresql://"),
+    ("host=127.0.0.1 user=signer password=hunter2", "must be a directory or"),
+    ("signer:hunter2@127.0.0.1/postgres", "must be a directory or"),
+    ("postgresql//signer@127.0.0.1/postgres", "must be a directory or"),
+    ("postgress://signer:hunter2@127.0.0.1:{port}/postgres", "must be a directory or"),
 ])
 def test_no_error_shows_a_password(office, postgres, url, words):
     result = office.trial.run("", f"renclave payments --state '{url.format(port=postgres.port, closed=free_port())}'"

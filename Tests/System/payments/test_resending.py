@@ -34,14 +34,14 @@ def test_without_bump_no_price_rises_and_the_payment_is_stuck_until_it_is_mined(
     payer.node.chain.base_fee = 10 * GWEI
     payer.node.mine()
     assert payer.reaches("invoice", "stuck")["explanation"]
-    payer.until("the log tells it", lambda: "a payment is stuck" in payer.log())
+    payer.until("the log tells it", lambda: "payment state: stuck" in payer.log())
     assert payer.metric('payments{state="stuck"}') == 1
     payer.node.drop()
     payer.until("the node has it again", payer.node.pooled)
     payer.node.chain.base_fee = GWEI
     assert [each.hash for each in payer.settle()] == [first] and len(payer.gateway.signed) == 1
     payer.reaches("invoice", "mined")
-    assert payer.metric('payments{state="stuck"}') == 0 and payer.log().count("a payment is stuck") == 1
+    assert payer.metric('payments{state="stuck"}') == 0 and payer.log().count("payment state: stuck") == 1
 
 
 def test_a_signer_that_starts_while_its_node_is_down_reports_its_payment_and_sends_it_later(payer):

@@ -40,7 +40,7 @@ def test_a_signers_folder_of_version_12_opens_whole(office, payer):
     assert [tuple(map(each.get, FIELDS)) for each in found] == PAYMENTS
     assert {each["number"]: each["transaction_id"] for each in found if "transaction_id" in each} == HASHES
     assert {(each["chain_id"], each["from"]) for each in found} == {("1337", SENDER)}
-    assert found[0]["explanation"] == 'The node refused the call. It says "txpool is full".'
+    assert found[0]["explanation"] == 'The node refused the call. It responded with "txpool is full".'
     assert (found[4]["request"], found[4]["created"]) == ("d17109818e5cf75d858800305b04aa75",
                                                           "2026-12-29T05:33:51.153Z")
 

@@ -36,8 +36,9 @@ def test_a_token_that_returns_false_has_failed_and_is_never_called_mined(payer, 
     mined, = payer.settle()
     assert payer.node.chain.receipts[mined.hash].succeeded and payer.dollars(ANN) == 0
     failed = payer.reaches("invoice", "failed", "mined")
-    assert (failed["state"], failed["final"]) == ("failed", True) and "transferred nothing" in failed["explanation"]
-    assert "a payment is mined" not in payer.log()
+    assert (failed["state"], failed["final"]) == ("failed", True)
+    assert "no tokens were transferred" in failed["explanation"]
+    assert "payment state: mined" not in payer.log()
 
 
 def test_a_token_without_events_is_mined_by_its_balances(payer):

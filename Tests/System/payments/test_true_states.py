@@ -98,7 +98,7 @@ def test_paid_payments_stay_mined_after_the_node_has_pruned_their_receipts(payer
     for name, transaction in hashes.items():
         found = becomes_final(payer, name)
         assert (found["state"], found["transaction_id"]) == ("mined", transaction)
-    assert "a payment is sent" not in payer.log()
+    assert "payment state: sent" not in payer.log()
 
 
 def test_a_receipt_that_comes_after_stuck_after_still_counts_and_no_one_has_to_confirm(payer):
@@ -147,6 +147,6 @@ def test_a_payment_behind_an_old_cheap_transaction_names_that_nonce(payer):
     assert payer.refusal("invoice")["reason"] == "needs_confirmation"
     payer.confirm()
     payer.pay("invoice")
-    payer.until("it names the nonce", lambda: "behind the nonce 0" in payer.payment("invoice").get("explanation", ""))
+    payer.until("it names the nonce", lambda: "behind nonce 0" in payer.payment("invoice").get("explanation", ""))
     payer.pay(value=0, to=payer.address, nonce="0x0", maxFeePerGas=hex(30 * GWEI), maxPriorityFeePerGas=hex(3 * GWEI))
     assert payer.paid() == [0, 1] and payer.reaches("invoice", "mined")

@@ -58,7 +58,7 @@ def test_a_full_pool_delays_payments_and_raises_no_alarm(payer):
     payer.start().node.faults[SEND] = send
     assert {payer.order(f"row {value}", f"0.{value:018} ETH")["state"] for value in range(1, 6)} <= {"sent", "waiting"}
     payer.is_sent_again(2)
-    assert mine_all(payer, 5) == [1, 2, 3, 4, 5] and "a payment is stuck" not in payer.log()
+    assert mine_all(payer, 5) == [1, 2, 3, 4, 5] and "payment state: stuck" not in payer.log()
 
 
 def test_during_a_freeze_nothing_is_broadcast_and_the_log_says_what_is_signed(own_payer):

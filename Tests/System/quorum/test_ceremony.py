@@ -131,7 +131,7 @@ def test_a_wrong_passphrase_key_file_or_answer_is_refused_and_changes_nothing(me
     shown = alice.run(url, "unlock", FILE, answers=[("(not shown): ", "wrong")], code=1)
     assert "passphrase" in shown, shown
     shown = alice.run(url, "unlock", FILE, "--as", "bob", code=1)
-    assert 'The key of "bob" is not on this machine' in shown, shown
+    assert 'The key for "bob" is not on this machine' in shown, shown
     damaged = alice.home / "damaged.quorum"
     damaged.write_bytes(before[:len(before) // 2])
     assert "damaged" in alice.run(url, "unlock", damaged.name, code=1)
@@ -156,7 +156,7 @@ def test_two_members_approve_a_new_release_and_the_key_moves_to_it(folder, membe
     second = Instance("second", folder, find_executables(), PRODUCTION)
     second.commands["enclave"] = [another_build(folder)]
     with second.running():
-        assert "have not approved the build" in alice.run(second.url, "unlock", FILE, code=1)
+        assert "haven't approved the build" in alice.run(second.url, "unlock", FILE, code=1)
         alice.run(second.url, "ceremony", "update", FILE)
         shutil.copy(alice.file, bob.home)
         assert alice.approve(second.url) == bob.approve(second.url)
@@ -171,7 +171,7 @@ def test_a_drill_shows_who_can_unlock(members):
     assert "Your part is done" in shown
     line = re.search(r"^renclave:\S+", shown, re.MULTILINE)[0]
     shown = second.with_key("", "drill", FILE, "--add", line)
-    assert "2 of 3; 2 are needed" in shown and re.search('"carol" +has not answered', shown), shown
+    assert "2 of 3; 2 are needed" in shown and re.search('"carol" +hasn\'t responded', shown), shown
 
 
 def derive(member, others, url):
@@ -211,7 +211,7 @@ def change_members(members, newcomer, url):
     # Bob has not seen the approvals of the others yet.
     shown = bob.with_key(url, "approve", FILE, "--add", alice.file, newcomer.file, answers=[(CONFIRM, "yes")])
     assert agreed == {words(shown)}, "the members read different words"
-    assert "The key is split among the new members" in shown, shown
+    assert "The key has been split among the new members" in shown, shown
     for member in (alice, newcomer):
         shutil.copy(bob.file, member.home)
 

@@ -23,7 +23,7 @@ def test_a_member_who_has_read_the_new_file_gives_no_old_share_without_rollback(
     for file in FILE, "old.quorum":
         assert "--rollback" in alice.run(first, "unlock", file, code=1).stderr
     assert not has_key(first)
-    assert "Those who left count again" in alice.run(first, "unlock", FILE, "--rollback").stderr
+    assert "Removed members will count as members again" in alice.run(first, "unlock", FILE, "--rollback").stderr
     assert has_key(first)
 
 
@@ -65,14 +65,14 @@ def test_unlock_and_status_fail_for_an_enclave_with_other_members_than_the_file(
     dave = company.replace(carol, "dave", alice, bob)
     assert company.pays(second, alice, carol), "without PEERS, no one has told it"
     for command in ["status", "--quorum", FILE], ["unlock", FILE]:
-        assert "before the last change" in alice.run(second, *command, code=1).stderr
+        assert "predates the last change" in alice.run(second, *command, code=1).stderr
     assert not company.pays(second, alice, carol)
     restart(first)
     company.unlock(first, alice, dave)
     assert "OTHER MEMBERS" in alice.run(None, "status", first.url, second.url, "--quorum", FILE, code=1).stdout
     alice.run(first, "status", "--quorum", FILE)
     for command in ["status", "--quorum", FILE], ["unlock", FILE]:
-        assert "other members than your quorum file" in carol.run(first, *command, code=1).stderr
+        assert "don't match your quorum file" in carol.run(first, *command, code=1).stderr
 
 
 @pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
@@ -158,7 +158,7 @@ def test_only_approve_sees_a_proposal(company):
     assert "alice, bob" in alice.run(first, "rules", "show", "--quorum", FILE).stdout
     bob.send("rules.json", mallory)
     ran = mallory.run(None, "rules", "approve", "rules.json", "--quorum", FILE, "--yes", code=1)
-    assert "The key of no member" in ran.stderr
+    assert "No member key was found" in ran.stderr
 
 
 def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(company):
@@ -175,7 +175,7 @@ def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(co
     log = newer.settings["AUDIT_FILE"]
     alice.run(newer, "audit", "verify", log, "--quorum", bob.file)
     ran = alice.run(newer, "audit", "verify", log, "--quorum", "proposed.quorum", code=1)
-    assert "not from an enclave of this quorum" in ran.stderr
+    assert "not from one of this quorum's enclaves" in ran.stderr
 
 
 @pytest.mark.parametrize("last", ["alice", "bob", "carol"])
@@ -185,7 +185,7 @@ def test_unlock_loads_the_rules_whichever_member_completes_the_key(company, last
     company.load_rules(alice, bob)
     restart(company.first)
     ran = company.unlock(company.first, alice if last == "bob" else bob, getattr(company, last))
-    assert "Version 1 of the rules is in force" in ran.stderr
+    assert "Version 1 of the rules is active" in ran.stderr
     assert company.pays(company.first, alice, bob)
 
 
@@ -198,7 +198,7 @@ def test_an_instance_with_the_key_logs_a_peer_that_it_cannot_follow(homes, stack
     second.settings["API_TOKENS_FILE"] = str(homes / "tokens")
     second.start("gateway")
     log = homes / "i0.log"
-    wait_until("it is logged", lambda: re.search("cannot follow.*token_required", log.read_text()), 0.05)
+    wait_until("it is logged", lambda: re.search("cannot sync.*token_required", log.read_text()), 0.05)
 
 
 @pytest.mark.parametrize("missed", ["giver", "taker"])
@@ -213,14 +213,14 @@ def test_unlock_from_another_enclave_tells_both_of_the_change(company, missed):
     else:
         ran = alice.run(second, "unlock", FILE, "--from", first.url, code=1)
     assert not company.pays(second, alice, carol)
-    assert "before the last change" in ran.stderr
+    assert "predates the last change" in ran.stderr
 
 
 def test_before_the_restart_the_old_file_fails_the_new_one_proves_answers_and_a_second_change_must_wait(company):
     alice, bob, carol, first = *company.people, company.first
     dave = company.replace(carol, "dave", alice, bob)
     for command in ["status", "--quorum", FILE], ["unlock", FILE]:
-        assert "other members than your quorum file" in carol.run(first, *command, code=1).stderr
+        assert "don't match your quorum file" in carol.run(first, *command, code=1).stderr
     wallet = "--type", "hot", "--data", 1
     alice.run(first, "wallet", "address", *wallet, "--chain", "tron", "--quorum", FILE)
     alice.run(first, "seed", "derive", *wallet, "--manifest", FILE, "--yes", "--member-key", alice.key, dave.key)

@@ -9,7 +9,7 @@ from people import Person
 
 
 def test_join_says_that_the_loss_of_key_or_passphrase_loses_the_share(homes):
-    assert "If either is lost" in Person("dave", homes).run(None, "join", "treasury", "--name", "dave").stderr
+    assert "If you lose either" in Person("dave", homes).run(None, "join", "treasury", "--name", "dave").stderr
 
 
 def test_key_show_finds_the_key_without_opening_the_secret(homes):
@@ -24,4 +24,4 @@ def test_key_show_does_not_guess_among_several_keys_or_none(homes):
     other = shutil.copy(homes / "bob/bob.pub", dave.key.parent)
     assert f"{other} {dave.key.with_suffix('.pub')}" in dave.run(None, "key", "show", code=2).stderr
     shutil.rmtree(dave.key.parent)
-    assert "no key from renclave join" in dave.run(None, "key", "show", code=2).stderr
+    assert "no key created by renclave join" in dave.run(None, "key", "show", code=2).stderr

@@ -51,7 +51,7 @@ def test_a_release_that_a_member_has_seen_finished_is_not_forgotten(company, new
     restart(first)
     assert "forget" not in alice.run(first, "unlock", FILE, code=1).stderr
     for person in alice, bob:
-        assert "no manifest that still waits" in person.run(
+        assert "haven't approved any manifest that is still waiting" in person.run(
             None, "ceremony", "forget", carol.file, "--yes", code=1).stderr
 
 

@@ -15,7 +15,7 @@ def test_rules_that_were_in_force_are_never_called_a_draft(company):
     company.replace(carol, "dave", alice, bob)
     restart(first)
     said = company.unlock(first, alice, bob).stderr
-    assert "not loaded" in said and "forget" not in said
+    assert "weren't loaded" in said and "forget" not in said
     assert "forget" not in bob.run(None, "rules", "approve", "rules.json", "--quorum", FILE, "--yes", code=1).stderr
     carol.send("rules.json", bob)
     assert "not a draft" in bob.run(None, "rules", "forget", "rules.json", "--yes").stderr
@@ -53,12 +53,12 @@ def test_the_last_member_is_told_if_the_rules_of_another_lack_approvals(company)
     alice, bob, carol, first = *company.people, company.first
     company.load_rules(alice, bob)
     restart(first)
-    assert "The rules are not loaded. Version 1" in company.unlock(first, alice, carol).stderr
-    assert "Version 1 of the rules is in force" in bob.run(first, "unlock", FILE).stderr
+    assert "The rules weren't loaded. Version 1" in company.unlock(first, alice, carol).stderr
+    assert "Version 1 of the rules is active" in bob.run(first, "unlock", FILE).stderr
 
 
 def test_unlock_says_so_if_no_member_knows_any_rules(company):
-    assert "signs nothing until it has rules" in company.unlock(company.first, company.carol).stderr
+    assert "won't sign anything until it has rules" in company.unlock(company.first, company.carol).stderr
 
 
 def test_the_line_of_a_member_who_does_not_reach_the_gateway_brings_their_rules(company):
@@ -69,4 +69,4 @@ def test_the_line_of_a_member_who_does_not_reach_the_gateway_brings_their_rules(
     alice.run(first, "unlock", FILE)
     alice.send(FILE, bob)
     line = bob.run(None, "unlock", FILE).stdout.strip()
-    assert "Version 2 of the rules is in force" in alice.run(first, "unlock", FILE, "--add", line).stderr
+    assert "Version 2 of the rules is active" in alice.run(first, "unlock", FILE, "--add", line).stderr

@@ -43,7 +43,7 @@ def test_the_pin_is_typed_once_and_not_shown(bob):
     environment = ENVIRONMENT | {"HOME": str(bob.home), "SOFTHSM2_CONF": bob.environment["SOFTHSM2_CONF"]}
     command = [find_executables() / "renclave", "join", "treasury", "--name", "bob", "--pkcs11", MODULE]
     code, shown = run_at_terminal(command, environment, bob.home, [("(not shown): ", PIN)])
-    assert code == 0 and PIN not in shown and shown.count("PIN of the token") == 1
+    assert code == 0 and PIN not in shown and shown.count("PIN for the token") == 1
 
 
 def test_keys_that_are_there_are_used_and_stay(bob):
@@ -51,7 +51,7 @@ def test_keys_that_are_there_are_used_and_stay(bob):
     bob.create("03")
     before = sorted(bob.on_token("--list-objects").splitlines())
     bob.join(*EXISTING)
-    assert "with one of these keys before" in bob.join("--renew", *EXISTING, code=1).stderr
+    assert "already joined with one of the keys" in bob.join("--renew", *EXISTING, code=1).stderr
     assert sorted(bob.on_token("--list-objects").splitlines()) == before
 
 
@@ -65,12 +65,12 @@ def test_unfit_keys_are_refused(bob):
 
 
 @pytest.mark.parametrize(("fault", "words", "logins"), [
-    ("wrong PIN", "The PIN of the token .* is wrong", "u"),
-    ("second login", "The PIN of the token .* is wrong", "uuuc"),
+    ("wrong PIN", "Incorrect PIN for the token", "u"),
+    ("second login", "Incorrect PIN for the token", "uuuc"),
     ("locked", "is locked", ""),
     ("locked at login", "is locked", "u"),
-    ("pulled out", "was pulled out", "uuuc"),
-    ("bad signature", "does not fit your public key", "uuuc")])
+    ("pulled out", "was unplugged", "uuuc"),
+    ("bad signature", "doesn't match your public key", "uuuc")])
 def test_a_fault_is_named_and_no_login_follows(bob, faulty_module, fault, words, logins):
     bob.create("02", "--always-auth")
     bob.create("03")
@@ -90,7 +90,7 @@ def test_a_missing_token_or_pin_is_named(bob):
     assert "RENCLAVE_PIN_FILE" in use(bob)
     assert "not in the file" in bob.run(None, "key", "passphrase", bob.key, "--remove", code=1).stderr
     shutil.rmtree(next(bob.tokens.iterdir()))
-    assert re.search('The token "bob" .* is missing', use(bob))
+    assert re.search('The token "bob" .* was not found', use(bob))
     assert "is missing" in bob.join("--renew", code=1).stderr
 
 
@@ -99,7 +99,7 @@ def test_a_file_alone_does_not_choose_the_module(bob):
     other = bob.home / "other.so"
     (bob.home / "sent.secret").write_text(json.dumps(json.loads(bob.key.read_text()) | {"module": str(other)}))
     bob.key = bob.home / "sent.secret"
-    assert "which you have not chosen" in use(bob)
+    assert "which you haven't chosen" in use(bob)
     bob.environment["RENCLAVE_PKCS11_MODULES"] = f"{MODULE}:{other}"
     assert "cannot be loaded" in use(bob)
 
@@ -130,6 +130,6 @@ def test_bad_options_are_refused(bob):
 def test_a_file_of_version_14_opens_without_its_token(bob):
     shown = bob.run(None, "key", "show", SAMPLE / "bob.secret", "--json").stdout
     assert json.loads(shown)["public_key"] == (SAMPLE / "bob.pub").read_text().strip()
-    for change, words in ({"renclave_token_key": 2}, "later version"), ({"module": "a.so"}, "absolute path"):
+    for change, words in ({"renclave_token_key": 2}, "newer version"), ({"module": "a.so"}, "absolute path"):
         (bob.home / "changed").write_text(json.dumps(json.loads((SAMPLE / "bob.secret").read_text()) | change))
         assert words in bob.run(None, "key", "show", "changed", code=1).stderr

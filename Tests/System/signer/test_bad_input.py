@@ -113,7 +113,7 @@ def test_a_field_that_the_gateway_adds_is_dropped(signer, gateway):
 def test_it_does_not_start_with_an_address_of_the_gateway(bench, gateway):
     gateway.changes["/derive-address"] = lambda answer: answer | {"addresses": [STRANGER.address]}
     ran = bench.trial.run(gateway.url, "renclave signer --type hot --data 1 --caller payouts.pem", code=1)
-    assert "not proven" in ran.stderr and not ran.stdout
+    assert "Can't verify that the response came from the enclave" in ran.stderr and not ran.stdout
 
 
 def test_a_gateway_that_fails_is_asked_once(signer, gateway):

@@ -92,6 +92,6 @@ def test_a_derived_wallet_answers_and_bad_words_are_named(bench):
     listed = json.loads(run(f"{own} --chain signet getdescriptors --account 3").stdout)
     assert [f"[{device['fingerprint']}/{purpose}h/1h/3h]" in each
             for purpose, each in zip((44, 49, 84, 86), listed["internal"], strict=True)] == [True] * 4
-    assert "another wallet" in run("--fingerprint 00000000 getdescriptors", 1).stderr
+    assert "a different wallet" in run("--fingerprint 00000000 getdescriptors", 1).stderr
     assert "displayaddress" in run("signmessage", 2).stderr
     assert "PSBT" in json.loads(run(f"--stdin {own} <<<'signtx \"AAAA\"'").stdout)["error"]

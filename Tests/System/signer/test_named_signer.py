@@ -147,7 +147,7 @@ def test_a_signer_with_only_a_solana_key_has_no_accounts_and_takes_no_node(offic
         assert signer.ask("sign", HELLO)[1]["reason"] == "not_supported"
     start = "signer --listen 127.0.0.1:0"
     assert "key for ethereum" in office.run(f"{start} sol --node {office.chain.url}", 1).stderr
-    assert "no paths" in office.run(f"{start} old --count 2", 1).stderr
+    assert "no derivation paths" in office.run(f"{start} old --count 2", 1).stderr
 
 
 def test_send_pays_a_coin_and_a_token_with_a_named_key_and_its_budget_falls(office, mixed):
@@ -159,7 +159,7 @@ def test_send_pays_a_coin_and_a_token_with_a_named_key_and_its_budget_falls(offi
     own = f"--to {ANN} --node {office.chain.url} --wallet old --state journal --confirmations 1 --yes"
     office.run(f"send 0.5 ETH --id coin {own}")
     office.run(f"send 60 USDC --id token {own}")
-    assert "too little left" in office.run(f"send 60 USDC --id more {own}", 1).stderr
+    assert "doesn't have enough left" in office.run(f"send 60 USDC --id more {own}", 1).stderr
     with office.chain.lock:
         assert office.chain.eth.get_balance(ANN) == ETHER // 2
         assert office.token.functions.balanceOf(ANN).call(office.minter) == 60 * DOLLAR

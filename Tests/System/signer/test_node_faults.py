@@ -89,7 +89,7 @@ LIMITED = 429, {"Retry-After": "7"}, b"Too Many Requests"
 def test_a_call_that_the_node_limits_gets_429_with_its_retry_after(sender, node, given, passed):
     node.replies["eth_getLogs"] = 429, {"Retry-After": given} if given else {}, b"slow down"
     status, wait, answer = post(sender, call("eth_getLogs"))
-    assert (status, wait) == (429, passed) and "limits the rate" in answer["error"]["message"]
+    assert (status, wait) == (429, passed) and "is rate limiting" in answer["error"]["message"]
 
 
 def test_the_nodes_own_error_comes_with_its_429(sender, node):
@@ -208,7 +208,8 @@ def test_a_file_of_headers_takes_the_place_of_the_variable(bench, node):
 
 
 @pytest.mark.parametrize(("user", "header", "words"), [
-    ("", "hush", 'must be "Name: value"'), ("", "A: 1\nB: hush\x01", "Line 2"), ("", "Bearer hush: 1", "Line 1"),
+    ("", "hush", 'must have the form "Name: value"'),
+    ("", "A: 1\nB: hush\x01", "Line 2"), ("", "Bearer hush: 1", "Line 1"),
     ("", "Content-Length: hush", "only the signer may set"), ("ann:hush@", "authorization: hush", "Remove one"),
     ("ann:hush%zz@", "", "Percent-encode"), ("ann:hush/@", "", "Percent-encode")])
 def test_a_bad_header_or_password_is_refused_without_being_shown(bench, node, user, header, words):
@@ -226,8 +227,9 @@ def nested(levels, inner=b'"]}\\"[\\\\"'):
 
 
 @pytest.mark.parametrize(("reply", "words"), [
-    ((401, {}, b"<html>"), "denies access (HTTP 401)"), ((403, {}, b'{"message":"no"}'), "denies access (HTTP 403)"),
-    ((308, {"Location": "/v4/secret"}, b""), "redirects (HTTP 308)"), ((502, {}, b""), "has failed (HTTP 502)"),
+    ((401, {}, b"<html>"), "denied access (HTTP 401)"), ((403, {}, b'{"message":"no"}'), "denied access (HTTP 403)"),
+    ((308, {"Location": "/v4/secret"}, b""), "returned a redirect (HTTP 308)"),
+    ((502, {}, b""), "returned a server error (HTTP 502)"),
     ((200, {"Content-Encoding": "gzip"}, gzip.compress(result(b"1"))), "compressed"),
     ((200, {}, b"<html>"), "not JSON-RPC"), ((200, {}, result(nested(4098))), "nested too deeply"),
     ((200, {}, result(nested(100, b"1,,2"))), "is not JSON"), ((200, {}, result(nested(100))[:-9]), "is not JSON"),

@@ -124,10 +124,10 @@ def test_the_guide_pays_what_it_says_and_a_second_time_nothing(books):
     ether, dollars = books.has(NORTHWIND)
     first, second = (books.trial.run(books.gateway.url, commands) for _ in range(2))
     assert books.has(NORTHWIND) == (ether + 3 * ETHER // 4, dollars + 3_700_500_000)
-    assert first.stdout.startswith('"INV-0007" is mined, as transaction 0x') and "3 of 3 mined." in first.stdout
+    assert first.stdout.startswith('"INV-0007" was mined in transaction 0x') and "3 of 3 mined." in first.stdout
     assert first.stdout.split("\n")[0] == second.stdout.split("\n")[0]
-    assert second.stdout.count("This was paid before. Nothing was paid now.") == 3
-    assert '1280.5 USDC, of a balance of ' in first.stderr and "50000 USDC in any 24h; this needs 2500" in first.stderr
+    assert second.stdout.count("Already paid. Nothing was paid this time.") == 3
+    assert "1,280.5 USDC (balance: " in first.stderr and "50,000 USDC per 24h; this needs 2,500" in first.stderr
     assert "Nothing was paid" in books.run("send 2501 USDC --to Northwind --id INV-0007 --yes", 1).stderr
 
 
@@ -141,12 +141,14 @@ def test_a_person_is_asked_and_a_script_is_not_taken_for_one(books):
 
 
 def test_every_bad_row_is_named_and_nothing_is_paid(books):
-    rows = [("good", OTHER, "1 USDC", None), ("good", OTHER, "2 USDC", "also in row 2"),
-            ("b", "northwind", "1 USDC", 'did you mean "Northwind"?'), ("c", OTHER, '"1,500 USDC"', "two ways"),
-            ("d", "0x52908400098527886E0F7030069857D2E4169Ee7", "1 ETH", "wrong checksum"),
-            ("e", OTHER, "1 FAR", "the rules have ETH, USDC"), ("f", OTHER, "0.0000001 USDC", "at most 6 digits"),
-            ("g", OTHER, "2 ETH", "No rule permits this"), ("h", books.token.address, "1 USDC", "a token's contract"),
-            ("i", OTHER, "0 ETH", "more than zero"), ("j" * 129, OTHER, "1 ETH", "128")]
+    rows = [("good", OTHER, "1 USDC", None), ("good", OTHER, "2 USDC", "already used in row 2"),
+            ("b", "northwind", "1 USDC", 'did you mean "Northwind"?'), ("c", OTHER, '"1,500 USDC"', "is ambiguous"),
+            ("d", "0x52908400098527886E0F7030069857D2E4169Ee7", "1 ETH", "invalid checksum"),
+            ("e", OTHER, "1 FAR", "the rules define ETH, USDC"),
+            ("f", OTHER, "0.0000001 USDC", "at most 6 decimal places"),
+            ("g", OTHER, "2 ETH", "No other rule permits this"),
+            ("h", books.token.address, "1 USDC", "a token's contract"),
+            ("i", OTHER, "0 ETH", "greater than zero"), ("j" * 129, OTHER, "1 ETH", "128")]
     books.write(*(row[:3] for row in rows))
     before, lines = books.count(), books.run("send --file list.csv --yes", 1).stderr.splitlines()
     for number, (line, row) in enumerate(zip(lines[:-1], rows[1:], strict=True), 3):
@@ -177,7 +179,7 @@ def test_rows_that_wait_hold_up_no_other_and_end_with_their_decision(books):
     assert process.returncode == 1
     assert [each["state"] for each in json.loads(output)["payments"]] == ["mined", "rejected", "mined"]
     assert [books.has(each)[1] for each in (first, second)] == [5000 * DOLLAR, 0]
-    assert '"dora" has rejected this: "no invoice"' in books.run("payments show large-2").stdout
+    assert '"dora" rejected this request: "no invoice"' in books.run("payments show large-2").stdout
 
 
 def test_a_payment_that_waits_is_listed_and_cancelled(books):
@@ -189,8 +191,8 @@ def test_a_payment_that_waits_is_listed_and_cancelled(books):
         assert f'"{name}"' in listed and '7000 USDC  "Northwind"' in listed
         assert json.loads(books.run(f"payments show '{name}' --json {source}").stdout)["note"] == note
         books.run(f"payments show unknown {source}", 1)
-    assert "is cancelled" in books.run(f"payments cancel '{name}' --yes").stdout
-    assert "Nothing was paid now" in books.run(send, 1).stdout
+    assert "was cancelled" in books.run(f"payments cancel '{name}' --yes").stdout
+    assert "Nothing was paid this time" in books.run(send, 1).stdout
 
 
 @pytest.mark.parametrize("stop", [signal.SIGINT, signal.SIGKILL])
@@ -269,7 +271,7 @@ def test_a_dry_run_carries_on_no_approved_payment_and_the_next_payment_names_it(
     books.run(f"payments confirm --yes {options}")
     assert "/sign" not in dict(gateway.bodies) and books.has(receiver)[1] == 0
     with books.started(f"send 7000 USDC --to Northwind --id next --yes {options}") as process:
-        assert any("This also carries on" in line for line in process.stderr)
+        assert any("are still open, and will resume too" in line for line in process.stderr)
         assert any('"earlier"' in line for line in process.stderr)
         wait_until("the approved one is paid", lambda: books.has(receiver)[1] == 8000 * DOLLAR)
 

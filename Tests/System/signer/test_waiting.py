@@ -63,7 +63,7 @@ def test_a_payment_that_waits_is_mined_after_a_small_one_took_its_nonce(patient,
     second, again = begin(patient.rpc, "eth_sendTransaction", payment)
     assert sent.result() in inbox[again]["warning"]
     inbox.reject(again, DORA, "paid")
-    assert second.result(PATIENCE)["error"]["message"] == '"dora" has rejected this: "paid".'
+    assert second.result(PATIENCE)["error"]["message"] == '"dora" rejected this request: "paid".'
     assert node.eth.get_transaction_count(patient.address) == first + 2
 
 
@@ -79,7 +79,7 @@ def test_a_retry_finds_the_same_entry_and_its_approval_pays_once(bench, node, in
             inbox.approve(request, DORA)
             answers = [first.result(PATIENCE), retry.result(PATIENCE)]
     error, = (answer["error"] for answer in answers if "error" in answer)
-    assert "signed before" in error["message"] and node.eth.get_transaction_count(signer.address) == 1
+    assert "already signed" in error["message"] and node.eth.get_transaction_count(signer.address) == 1
 
 
 def test_without_wait_the_error_names_the_id_and_a_later_call_is_paid(bench, node, inbox):
