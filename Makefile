@@ -37,7 +37,7 @@ help: ## List the targets (default)
 	@sed -n 's/^\([a-z0-9-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
 	while IFS='|' read -r name text; do printf '  make %-17s %s\n' "$$name" "$$text"; done
 
-setup: ## Install missing tools and libraries, also those of the tests (Debian 12 or 13)
+setup: ## Install missing tools and libraries, including test dependencies (Debian 12 or 13)
 	@scripts/setup.sh
 
 setup-to-build:
@@ -77,7 +77,7 @@ demo: build-trial ## Show a payment, a limit, an approval and a freeze, with rea
 run: build-pair ## Run the enclave and the gateway together; Ctrl-C stops both (OPTIMIZED=1: the release build)
 	@exec scripts/run.sh "$(TRIAL_DIR)"
 
-trial-key: build-trial ## Build the tool, and give the instance of "make run" a quorum key, to try wallets
+trial-key: build-trial ## Build the tool, and load a quorum key into the "make run" instance, to try wallets
 	@scripts/trial-key.sh "$(TRIAL_DIR)/renclave" .build/trial
 
 run-vm: setup-machine build-pair ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
@@ -95,16 +95,16 @@ test: setup-debian ## Build everything, then run all tests and checks
 test-long: setup-debian ## Run the random tests with more cases, for well over an hour
 	@scripts/test.sh --long
 
-test-upgrade: setup-to-test dev-build ## Test a rolling upgrade from commit 21572bdb, whose executables it builds
+test-upgrade: setup-to-test dev-build ## Build commit 21572bdb and test a rolling upgrade from it
 	@test -d .build/released || { mkdir .build/released && git archive 21572bdb | tar -x -C .build/released; }
 	@$(MAKE) --no-print-directory -C .build/released dev-build
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" RENCLAVE_RELEASED_BIN_DIR="$(CURDIR)/.build/released/.build/debug" \
 		$(PYTEST) Tests/System/upgrade
 
-test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options of "swift test")
+test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options for "swift test")
 	@scripts/build.sh --test $(ARGS)
 
-test-system: setup-to-test dev-build ## Run the Python tests (ARGS='-n 2 -k WORDS': options of pytest)
+test-system: setup-to-test dev-build ## Run the Python tests (ARGS='-n 2 -k WORDS': options for pytest)
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) $(ARGS)
 
 test-flow: setup-to-test dev-build ## Test the life cycle of a quorum key, from genesis to recovery
@@ -150,7 +150,7 @@ image: setup-to-build ## Build the image for AWS Nitro, and its measurements (EN
 archive: build ## Pack the gateway, the tools and the units for a Nitro enclave's parent, in .build/archive
 	@scripts/package/build-archive.sh
 
-fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
+fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds per decoder)
 	@scripts/fuzz.sh $(ARGS)
 
 docs: setup-to-test ## Build the manual as a site, and check its links
@@ -159,7 +159,7 @@ docs: setup-to-test ## Build the manual as a site, and check its links
 fmt: ## Format the Swift sources in place
 	@swift format -i -p -r $(SWIFT_SOURCES)
 
-lint: setup-to-test ## Check format, lengths, texts, scripts, workflows, Python's types and imports, without a build
+lint: setup-to-test ## Check formatting, lengths, texts, scripts, workflows, Python types and imports, without building
 	@swift format lint -s -p -r $(SWIFT_SOURCES)
 	@scripts/check/format.sh
 	@scripts/check/scripts.sh
@@ -183,17 +183,17 @@ deb: build ## Build the Debian packages renclave-server and renclave in .build/d
 	@scripts/setup.sh --quiet --packages
 	@scripts/package/build-deb.sh
 
-release: setup-to-release build image ## Write all files of a release into .build/release-files (KEY=FILE signs them)
+release: setup-to-release build image ## Write all release files into .build/release-files (KEY=FILE signs them)
 	@RENCLAVE_SIGNING_KEY="$(KEY)" scripts/package/release.sh
 
-test-release: setup-guests ## Install the packages of "make release" on Debian 12 and 13, and run the demo (needs root)
+test-release: setup-guests ## Install the "make release" packages on Debian 12 and 13, and run the demo (needs root)
 	@scripts/platforms/packages.sh bookworm .build/release-files
 	@scripts/platforms/packages.sh trixie .build/release-files
 
 test-reproducible: setup-to-build ## Build the enclaves in two folders, and compare their bytes
 	@scripts/package/reproduce.sh
 
-test-platforms: ## Run the next nine targets, which need root and hours (PARTS='deb docker': only these)
+test-platforms: ## Run the next nine targets, which need root and take hours (PARTS='deb docker': only these)
 	@scripts/platforms/run.sh $(PARTS)
 
 test-debian-12: setup-guests ## Run "make run" and "make test" in a Debian 12 that has only make and Swift
@@ -228,7 +228,7 @@ test-nitro: image archive ## Test image and archive, and production's rules, in 
 	@scripts/machine/build-qemu.sh .build/machine/qemu-nitro
 	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) Tests/System/nitro
 
-bench: build ## Measure the speed (ARGS=--signing-only: only signatures under rules)
+bench: build ## Run the benchmarks (ARGS=--signing-only: only signatures under rules)
 	@scripts/setup.sh --quiet --bench
 	@scripts/build.sh curve-floor
 	@.build/python/bin/python scripts/bench/bench.py $(ARGS)

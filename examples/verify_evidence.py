@@ -62,8 +62,9 @@ def read_manifests(folder: pathlib.Path) -> dict[bytes, dict]:
     files = [file.read_bytes() for file in sorted(folder.glob("manifests/*.json"))]
     manifests = {hashlib.sha256(content).digest(): json.loads(content) for content in files}
     require(manifests, "The folder has no manifest.")
-    require(all(each.get("version") == "v2" for each in manifests.values()), "Only manifests of version 2 can be read.")
-    require(len({each["namespace"]["quorumKey"] for each in manifests.values()}) == 1, "The manifests' keys differ.")
+    require(all(each.get("version") == "v2" for each in manifests.values()), "Only version 2 manifests are supported.")
+    require(len({each["namespace"]["quorumKey"] for each in manifests.values()}) == 1,
+            "The manifests have different quorum keys.")
     return manifests
 
 
@@ -99,10 +100,10 @@ def read_rules(folder: pathlib.Path, manifests: dict[bytes, dict]) -> dict[str, 
         approvals = [*map(json.loads, pathlib.Path(f"{file}.approvals").read_bytes().splitlines())]
         enough = [names for each in manifests.values() if len(
             names := approvers(digest, approvals, each)) >= int(each["manifestSet"]["threshold"])]
-        require(enough, f"{file.name} lacks the approvals of enough members.")
+        require(enough, f"{file.name} wasn't approved by enough members.")
         quorum_key = bytes.fromhex(next(iter(manifests.values()))["namespace"]["quorumKey"])
         require(rules["quorum_key"].lower() == hashlib.sha256(quorum_key).hexdigest(),
-                f"{file.name} is of another key.")
+                f"{file.name} belongs to a different quorum key.")
         versions[digest.hex()] = rules
         print(f"Rules, version {rules['version']}: approved by {json.dumps(sorted(enough[0]))}")
     return versions
@@ -114,7 +115,7 @@ def check_certificates(document: dict, roots: bytes) -> x509.Certificate:
     require(document["cabundle"] and document["cabundle"][0] in roots, "its root isn't in the manifest")
     moment = datetime.datetime.fromtimestamp(document["timestamp"] // 1000, datetime.UTC)
     for issuer, certificate in zip(chain, chain[1:]):
-        require(issuer.extensions.get_extension_for_class(x509.BasicConstraints).value.ca, "an issuer is no authority")
+        require(issuer.extensions.get_extension_for_class(x509.BasicConstraints).value.ca, "an issuer isn't a CA")
         certificate.verify_directly_issued_by(issuer)
         require(certificate.not_valid_before_utc <= moment <= certificate.not_valid_after_utc,
                 "a certificate was invalid")
@@ -125,12 +126,12 @@ def attested_key(encoded: str, manifests: dict[bytes, dict]) -> bytes:
     """The key with which a run signs its log, if its attestation document binds it to a manifest and its program."""
     protected, _, payload, signature = cbor2.loads(base64.b64decode(encoded))
     document = cbor2.loads(payload)
-    require(manifest := manifests.get(document["user_data"]), "it has another manifest")
+    require(manifest := manifests.get(document["user_data"]), "it names a different manifest")
     enclave, registers, key = manifest["enclave"], document["pcrs"], document["public_key"]
     certificate = check_certificates(document, bytes.fromhex(enclave["awsRootCertificate"]))
     signed = cbor2.dumps(["Signature1", protected, b"", payload])
     require(is_signed(certificate.public_key(), signature, signed, hashes.SHA384()), "its signature is invalid")
-    require(all(registers[number].hex() == enclave[f"pcr{number}"] for number in range(4)), "it ran another program")
+    require(all(registers[number].hex() == enclave[f"pcr{number}"] for number in range(4)), "it ran different code")
     require(all(any(registers[number]) for number in range(3)), "it ran in debug mode")
     commitment = json.dumps({"domain": "qos-live-manifest-pcr-commitment-v1", "ephemeralPublicKey": key.hex(),
                              "manifestHash": document["user_data"].hex()}, separators=(",", ":"))
@@ -146,7 +147,7 @@ def read_runs(folder: pathlib.Path) -> dict[str, list[dict]]:
         for number, line in enumerate(file.read_bytes().splitlines(), 1):
             parts, entry = LINE.fullmatch(line), json.loads(line)
             require(parts and hashlib.sha256(parts[1] + b"}").hexdigest() == entry["hash"],
-                    f"Line {number} of {file.name} was changed.")
+                    f"Line {number} of {file.name} has been modified.")
             runs[entry["run"]].append(entry)
     require(runs, "The audit log is empty.")
     return {run: sorted(entries, key=lambda entry: entry["number"]) for run, entries in runs.items()}
@@ -154,19 +155,19 @@ def read_runs(folder: pathlib.Path) -> dict[str, list[dict]]:
 
 def check_run(run: str, entries: list[dict], manifests: dict[bytes, dict]) -> None:
     """Each entry has the hash of the one before it, so the last signature covers them all."""
-    require([entry["number"] for entry in entries] == [*range(len(entries))], f"The run {run} lacks entries.")
+    require([entry["number"] for entry in entries] == [*range(len(entries))], f"Run {run} is missing entries.")
     for earlier, entry in zip(entries, entries[1:]):
-        require(entry["previous"] == earlier["hash"], f"Entry {entry['number']} of the run {run} breaks its chain.")
+        require(entry["previous"] == earlier["hash"], f"Entry {entry['number']} in run {run} breaks the hash chain.")
     try:
         key = attested_key(entries[0]["document"], manifests)
     except Flaw as flaw:
-        raise Flaw(f"The attestation of the run {run} fails: {flaw}.") from None
-    require(hashlib.sha256(key).hexdigest().startswith(run), f"The run {run} has the attestation of another one.")
+        raise Flaw(f"The attestation for run {run} is invalid: {flaw}.") from None
+    require(hashlib.sha256(key).hexdigest().startswith(run), f"Run {run} has another run's attestation.")
     last = entries[-1]
     number = struct.pack("<Q", last["number"])
     message = b"renclave/audit/v1\0" + bytes.fromhex(run) + number + bytes.fromhex(last["hash"])
     require(is_signed(signing_key(key), bytes.fromhex(last.get("signature", "")), message, hashes.SHA256()),
-            f"The enclave hasn't signed the run {run}.")
+            f"The enclave hasn't signed run {run}.")
 
 
 def check_decisions(run: str, entries: list[dict], versions: dict[str, dict]) -> None:
@@ -174,13 +175,13 @@ def check_decisions(run: str, entries: list[dict], versions: dict[str, dict]) ->
     names: set[str] = set()
     for entry in entries:
         if entry["kind"] == "rules":
-            require(entry["operation"] in versions, f"The folder lacks rules: the enclave {json.dumps(entry['text'])}.")
+            require(entry["operation"] in versions, f"Rules are missing: the enclave {json.dumps(entry['text'])}.")
             names |= {rule["name"] for rule in versions[entry["operation"]]["rules"]}
         # A peer sends its rules with the key, and they get no entry of their own.
         if entry["kind"] == "state" and entry["text"].startswith("injectKey:"):
             names |= {rule["name"] for rules in versions.values() for rule in rules["rules"]}
         if entry["kind"] == "signature":
-            require(entry.get("rule") in names, f"Entry {entry['number']} of the run {run} is under no approved rule.")
+            require(entry.get("rule") in names, f"Entry {entry['number']} in run {run} names no approved rule.")
 
 
 def verify(folder: pathlib.Path) -> None:
@@ -193,14 +194,14 @@ def verify(folder: pathlib.Path) -> None:
     for run, entries in runs.items():
         check_run(run, entries, manifests)
         check_decisions(run, entries, versions)
-        require(entries[0]["previous"] in ends, f"Entries are missing before the run {run}.")
+        require(entries[0]["previous"] in ends, f"Entries are missing before run {run}.")
         first, last = (datetime.datetime.fromtimestamp(entries[end]["time_ms"] // 1000, datetime.UTC)
                        for end in (0, -1))
         print(f"Run {run}: from {first} until {last}")
     signatures = sum(entry["kind"] == "signature" for entries in runs.values() for entry in entries)
-    print(f"Verified: {sum(map(len, runs.values()))} entries of {len(runs)} runs, with {signatures} signatures.")
-    print("Have the members confirm the hashes of the manifests. Everything else rests on them.")
-    print("Only a comparison with the chains shows whether the end of a log, or a whole instance, is missing.")
+    print(f"Verified: {sum(map(len, runs.values()))} entries from {len(runs)} runs, with {signatures} signatures.")
+    print("Have the members confirm the manifest hashes. Every other check depends on them.")
+    print("Only a comparison with the blockchains shows whether the end of a log, or a whole instance, is missing.")
 
 
 if __name__ == "__main__":

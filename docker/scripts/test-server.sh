@@ -102,7 +102,7 @@ test_payments() {
     run "the caller joins" as payouts join treasury --invitation ../admin/payouts.invitation --words "$key_words"
     compared=(--words "$(shown Words)")
     run "… and creates a wallet" as payouts wallet new hot.wallet
-    compared+=(--words "$(sed -n 's/.*Read the members these words: //p' "$folder/said")")
+    compared+=(--words "$(sed -n 's/.*read them these words: //p' "$folder/said")")
     run "alice writes rules" as alice rules new --chain ethereum --daily 10 --wallet hot \
         --to "Shop=$(payment 1 | jq -r .to)" "${compared[@]}"
     run "… and proposes them" as alice rules propose --approve
@@ -127,7 +127,7 @@ test_restart() {
     container=$(compose ps -q gateway)
     serves "… starts the same machine"
     for name in alice bob; do run "$name unlocks again" as "$name" unlock; done
-    says "5 more ETH are refused" 'and this needs 5' "$(pay 5)"
+    says "5 more ETH are refused" 'but this request needs 5' "$(pay 5)"
     says "… but 3 are paid" Signed "$(pay 3)"
 }
 

@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 """Try renclave's image on this Nitro parent with a throwaway key, and write a report without secrets.
 
-It refuses to start while any enclave or renclave-host.service runs. It starts an enclave and a gateway of its own, and
+It refuses to start while any enclave or renclave-host.service is running. It starts its own enclave and gateway, and
 removes them at the end. It uses none of the installation's settings, tokens, peers and logs.
 
 Exit status: 0 all passed, 1 something failed, 2 it refused to start, 3 nothing failed but something was not tried.
@@ -143,8 +143,8 @@ class Instance:
         """Wait for the enclave's first answer, which must show that it holds nothing."""
         happens(lambda: "state" in self.ask("/enclave/info") or not self.enclaves())
         state = self.ask("/enclave/info").get("state")
-        require(state, f"the enclave does not answer: {self.ask('/readyz').get('reason')}")
-        require(state == "WaitingForBootInstruction", f"the enclave is not empty, but in the state {state}")
+        require(state, f"the enclave is not responding: {self.ask('/readyz').get('reason')}")
+        require(state == "WaitingForBootInstruction", f"the enclave is not empty; its state is {state}")
 
     def tool(self, *arguments: object) -> str:
         environment = {"HOME": str(self.folder), "RENCLAVE_URL": self.url, "RENCLAVE_TOKEN": self.token,
@@ -178,7 +178,7 @@ class Checks:
     def system(self) -> None:
         """The parent runs Amazon Linux 2023"""
         if "platform:al2023" not in pathlib.Path("/etc/os-release").read_text():
-            raise NotTried("this is another system")
+            raise NotTried("this is a different operating system")
 
     def installation(self) -> None:
         """The archive's tool runs, and its commands have created users, settings and a token"""
@@ -188,7 +188,7 @@ class Checks:
             require(os.path.exists(path := f"/etc/renclave/{name}"), f"{path} is missing; see docs/operating/nitro.md")
 
     def allocator(self) -> None:
-        """The allocator has set processors and memory aside"""
+        """The allocator has reserved CPUs and memory"""
         require_nitro("it needs Nitro")
         state = state_of("nitro-enclaves-allocator.service")
         require(state == "active", f"nitro-enclaves-allocator.service is {state}; see docs/operating/nitro.md")
@@ -199,11 +199,11 @@ class Checks:
         require(described["CheckCRC"], "the image is damaged; copy it again")
         measured = {f"pcr{number}": described["Measurements"][f"PCR{number}"] for number in range(3)}
         accepted = json.loads(self.instance.policy.read_text())["measurements"]
-        require(any(measured.items() <= each.items() for each in accepted), "the policy is for another image")
+        require(any(measured.items() <= each.items() for each in accepted), "the policy is for a different image")
         require_nitro()
 
     def boot(self) -> None:
-        """The kernel boots on Nitro, and nitro-cli describes the enclave without ending it"""
+        """The kernel boots on Nitro, and nitro-cli describes the enclave without terminating it"""
         self.instance.start_enclave()
         self.instance.enclaves("--metadata")
         listed = self.instance.enclaves()
@@ -211,15 +211,15 @@ class Checks:
         require_nitro()
 
     def unit(self) -> None:
-        """The gateway runs with the user and the sandbox of its unit"""
+        """The gateway runs with its unit's user and sandbox"""
         self.instance.start_gateway()
         happens(lambda: self.instance.ask("/info") or state_of(self.instance.unit.name) != "active")
-        require(self.instance.ask("/info"), f"the gateway does not answer: {self.instance.log()[-600:]}")
+        require(self.instance.ask("/info"), f"the gateway is not responding: {self.instance.log()[-600:]}")
 
     def vsock(self) -> None:
         """The gateway reaches the enclave at vsock:CID:PORT, and gets its log"""
         self.instance.wait_until_empty()
-        require(happens(lambda: "the enclave says" in self.instance.log()), "the journal has no line of the enclave")
+        require(happens(lambda: "the enclave says" in self.instance.log()), "the journal has no enclave logs")
 
     def sandbox(self) -> None:
         """The enclave follows production's rules, under seccomp and Landlock"""
@@ -236,7 +236,7 @@ class Checks:
     def hardware(self) -> None:
         """The hardware has signed that document, under AWS's root"""
         if self.root != AWS_ROOT:
-            raise NotTried("another root has signed it, which the policy names")
+            raise NotTried("it was signed under a different root, which the policy trusts")
 
     def key(self) -> None:
         """Members create a key, unlock it and load rules, and a caller gets a signature"""
@@ -264,7 +264,7 @@ class Checks:
         """Requests of 5 to 300 kB, and a response with 256 signatures, cross vsock intact"""
         for size in 5_000, 33_000, 300_000:
             self.instance.sign(os.urandom(size // 2).hex())
-        require(self.instance.sign(*["hello"] * 256) == self.signature * 256, "the signatures of one message differ")
+        require(self.instance.sign(*["hello"] * 256) == self.signature * 256, "one message got different signatures")
 
     def under_load(self, meanwhile: Callable[[], object]) -> None:
         """The gateway does not read these bodies. The enclave refuses them, because no caller has signed them."""
@@ -276,11 +276,11 @@ class Checks:
             calls = pool.map(call, [100_000] * 128)
             meanwhile()
             reasons = set(calls)
-        require(reasons == {"caller_required"}, f"the calls ended with {reasons}")
-        require(self.instance.sign("hello") == self.signature, "it gives another signature afterwards")
+        require(reasons == {"caller_required"}, f"the requests returned {reasons}")
+        require(self.instance.sign("hello") == self.signature, "the signature changed after the load test")
 
     def load(self) -> None:
-        """It signs while 16 clients send large calls"""
+        """It signs while 16 clients send large requests"""
         self.under_load(lambda: self.instance.sign(*["hello"] * 64))
 
     def deadlock(self) -> None:
@@ -301,23 +301,23 @@ class Checks:
         self.instance.tool("audit", "verify", self.instance.audit_log, "--quorum", QUORUM, "--head")
 
     def restart(self) -> None:
-        """After a restart the enclave is empty, and shares bring the same key back"""
+        """After a restart the enclave is empty, and the shares restore the same key"""
         self.instance.end_enclave()
         self.instance.start_enclave()
         self.instance.wait_until_empty()
         self.instance.unlock()
-        require(self.instance.sign("hello") == self.signature, "it gives another signature")
+        require(self.instance.sign("hello") == self.signature, "the signature changed after the restart")
 
     def debug(self) -> None:
-        """In debug mode the enclave refuses to start, and its kernel ends the machine"""
+        """In debug mode the enclave refuses to start, and its kernel shuts the machine down"""
         self.instance.end_enclave()
         self.instance.start_enclave("--debug-mode")
         require(happens(lambda: not self.instance.enclaves()), "nitro-cli still lists the enclave")
         require_nitro()
-        require(happens(lambda: "runs in debug mode" in self.instance.log()), "the journal does not have the reason")
+        require(happens(lambda: "is running in debug mode" in self.instance.log()), "the reason was not logged")
 
     def removal(self) -> None:
-        """The enclave and the gateway of this run are removed"""
+        """This run's enclave and gateway are removed"""
         try:
             self.instance.end_enclave()
         finally:
@@ -358,8 +358,8 @@ def require_unused_parent() -> None:
     listed = run("nitro-cli", "describe-enclaves")
     # If an enclave's process does not answer, nitro-cli leaves it out, and says so only on standard error.
     require(not listed.stderr.strip(), f"nitro-cli may not list all enclaves: {listed.stderr.strip()}")
-    require(json.loads(listed.stdout) == [], "an enclave runs here, and may hold a real key; use another instance")
-    require(state_of(UNIT.name) in ("inactive", "failed"), f"{UNIT.name} runs; stop it, or use another instance")
+    require(json.loads(listed.stdout) == [], "an enclave is running and may hold a real key; use another instance")
+    require(state_of(UNIT.name) in ("inactive", "failed"), f"{UNIT.name} is running; stop it or use another instance")
 
 
 def main() -> int:
@@ -371,7 +371,7 @@ def main() -> int:
     try:
         image, policy = options.image.resolve(strict=True), options.policy.resolve(strict=True)
         measurements = re.findall(r'"pcr0":\s*"(\w+)"', policy.read_text(errors="replace"))
-        require(measurements, f'{policy} has no measurements; use the renclave.policy.json of "make image"')
+        require(measurements, f'{policy} has no measurements; use the renclave.policy.json from "make image"')
         require_unused_parent()
         report = options.report.open("x")
     except (Failure, OSError, ValueError, subprocess.SubprocessError) as error:
@@ -386,7 +386,7 @@ def main() -> int:
         signal.signal(number, lambda *_: sys.exit("Interrupted: the report is incomplete."))
     # /run is in memory, so the members' keys reach no disk.
     with report, tempfile.TemporaryDirectory(prefix="renclave-acceptance-", dir="/run") as folder:
-        say(f"renclave's acceptance on Nitro, {time.strftime('%F %R UTC', time.gmtime())}")
+        say(f"renclave acceptance test on Nitro, {time.strftime('%F %R UTC', time.gmtime())}")
         say(f"Linux {os.uname().release}, {run('nitro-cli', '--version', check=False).stdout.strip()}")
         say(f"PCR0 {' or '.join(measurements)}\n")
         results = try_all(Checks(Instance(pathlib.Path(folder), image, policy)), say)

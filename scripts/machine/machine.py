@@ -189,7 +189,7 @@ class Machine:
             status = int(code[1], 16)
             signal_number = status & 127
             return f"signal {signal_number} ended the enclave" if signal_number else \
-                f"the enclave ended with exit code {status >> 8}"
+                f"the enclave exited with code {status >> 8}"
         if re.search("Initramfs unpacking failed|Unable to mount root fs|No working init", console):
             return "the image is damaged"
         if panic := re.search(r"Kernel panic - not syncing: (.*)", console):

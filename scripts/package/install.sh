@@ -97,7 +97,7 @@ install_all() {
     ! runs_systemd || systemctl daemon-reload
     printf 'Installed in %s. For production:\n' "$prefix"
     printf '    %s/bin/renclave server init NAME --member MEMBER...\n' "$prefix"
-    printf 'For a trial, demand a token, and start the services now and at boot:\n'
+    printf 'For a trial, require a token, and start the services now and at boot:\n'
     printf '    %s/lib/renclave/make-token\n' "$prefix"
     printf '    systemctl enable --now renclave-enclave renclave-host\n'
 }
@@ -122,7 +122,7 @@ uninstall_all() {
         if cmp -s packaging/renclave.conf "$destination$settings"; then
             rm -f "$destination$settings"
         elif [[ -e $destination$settings ]]; then
-            printf 'Kept, because you changed it: %s\n' "$destination$settings"
+            printf 'Kept this file because you changed it: %s\n' "$destination$settings"
         fi
     fi
     find "$destination$documents" -type d -empty -delete 2>/dev/null

@@ -63,7 +63,7 @@ test_install() {
     echo 'LOG_LEVEL=debug' >>"$DESTDIR/etc/renclave/renclave.conf"
     scripts/package/install.sh
     equal "changed settings stay, and make uninstall says so" \
-        "Kept, because you changed it: $DESTDIR/etc/renclave/renclave.conf" \
+        "Kept this file because you changed it: $DESTDIR/etc/renclave/renclave.conf" \
         "$(scripts/package/install.sh --uninstall 2>&1)"
     equal "… and nothing else stays" "$DESTDIR/etc/renclave/renclave.conf:LOG_LEVEL=debug" \
         "$(grep -r '^[^#]' "$DESTDIR")"

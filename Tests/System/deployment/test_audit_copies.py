@@ -56,7 +56,7 @@ def test_a_report_counts_each_payment_once_and_says_how_far_the_copy_of_a_lost_l
     assert copies_at(fleet.first, fleet.first) == []
     lose_disk(fleet.first)
     found, said = report(trial, fleet.second, code=1)
-    assert found == paid and "did not send its log" in said and "exists only as a copy, which ends at 20" in said
+    assert found == paid and "did not send its log" in said and "is only available as a copy, which ends at 20" in said
     wait_until("the lag shows it", lambda: lag(fleet.second) > 3, 0.2)
     fleet.first.start()
     fleet.first.wait(lambda: information(fleet.first).get("rules", {}).get("version"))
@@ -69,22 +69,23 @@ def test_a_report_counts_each_payment_once_and_says_how_far_the_copy_of_a_lost_l
 def test_a_new_grant_counts_a_copy_only_if_members_choose_it(trial, fleet, returns):
     (replace_disk if returns else lose_disk)(fleet.first)
     said = trial.run(fleet.second.url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
-    assert "can cost one more budget" in said and "add --spent-from-copies" in said
+    assert "one extra budget could be spent" in said and "add --spent-from-copies" in said
     for file in log_of(fleet.third), copies_at(fleet.third, fleet.first)[0]:
         with_file = f"{GRANT} --as alice --spent-from-gateway --spent {file}"
         assert "add --spent-from-copies" in trial.run(fleet.second.url, with_file, 1).stderr
     for name in "alice", "bob":
-        assert "CUT: A log of" in trial.run(fleet.second.url, f"{GRANT} --as {name} --spent-from-copies").stderr
+        said = trial.run(fleet.second.url, f"{GRANT} --as {name} --spent-from-copies").stderr
+        assert "CUT: An audit log from" in said
     assert left(fleet.second) == ["4 ETH"]
 
 
 def test_at_a_terminal_a_copy_needs_its_own_word_and_yes_is_not_enough(trial, fleet):
     lose_disk(fleet.first)
-    question = "Type copy, no, or the names of all further files: "
+    question = "Type copy to accept, no to decline, or the names of all additional files: "
     for name in "alice", "bob":
         code, shown = run_at_terminal([*GRANT.split(), "--as", name], trial.environment(fleet.second.url), trial.home,
                                       [(question, "yes"), (question, "copy")])
-        assert code == 0 and "can cost one more budget" in shown, shown
+        assert code == 0 and "one extra budget could be spent" in shown, shown
     assert left(fleet.second) == ["4 ETH"]
 
 
@@ -102,7 +103,7 @@ def test_a_forged_copy_is_reported_and_the_honest_one_counts(trial, fleet):
     found, said = report(trial, fleet.second, code=1)
     assert found == ["invoice-1", "invoice-2", "invoice-3"] and "FLAW: Line" in said
     for name in "alice", "bob":
-        assert "is left out" in trial.run(fleet.second.url, f"{GRANT} --as {name} --spent-from-copies").stderr
+        assert "Skipped a copy" in trial.run(fleet.second.url, f"{GRANT} --as {name} --spent-from-copies").stderr
     assert left(fleet.second) == ["4 ETH"]
 
 
@@ -117,13 +118,14 @@ def test_a_log_that_went_back_in_time_gets_a_new_copy_and_the_old_one_keeps_its_
     fleet.first.wait(lambda: log_of(fleet.first).read_bytes() != snapshot)
     wait_for_copies(fleet.first, fleet.second)
     assert copies_at(fleet.second, fleet.first)[0].read_bytes() == whole
-    assert "was cut or changed" in (trial.folder / "tee1.log").read_text()
+    assert "was truncated or modified" in (trial.folder / "tee1.log").read_text()
     found, said = report(trial, fleet.second)
-    assert sorted(found) == ["invoice-0.5", "invoice-1", "invoice-2", "invoice-3"] and "only as a copy" in said
+    assert sorted(found) == ["invoice-0.5", "invoice-1", "invoice-2", "invoice-3"]
+    assert "only available as a copy" in said
     for holder in fleet.second, fleet.third:
         copy = copies_at(holder, fleet.first)[0]
         copy.write_bytes(whole.replace(b"invoice-1", b"invoice-7"))
-    assert "is left out" in trial.run(fleet.second.url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
+    assert "Skipped a copy" in trial.run(fleet.second.url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
 
 
 @pytest.mark.parametrize("cut", ["its start", "all of it"])
@@ -160,7 +162,7 @@ def test_copies_have_the_start_of_a_run_whose_gateway_alone_has_lost_its_disk(tr
 def test_a_log_that_begins_long_after_another_is_named_also_without_a_copy(trial, fleet):
     old = '{"run":"00","number":0,"time_ms":1,"kind":"start","text":""}\n'
     log_of(fleet.second).with_suffix(".jsonl.1").write_text(old)
-    assert report(trial, fleet.second, code=1)[1].count("begins only at") == 2
+    assert report(trial, fleet.second, code=1)[1].count("only goes back to") == 2
 
 
 def test_copies_follow_a_rotation_and_continue_after_a_crash_that_tore_a_line(trial, fleet):

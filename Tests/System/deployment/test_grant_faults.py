@@ -83,7 +83,7 @@ def test_a_gateway_that_stops_waits_for_a_stalled_enclave_and_warns_if_that_is_i
     wait_until("the grant arrives", lambda: custody(other) == "held", 0.05)
     with stalled(other, "enclave"):
         other.stop("gateway")
-    assert "a grant that it may hold is not handed over" in (trial.folder / "tee1.log").read_text()
+    assert "any budget grant it holds cannot be handed over" in (trial.folder / "tee1.log").read_text()
 
 
 def test_a_batch_that_finds_no_grant_counts_once_against_the_rate(trial, stack):

@@ -80,7 +80,7 @@ def test_a_line_typed_in_the_shell_has_a_terminal_only_without_a_pipe_or_a_file(
 
 
 def test_what_cannot_work_is_refused_before_the_engine_starts(laptop):
-    assert "hardware token does not reach" in laptop.run("join", "treasury", "--pkcs11", "a.so", code=2).stderr
+    assert "Hardware tokens do not work" in laptop.run("join", "treasury", "--pkcs11", "a.so", code=2).stderr
     assert "is not installed" in laptop.run("status", code=2, RENCLAVE_ENGINE="no-engine").stderr
     assert "is not a folder" in laptop.run("status", code=2, RENCLAVE_FOLDER="missing").stderr
     assert not laptop.record.exists()

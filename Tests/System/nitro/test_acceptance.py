@@ -63,7 +63,7 @@ def test_a_failure_is_reported_without_secrets_and_so_is_what_it_kept_from_being
     parent.cli.answers["describe-eif"] = f"echo '{json.dumps(other)}'"
     status, report = parent.run(ACCEPT)
     assert status == 1 and checks(report, "FAILED") == ["image", "boot"], report
-    assert "the policy is for another image" in report
+    assert "the policy is for a different image" in report
     assert "nitro-cli run-enclave: E27 [removed] [removed] [removed]\n" in report
     assert checks(report, "passed") == ["installation", "removal"] and report.count('the check "boot" failed') == 12
 
@@ -86,7 +86,7 @@ def test_it_starts_nothing_unless_it_knows_that_no_enclave_runs(parent, listing,
 def test_it_starts_nothing_beside_the_installations_gateway(parent, stack):
     stack.callback(parent.run, "systemctl stop renclave-host")
     assert parent.run("systemctl start renclave-host") == (0, "")
-    refuses(parent, "renclave-host.service runs")
+    refuses(parent, "renclave-host.service is running")
 
 
 @pytest.mark.parametrize(("arguments", "words"), [

@@ -201,7 +201,7 @@ def test_a_server_unlocks_itself_in_a_new_pod_and_remembers_its_budget(plane, no
     old = server.ready_pods()
     server.kubectl("delete pod renclave-0 --wait=false")
     server.wait("a new pod is ready", lambda: server.ready_pods() not in ({}, old))
-    assert "and this needs 5" in server.pay(5)
+    assert "but this request needs 5" in server.pay(5)
     assert "Signed" in server.pay(3)
     server.remove()
 

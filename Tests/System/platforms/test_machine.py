@@ -85,7 +85,7 @@ def test_a_gateway_says_that_its_machine_does_not_answer_and_refuses_requests(fo
         listener.bind(str(path))
         listener.listen()
         with Gateway("silent-gateway", folder, f"vsock:{path}:{PORT}").running() as gateway:
-            gateway.wait_for_log("the virtual machine does not answer")
+            gateway.wait_for_log("the virtual machine is not responding")
             assert ask(gateway.port, "POST", "/generate-seed", "{}")[0] == 503
 
 
@@ -132,7 +132,7 @@ def test_a_gateway_learns_why_its_enclave_failed_before_it_and_the_machine_then_
                    "renclave-enclave-dev: " in machine.console.read_text(errors="replace"), 0.1, BOOT_SECONDS)
         with Gateway("late-gateway", folder, machine.address).running() as gateway:
             gateway.wait_for_log("MAX_BODY_BYTES")
-            assert machine.wait() == "the enclave ended with exit code 2"
+            assert machine.wait() == "the enclave exited with code 2"
             assert b"MAX_BODY_BYTES" in ask(gateway.port, "GET", "/readyz")[2]
 
 
@@ -160,7 +160,7 @@ def test_a_late_gateway_gets_the_log_from_the_start_and_the_next_one_continues_i
 
 def test_a_gateway_with_another_port_says_that_nothing_listens_there(folder, loaded):
     with Gateway("lost-gateway", folder, f"vsock:{loaded.machine.guest}:{PORT + 1}").running() as lost:
-        lost.wait_for_log(f"nothing in the virtual machine listens on vsock port {PORT + 1}")
+        lost.wait_for_log(f"nothing in the virtual machine is listening on vsock port {PORT + 1}")
 
 
 def test_a_call_of_500_kb_reaches_the_enclave(loaded):

@@ -152,7 +152,7 @@ def guest(folder):
 def reach_first_payment(readers, node):
     readers.download("first")
     shown = readers.follow("server init")
-    assert "Root on any approved machine can take the key alone" in shown
+    assert "Anyone with root access to an approved machine can take the key on their own" in shown
     assert "run: sudo renclave server init" in shown
     readers.invite(*MEMBERS, "payouts")
     readers.follow("renclave join")
@@ -168,7 +168,7 @@ def reach_first_payment(readers, node):
     for words in "wallet import", "rules new", "inbox approve":
         readers.follow(words)
     readers.placeholders["NODE"] = node.url
-    assert '"INV-0001" is mined' in readers.follow("renclave send")
+    assert '"INV-0001" was mined' in readers.follow("renclave send")
     assert len(readers.commands) <= 20 and len(readers.files) == 4
     assert "17500 USDC left" in readers.type("carol", "renclave budget show").replace(",", "")
     readers.say("with only their invitations, they have paid 2,500 USDC from an imported key under a daily limit")
@@ -237,7 +237,7 @@ def upgrade(readers, guest, program):
     """The administrator is too early at first."""
     before = program.information()
     readers.download("next")
-    assert "stays locked until members have approved" in guest.type("sudo apt install --yes ./*.deb")
+    assert "stays locked until members approve it" in guest.type("sudo apt install --yes ./*.deb")
     assert program.pay() == "signed" and program.information()["enclave_id"] == before["enclave_id"]
     guest.type("sudo systemctl restart renclave-enclave")
     wait_until("the new build responds", lambda: "application_hash" in program.information(), 2, PATIENCE)
