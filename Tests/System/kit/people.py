@@ -128,7 +128,7 @@ class CompanyWithHomes(Company):
         proposal = proposer.run(at or self.first, "ceremony", "members", FILE, "--add", f"{name}.pub", "--remove",
                                 leaving.name, "--json")
         ran = self.approve(json.loads(proposal.stdout)["words"], proposer, newcomer, *staying[1:], at=at)
-        assert "The key is split" in ran.stdout, ran
+        assert "The key has been split" in ran.stdout, ran
         staying[-1].send(FILE, newcomer, *staying)
         return newcomer
 

@@ -11,7 +11,7 @@ from instances import wait_until
 from machines import Machine
 from servers import ServerInstance
 from state_file import StateFile
-from world import World
+from world import ARE_ALL_GONE, World
 
 OVER_AN_HOUR = 3700
 
@@ -94,9 +94,9 @@ class ServerWorld(World):
             super().settle()
 
     def answer(self, person, machine, text, has_named_files):
-        if "Are they all" not in text:
+        if not ARE_ALL_GONE.search(text):
             return super().answer(person, machine, text, has_named_files)
-        assert "forgotten, or off or locked for more than an hour?" in text
+        assert "wiped with renclave server forget, or been off or locked for more than an hour?" in text
         proven = "".join(re.findall(r"Proven to store no other grant: (.*)", text))
         doubtful = [each for each in self.machines if json.dumps(each.name) not in proven and not each.is_gone]
         begun = [each for each in self.machines

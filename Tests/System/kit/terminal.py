@@ -13,7 +13,7 @@ import time
 from instances import LONG_PATIENCE, PATIENCE, Failure, wait_until
 
 # The ends of questions whose answers are not shown.
-HIDDEN = "(not shown): ", "Repeat the passphrase: ", "end with an empty one): "
+HIDDEN = "(not shown): ", "Repeat the passphrase: ", "finish with an empty line): "
 
 
 def run_at_terminal(command, environment, folder, answers=()):

@@ -11,6 +11,8 @@ import time
 
 from instances import ask
 
+COMPARED_WITH_ACTIVE = re.compile(r"[Cc]hanges from (the active rules|the last rules that you saw|version \d+[.:])")
+
 
 def now():
     return time.time() * 1000
@@ -35,14 +37,14 @@ class Witness:
 
     def watch(self, person, arguments, began, shown):
         """Take note of a command and its screen."""
-        if re.search("ENDS? THE FREEZE|Signing resumes under", shown):
+        if re.search("ENDS? THE FREEZE|Signing will resume under", shown):
             self.consents.append((person, now()))
         if arguments[0] == "freeze":
             self.freezes[person].append((began, now()))
         if (proposal := re.search(r"Proposal (\w{32}): ", shown)) and "Approved as" in shown:
             version, against = remembered_versions(person, proposal[1])
             was_whole = re.search("^Rule 1 ", shown, re.MULTILINE)
-            assert was_whole or re.search("against the (active rules|last rules that you saw)|was in force", shown)
+            assert was_whole or COMPARED_WITH_ACTIVE.search(shown)
             self.shown[version][person.name] = math.inf if was_whole else against
 
     def is_resumed(self, since):

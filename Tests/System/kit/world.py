@@ -21,7 +21,8 @@ QUICK = {"name": "quick", "limit": "100 USD", "window": "10s"}
 TOKENS = SUBJECTS | {"name": "tokens", "chain_ids": [1], "contract": "USD", "method": "transfer(address,uint256)",
                      "max_fee": "1", "budgets": ["quick"]}
 LIMITS = {"ETH": (10 * ETHER, 86_400), "USD": (100 * 10**6, 10)}  # with the window in seconds
-QUESTION = re.compile(r"(to confirm|further files|or nothing|count all as spent): $")
+QUESTION = re.compile(r"(to confirm|(additional|further) files|Enter to skip|or nothing|count all as spent): $")
+ARE_ALL_GONE = re.compile("Are they all|Have they all been wiped")
 
 
 class World(CompanyWithHomes):
@@ -138,7 +139,7 @@ class World(CompanyWithHomes):
         code, shown = converse([find_executables() / "renclave", *arguments], environment, person.home, answer)
         print(f"  {person.name} at {machine}:", *arguments, "\n" + re.sub(r"renclave:\S+", "", shown)[-2500:])
         assert code in (0, 1), shown
-        if re.search("You approve (a grant|the limits)|You renew", shown):
+        if re.search("You're approving (a grant|the limits)|You're renewing", shown):
             self.enclaves_at_approval[person] = {each.processes.get("enclave") for each in self.machines}
         self.witness.watch(person, arguments, began, shown)
         if self.freeze_knowers and self.witness.is_resumed(self.frozen_at):
@@ -149,9 +150,9 @@ class World(CompanyWithHomes):
     def answer(self, person, machine, text, has_named_files):
         """It also knows the questions of earlier releases, so that their executables can be tried."""
         files = " ".join(log for each in self.machines for log in each.logs)
-        if "Was it never loaded" in text:
+        if re.search("sure that this proposal was never loaded|Was it never loaded", text):
             return "no" if re.search(r"approved the proposal (\w+)", text)[1] in self.loaded_proposals else "yes"
-        if "Are they all" in text:
+        if ARE_ALL_GONE.search(text):
             running = self._unlisted(person, machine, text)
             if "gone or restarted?" in text and person in self.enclaves_at_approval:
                 running = [each for each in running if each.processes["enclave"] in self.enclaves_at_approval[person]]
@@ -164,15 +165,16 @@ class World(CompanyWithHomes):
             return files
         if "Type copy" in text.splitlines()[-1]:  # it could cost one more budget
             return files if not has_named_files and self.has_copies() else ""
-        if "further files" in text and (has_named_files or "MISSING" not in text):
+        asks_for_more = re.search("(additional|further) files", text)
+        if asks_for_more and (has_named_files or "MISSING" not in text):
             return "yes"
-        if "further files" in text or "files that are missing" in text:
+        if asks_for_more or re.search("names of the (missing files|files that are missing)", text):
             return files if not has_named_files and self.has_copies() else ""
-        return "no" if "Stop all payments" in text and not self.accepts_pause() else "yes"
+        return "no" if re.search("(Block|Stop) all payments", text) and not self.accepts_pause() else "yes"
 
     def _unlisted(self, person, machine, text):
         """The machines whose enclaves must be stopped."""
-        listed = re.findall(r"(?:no grant|is replaced): the run (\w+)", text)
+        listed = re.findall(r"(?:no grant|will be replaced): the run (\w+)", text)
 
         def is_harmless(each):
             if each.is_locked:
@@ -206,7 +208,7 @@ class World(CompanyWithHomes):
         self._write_rules(person, **fields)
         shown = self.tool(person, machine, "rules", "propose")
         self.members.version = json.loads((person.home / "rules.json").read_text())["version"]
-        if proposed := re.search(r"Members run: renclave inbox approve (\w+)", shown):
+        if proposed := re.search(r"Ask the members to run: renclave inbox approve (\w+)", shown):
             self.proposals[proposed[1]] = self.members.version
 
     def approve_proposal(self, machine, person, proposal):
@@ -315,7 +317,7 @@ class World(CompanyWithHomes):
         print("  hint:", machine, refusal["reason"], hint)
         if refusal["reason"] == "over_budget" and "kill the enclave that holds it" in self.said:
             self.holder.erase()
-        elif "restart this one" in hint:
+        elif "restart this enclave" in hint:
             machine.end("enclave")
         elif "renclave unlock" in hint and machine.is_locked:
             self.unlock(machine, *people)
@@ -331,14 +333,14 @@ class World(CompanyWithHomes):
         return self._follow_tool(machine, self.said[before:], people)
 
     def _follow_tool(self, machine, shown, people):
-        if split := re.search(r"(?:are split|or your approval): (.*)", shown):
+        if split := re.search(r"(?:for different enclaves|or your approval): (.*)", shown):
             others = re.findall(r"the run (\w+)", split[1])[1:]
             for each in self.machines:
                 if each.status.get("run", "")[:8] in others:
-                    each.end("enclave") if "are split" in split[0] else each.erase()
+                    each.end("enclave") if "for different enclaves" in split[0] else each.erase()
         elif re.search("restart the enclave", shown, re.IGNORECASE):
             machine.end("enclave")
-        elif "Run renclave rules" in shown or "Load the rules first" in shown:
+        elif re.search("Run renclave rules|Load the (newer )?rules first", shown):
             self.change_rules(machine, *people)
         elif "Try again in a minute" in shown:
             wait_until("the challenge lapses", lambda: all(

@@ -57,7 +57,7 @@ def test_people_who_get_only_invitations_create_a_key_and_upgrade_by_pasting_the
     report = json.loads(server.run("renclave doctor --quorum treasury.quorum --json 2>/dev/null || true"))
     checks = {check["name"]: check for check in report["checks"]}
     assert [checks[name]["result"] for name in ("level", "tls", "tokens", "audit", "state")] == ["ok"] * 5, checks
-    assert "Only the enclave's machine" not in checks["swap"]["finding"]
+    assert "only be checked on the enclave's machine" not in checks["swap"]["finding"]
 
     server.build_image(another_build(folder, "renclave-enclave-server"))
     company.follow("ceremony update")
@@ -93,15 +93,15 @@ def test_init_keeps_the_enclave_and_earlier_tokens_and_invitations_can_be_renewe
 def test_what_a_container_cannot_do_is_refused_with_the_way_out(server):
     wait_until("it serves", lambda: ask(server.port, "GET", "/health")[0] == 200, 0.1)
     init = f"renclave server init vault1 --address 127.0.0.1:{server.port}"
-    server.refuses(f"{init} --auto-unlock", "Containers use no TPM", 2)
+    server.refuses(f"{init} --auto-unlock", "Containers don't use a TPM", 2)
     server.refuses("renclave server init vault1 --no-tpm --auto-unlock", "Add --address", 2)
     server.refuses(f"{init} --no-tpm", "AUTO_UNLOCK=true")
-    server.refuses(f"{init.replace('vault1', 'other')} --no-tpm --auto-unlock", 'name is "vault1"')
+    server.refuses(f"{init.replace('vault1', 'other')} --no-tpm --auto-unlock", 'already named "vault1"')
     server.init("--no-tpm --auto-unlock")
     server.refuses(f"{init} --no-tpm --auto-unlock", "add --keep-identity")
     server.refuses(f"{init} --no-tpm --replace-identity", "A lost volume", 2)
     server.refuses("renclave server forget --yes", "A lost volume")
-    server.refuses("cd /etc; renclave status", "Use a folder of yours", 2)
+    server.refuses("cd /etc; renclave status", "Use one of your own folders", 2)
     server.run("ln -sf /etc/renclave/invitation /var/lib/renclave/tokens")
     server.refuses("renclave server invite dave", "tokens cannot be opened")
     server.write("opt/volumes", "/var/lib/renclave gateway-files\n")

@@ -125,16 +125,17 @@ def test_a_whole_installation_passes_and_nothing_is_changed(servers, folder):
     before, report = files(), Report(user)
     assert report.points("ok") >= {"ready", "level", "tokens", "audit", "state", "rules", "limits", "grant", "drill"}
     assert (report.points("unchecked"), report.points("failure")) == ({"tpm", "swap"}, set())
-    report.says("level", "ok", "can take the key alone").says("tls", "warning", "certificate ends")  # within 30 days
+    report.says("level", "ok", "can take the key on their own")
+    report.says("tls", "warning", "certificate expires")  # within 30 days
     assert [report.checks[name]["reported"] for name in ("level", "tokens", "audit")] == [False, False, True]
     page = user.run("doctor").stdout
     assert "Not checked: tpm, swap." in page
-    assert "Fit for money" not in page
+    assert "Ready for real money" not in page
     assert files() == before
     Report(user, RENCLAVE_TOKEN="i0-monitor").says("level", "unchecked", "role").says("limits", "ok")
     Report(user, RENCLAVE_TOKEN="i0-seed").says("limits", "ok")
-    Report(user, RENCLAVE_TOKEN="revoked").says("ready", "failure", "does not know this token")
-    assert "Fit for money" in put_on_server(user, first, {}).run("doctor").stdout
+    Report(user, RENCLAVE_TOKEN="revoked").says("ready", "failure", "doesn't recognize this access token")
+    assert "Ready for real money" in put_on_server(user, first, {}).run("doctor").stdout
 
 
 def drill_answer(person, share, days_ago):
@@ -160,7 +161,8 @@ def test_a_trial_is_unfit_and_nothing_is_ok_without_a_gateway(user, trial):
         report.says("tokens", "failure", "API_TOKENS_FILE").says("audit", "failure", "AUDIT_FILE")
         report.says("tls", "ok", "loopback").says("webhook", "warning").says("disk", "unchecked")
         assert report.points("not_applicable") == {"tpm", "swap", "state"}
-        assert "NOT FIT for money: ready, level, tokens, audit." in user.run("doctor", "--url", bare.url, code=1).stdout
+        page = user.run("doctor", "--url", bare.url, code=1).stdout
+        assert "NOT READY for real money: ready, level, tokens, audit." in page
         assert "installation" not in json.loads(ask(bare.port, "GET", "/info")[2])
     report = Report(user, "--url", bare.url).says("ready", "failure", "cannot be reached")
     assert report.points("unchecked") == set(report.checks) - {"ready"}
@@ -172,14 +174,14 @@ def test_a_gateway_cannot_make_a_trial_look_like_production(user, server, instan
         claims = {"mode": "production", "attestation": level, "quorum_key_fingerprint": server.members.quorum_key}
         proxy.changes["/enclave/info"] = lambda answer, claims=claims: answer | claims
         Report(user, "--url", proxy.url).says("level", "unchecked", "--quorum").says("tpm", result)
-    Report(user, "--url", proxy.url, "--quorum", server.alice.file).says("level", "failure", "none of the machines")
+    Report(user, "--url", proxy.url, "--quorum", server.alice.file).says("level", "failure", "any of the machines")
 
 
 @pytest.mark.parametrize(("files", "point", "result", "words"), [
     ({}, "tpm", "ok", "with the TPM"), ({IDENTITY: credential(WITHOUT_TPM)}, "tpm", "warning", "--replace-identity"),
-    ({IDENTITY: None}, "tpm", "unchecked", "sudo"), ({IDENTITY: "cut"}, "tpm", "unchecked", "does not know"),
+    ({IDENTITY: None}, "tpm", "unchecked", "sudo"), ({IDENTITY: "cut"}, "tpm", "unchecked", "doesn't recognize"),
     ({"run/renclave-identity/problem": "The TPM is locked.\nWait.\n"}, "tpm", "failure", "is locked. Wait."),
-    ({}, "swap", "ok", "has no swap"), (SWAP, "swap", "ok", "may use no swap"),
+    ({}, "swap", "ok", "has no swap"), (SWAP, "swap", "ok", "Swap is disabled"),
     (SWAP | {SWAP_LIMIT: "max\n"}, "swap", "failure", "swapoff"), (SWAP | {SWAP_LIMIT: None}, "swap", "warning", ""),
     (SWAP | {"sys/power/resume": "8:2\n"}, "swap", "warning", "hibernate")])
 def test_root_on_the_server_sees_tpm_and_swap_without_any_option(user, server, files, point, result, words):
@@ -189,7 +191,7 @@ def test_root_on_the_server_sees_tpm_and_swap_without_any_option(user, server, f
 def test_a_key_on_a_disk_without_a_tpm_is_a_failure(user, server, proxy):
     change(proxy, "/enclave/info", "machine", auto_unlock=True)
     put_on_server(user, server.first, {IDENTITY: credential(WITHOUT_TPM)})
-    Report(user, "--url", proxy.url).says("tpm", "failure", "the key itself")
+    Report(user, "--url", proxy.url).says("tpm", "failure", "can recover the quorum key")
 
 
 def test_the_files_of_one_server_say_nothing_about_another(user, server):
@@ -226,7 +228,7 @@ def test_what_the_gateway_reports_is_judged(user, proxy, fields, point, result):
 
 @pytest.mark.parametrize(("fields", "result", "words"), [
     ({"writable": False}, "failure", "STATE_DIRECTORY"), ({"problem": "It is cut."}, "failure", "It is cut."),
-    ({"awaits_floor": True}, "failure", "peer"), ({"stored": None}, "warning", "nothing yet")])
+    ({"awaits_floor": True}, "failure", "peer"), ({"stored": None}, "warning", "hasn't stored any state yet")])
 def test_a_problem_of_the_stored_state_is_shown(user, proxy, fields, result, words):
     change(proxy, "/enclave/info", "machine", **fields)
     Report(user, "--url", proxy.url).says("state", result, words)
@@ -237,7 +239,7 @@ def test_a_full_disk_fails_with_its_audit_log(user, trial, folder):
     instance = trial.new_instance("full", AUDIT_FILE=str(folder / "disk/audit.jsonl"))
     instance.commands["gateway"][:0] = in_namespace(f"mount -n -t tmpfs -o size=3500k tmpfs {folder}/disk")
     with instance.running():
-        Report(user, "--url", instance.url).says("disk", "failure", "3 MiB").says("audit", "failure", "cannot be")
+        Report(user, "--url", instance.url).says("disk", "failure", "3 MiB").says("audit", "failure", "can't write")
 
 
 def test_a_webhook_is_ok_only_after_it_took_an_event(user, members, instance, stack):
@@ -260,12 +262,12 @@ def test_rules_must_exist_last_and_have_limits(user, members, instance, trial, s
     report().says("rules", "failure", "no rules").says("limits", "unchecked").says("grant", "not_applicable")
     soon = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=3)
     members.load(instance, SMALL, valid_until=str(soon.date()))
-    report().says("rules", "warning", "rules end").says("limits", "failure", '"small"')
+    report().says("rules", "warning", "rules expire at").says("limits", "failure", '"small"')
     members.load(instance, SMALL | {"max_value": "0"})
     report().says("rules", "ok").says("limits", "warning", "fees")
     members.load(instance, PAYOUTS, assets=ASSETS, budgets=[DAILY])
     report().says("limits", "ok").says("grant", "failure", "budget grant")
     proxy = stack.enter_context(HostileGateway(instance).running())
     proxy.changes["/rules"] = lambda answer: answer | {"document": answer["document"].replace("2100-", "2020-")}
-    report(proxy.url).says("rules", "failure", "Too few").says("limits", "unchecked")
-    Report(user, "--url", proxy.url).says("rules", "failure", "ended")
+    report(proxy.url).says("rules", "failure", "Not enough").says("limits", "unchecked")
+    Report(user, "--url", proxy.url).says("rules", "failure", "expired")

@@ -122,9 +122,21 @@ def pay_first_invoice(company, node):
     company.expect("alice", None, "bob, carol to approve the rules")
     company.follow("inbox approve")
     company.placeholders["NODE"] = node.url
-    assert '"INV-0001" is mined' in company.follow("renclave send")
+    assert '"INV-0001" was mined' in company.follow("renclave send")
     assert "Nothing to do" in company.status("carol")
+    assert "Nothing to do" in company.status("payouts")
     assert not [*company.folder.glob("alice/**/*.pem")], "the caller's secret key never leaves its machine"
+
+
+def leave_payment_open(company, node):
+    """The caller's status reminds them of it, with hints that lead to its cancellation."""
+    access = f"--node {node.url} --wallet hot"
+    company.type("payouts", f"! renclave send 30000 USDC --to Northwind --id BIG --yes --timeout 0 {access}")
+    company.expect("payouts", "renclave payments show BIG")
+    shown = company.type("payouts", "renclave payments show BIG")
+    assert "is waiting for approval" in shown and "renclave payments cancel --node URL --wallet WALLET BIG" in shown
+    company.type("payouts", f"renclave payments cancel {access} BIG --yes")
+    assert company.next_step("payouts") is None
 
 
 class Signer:
@@ -223,5 +235,6 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
 
     upgrade(company, signer, chat)
     company.end_task(4, [])
+    leave_payment_open(company, node)
     with node.lock:
         assert int.from_bytes(node.chain.call(USDC, call_data("balanceOf(address)", NORTHWIND)).output) == 2800 * DOLLAR

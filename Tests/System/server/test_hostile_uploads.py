@@ -46,7 +46,7 @@ def test_a_swapped_public_key_stops_the_ceremony_and_an_invitation_alone_makes_n
     team.call("eve", "/uploads", {"kind": "member_key", "name": "bob", "content": team.content("member_key", "eve")})
     words = team.start(*MEMBERS)
     assert team.start(*MEMBERS) == words, "a repeat creates no second key"
-    assert "doesn't have your key" in team.approve(words, "eve", code=1)
+    assert "doesn't contain your key" in team.approve(words, "eve", code=1)
 
 
 def test_members_who_are_shown_different_files_read_different_words_and_keep_nothing(team, stranger):
@@ -61,12 +61,12 @@ def test_members_who_are_shown_different_files_read_different_words_and_keep_not
 
     team.approve(words, "alice")
     team.show_file(false)
-    assert "other words" in team.approve(words, "bob", code=1)
+    assert "words don't match" in team.approve(words, "bob", code=1)
     assert not team.file("bob").exists()
     assert "don't have a verified quorum file" in team.run("bob", "unlock", code=2)
     # Alice has her own copy, whatever the gateway shows, and wherever it leads her.
     team.gateway.instance = stranger.instance
-    assert "none of the machines" in team.run("alice", "unlock", code=1)
+    assert "isn't running on any of the machines" in team.run("alice", "unlock", code=1)
     assert not shares_given(team)
 
 
@@ -76,7 +76,7 @@ def test_a_swapped_caller_or_wallet_does_not_get_into_the_rules(team, stranger):
     join = "join", "treasury", "--invitation", "-", "--json", "--words", team.quorum_words("alice")
     given = json.dumps(team.invitation("payouts"))
     team.show_file(stranger.content("quorum_file", "treasury"))
-    assert "No --words option matches" in team.run("payouts", *join, given=given, code=1)
+    assert "--words doesn't match" in team.run("payouts", *join, given=given, code=1)
     assert not team.file("payouts").exists()
     team.show(None)
     caller = json.loads(team.run("payouts", *join, given=given))["words"]
@@ -113,7 +113,7 @@ def test_a_change_that_no_member_has_approved_is_never_shown_or_saved(team):
     team.run("eve", "approve", "own.quorum", "--words", words)
     team.show_file((eve / "own.quorum").read_text())
     assert "renclave approve" not in team.run("bob", "status", code=None)
-    assert "other words" in team.approve(words, "bob", code=1)
+    assert "words don't match" in team.approve(words, "bob", code=1)
     assert team.file("bob").read_text() == before
 
     team.join("dave")
@@ -128,8 +128,8 @@ def test_a_replayed_file_brings_no_former_member_back(team):
     words = team.replace_carol()
     current = team.uploads()
     team.show(old)
-    assert "doesn't have your key" in team.approve(words, "dave", code=1)
-    assert "other words" in team.approve(words, "bob", code=1)
+    assert "doesn't contain your key" in team.approve(words, "dave", code=1)
+    assert "words don't match" in team.approve(words, "bob", code=1)
     team.show(None)
     team.approve(words, "bob", "dave")
     assert team.quorum_words("alice") == words
@@ -137,8 +137,8 @@ def test_a_replayed_file_brings_no_former_member_back(team):
     for replayed in old, current:
         team.show(replayed)
         assert team.quorum_words("alice") == words
-        assert "other words" in team.approve(first, "alice", code=1)
-        assert "No --words option matches" in team.run(
+        assert "words don't match" in team.approve(first, "alice", code=1)
+        assert "--words doesn't match" in team.run(
             "payouts", "join", "treasury", "--invitation", "-", "--words", words,
             given=json.dumps(team.invitation("payouts")), code=1)
 
@@ -149,7 +149,7 @@ def test_a_replayed_file_brings_no_former_member_back(team):
     team.instance.reboot()
     team.run("carol", "unlock")
     given = len(shares_given(team))
-    assert "let those who left back in" in team.run("alice", "unlock", code=1)
+    assert "let removed members back in" in team.run("alice", "unlock", code=1)
     assert len(shares_given(team)) == given
 
 
@@ -207,6 +207,6 @@ def test_a_signer_follows_no_release_that_its_members_have_not_approved(team):
     team.run("payouts", "wallet", "new", "hot.wallet", code=1)
     assert team.file("payouts").read_text() == before
     team.show(uploads)
-    assert "Now following" in team.run("payouts", "wallet", "new", "hot.wallet")
+    assert "Switched to the updated quorum file" in team.run("payouts", "wallet", "new", "hot.wallet")
     team.show([])
     team.run("payouts", "wallet", "new", "cold.wallet")

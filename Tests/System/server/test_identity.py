@@ -86,13 +86,13 @@ def test_no_setting_gives_a_server_the_rules_of_development(server):
 
 
 @pytest.mark.parametrize(("setting", "value", "code", "words"), [
-    ("ENCLAVE_USER", None, 77, "does not run as root"),
-    ("ENCLAVE_USER", "0", 77, "does not run as root"),
-    ("ENCLAVE_ALLOWED_UIDS", None, 77, "run the gateway as another user"),
-    ("ENCLAVE_ALLOWED_UIDS", "0,{uid}", 77, "run the gateway as another user"),
+    ("ENCLAVE_USER", None, 77, "must not run as root"),
+    ("ENCLAVE_USER", "0", 77, "must not run as root"),
+    ("ENCLAVE_ALLOWED_UIDS", None, 77, "run the gateway as a different user"),
+    ("ENCLAVE_ALLOWED_UIDS", "0,{uid}", 77, "run the gateway as a different user"),
     ("MACHINE_IDENTITY_FILE", None, 2, "MACHINE_IDENTITY_FILE is not set"),
     ("MACHINE_IDENTITY_FILE", "sample.identity", 2, "an absolute path"),
-    ("MACHINE_IDENTITY_FILE", "{machine_file}", 2, "is not the identity of a machine"),
+    ("MACHINE_IDENTITY_FILE", "{machine_file}", 2, "is not a machine identity"),
     ("MACHINE_IDENTITY_FILE", "{state_directory}", 2, "is not a regular file"),
     ("STATE_DIRECTORY", None, 2, "STATE_DIRECTORY is not set"),
     ("STATE_DIRECTORY", "state", 2, "an absolute path"),
@@ -181,7 +181,7 @@ def test_a_group_may_read_an_identity_only_on_a_secret_volume(server, folder):
 def test_a_cut_or_changed_identity_is_refused_and_not_shown(server, subtests):
     good, digits = server.identity_file.read_text(), scalar_of(server.identity_file).hex()
     for name, text, words in (
-            ("empty", "", "is not the identity"), ("too long", good * 10, "is not the identity"),
+            ("empty", "", "is not a machine identity"), ("too long", good * 10, "is not a machine identity"),
             ("a later version", good.replace("identity 1", "identity 10"), "has a version"),
             *((f"cut at {length}", good[:length], "is damaged") for length in (19, 60, 116, 117, 500)),
             *((f"the key {digit}…", good.replace(digits, digit * 96), "is damaged") for digit in "01fx"),

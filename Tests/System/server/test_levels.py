@@ -52,7 +52,7 @@ def assert_refused(person, manifest, move):
                 approve_alone(person, manifest, "--rollback", code=1),
                 person.run(None, "share", "seal", "--manifest", "manifest.json", "--key", person.key, "--alias",
                            person.name, "--insecure-development", "--rollback", code=1)):
-        assert f"moves the key from {move}" in ran.stderr
+        assert f"would move the key from {move}" in ran.stderr
 
 
 @pytest.fixture
@@ -68,7 +68,7 @@ def test_a_private_root_is_a_trial_on_every_screen_and_its_key_never_moves_to_th
     private = stack.enter_context(Instance("private", homes, find_executables(), settings).running())
     alice.file.unlink()
     start = "ceremony", "start", "second", "--output", FILE, "--need", 2, "alice.pub", "bob.pub"
-    assert "another level than a server" in alice.run(private, *start, "--machine", root, code=1).stderr
+    assert "isn't running at the server level" in alice.run(private, *start, "--machine", root, code=1).stderr
     page = alice.run(private, *start, "--root", root).stdout
     assert "TRIAL" in page
     words = page.partition("Words")[2].splitlines()[0]
@@ -96,10 +96,11 @@ def test_a_move_to_a_private_root_is_shown_and_stays_a_trial(homes):
 def test_a_trial_key_reaches_no_other_level(homes, stack):
     alice = Person("alice", homes)
     server = stack.enter_context(ServerInstance("server", homes, find_executables()).running())
-    assert "another level" in alice.run(server, "unlock", FILE, code=1).stderr
+    assert "doesn't match the key's level" in alice.run(server, "unlock", FILE, code=1).stderr
     for command, *options in ["machines", "--add", server.machine_file], ["update", "--auto-unlock"], [
             "update", "--to-nitro"]:
-        assert "level (trial) cannot change" in alice.run(server, "ceremony", command, FILE, *options, code=1).stderr
+        said = alice.run(server, "ceremony", command, FILE, *options, code=1).stderr
+        assert "level (trial) cannot be changed" in said
     assert_refused(alice, add_manifest(alice, enclave_of(SAMPLES / FILE)), "a trial under the public root to a server")
 
 
@@ -109,9 +110,9 @@ def test_a_threshold_that_approves_the_public_root_misleads_neither_members_nor_
     alice, bob, carol = company.people
     assert_refused(carol, add_manifest(carol, public_root, [alice, bob]), "a server to a trial")
     trial = stack.enter_context(Instance("trial", company.folder, find_executables()).running())
-    assert "another level (trial)" in carol.run(trial, "unlock", FILE, code=1).stderr
+    assert "level (trial) doesn't match" in carol.run(trial, "unlock", FILE, code=1).stderr
     trial = stack.enter_context(development_ceremony.copy(company.folder / "t").unlocked("loaded"))
-    assert "none of the machines" in carol.run(
+    assert "any of the machines" in carol.run(
         trial, "wallet", "address", "--type", "a", "--data", 1, "--chain", "tron", "--quorum", FILE, code=1).stderr
     restart(company.first)
     company.unlock(company.first, alice, carol)
@@ -128,11 +129,11 @@ def test_auto_unlock_is_switched_by_approvals_and_shares(servers, is_on):
     assert "already has a manifest" in alice.run(second, "ceremony", "update", FILE, code=1).stderr
     words = company.propose("update", flag)
     page = company.approve(words, alice, bob).stdout
-    assert "THE LEVEL CHANGES" in page and ("a thief of the machine" in page) == is_on
-    assert "needs the members' shares" in bob.run(second, "unlock", FILE, "--from", first.url, code=1).stderr
+    assert "THE LEVEL CHANGES" in page and ("anyone who steals the machine" in page) == is_on
+    assert "requires the members' shares" in bob.run(second, "unlock", FILE, "--from", first.url, code=1).stderr
     restart(first)
     bob.send(FILE, carol)
-    assert "never approved this level" in carol.run(first, "unlock", FILE, code=1).stderr
+    assert "haven't approved this level" in carol.run(first, "unlock", FILE, code=1).stderr
     assert "1 of 2" in carol.run(first, "unlock", FILE, "--words", words).stdout
     company.unlock(first, bob)
     restart(first)
@@ -151,12 +152,12 @@ def test_a_key_moves_to_nitro_by_an_explicit_step_and_screens_say_where_it_has_b
         words = company.propose("update", *options, "--policy", policy)
         for person in alice, bob:
             page = person.run(first, "approve", alice.file, "--words", words, "--policy", policy).stdout
-            assert "AWS Nitro Enclaves" in page and 'the servers "i0", "i1", "i2", where root could take' in page
+            assert "AWS Nitro Enclaves" in page and 'the servers "i0", "i1", "i2", where root could have copied' in page
             assert ("THE LEVEL CHANGES" in page) == bool(options)
     restart(first)
     said = alice.run(first, "unlock", FILE, code=1).stderr
-    assert "Has been on" in said and "another level" in said
-    assert "Has been on" in alice.run(first, "status", "--quorum", FILE, code=1).stdout
+    assert "Previously on" in said and "doesn't match the key's level" in said
+    assert "Previously on" in alice.run(first, "status", "--quorum", FILE, code=1).stdout
     assert_refused(alice, add_manifest(alice, on_servers), "AWS Nitro Enclaves to a server")
 
 
@@ -183,4 +184,4 @@ def test_the_sample_of_a_record_of_levels_still_counts_and_a_damaged_one_is_neve
     assert "from a server to a trial" in approve_alone(alice, manifest, code=1).stderr
     for text in record.read_text()[:-9], record.read_text().replace('"renclave_levels":1', '"renclave_levels":2'):
         record.write_text(text)
-        assert "damaged, or from a later version" in approve_alone(alice, manifest, code=1).stderr
+        assert "damaged, or was written by a newer version" in approve_alone(alice, manifest, code=1).stderr

@@ -10,10 +10,10 @@ from json_servers import HostileGateway
 from people import FILE, Person, has_key, restart
 from terminal import run_at_terminal
 
-PRICE = "Root on any approved machine can take the key alone."
+PRICE = "Anyone with root access to an approved machine can take the key on their own."
 ADDRESS = "wallet", "address", "--type", "hot", "--data", 1, "--chain", "tron", "--quorum", FILE
 OTHER_RELEASE = {"measurements": [{f"pcr{n}": "11" * 48 for n in range(3)}], "application_hash": "22" * 32}
-UNLISTED = "none of the machines that your quorum file lists"
+UNLISTED = "isn't running on any of the machines listed in your quorum file"
 
 
 def removal(person, instance, code):
@@ -27,9 +27,9 @@ def test_a_key_is_created_only_on_the_named_machine_and_after_its_price(servers)
     for options in [], ["--trial"], ["--root", empty.machine_file]:
         said = alice.run(empty, *start, *options, code=1).stderr
         assert PRICE in said and "--machine" in said
-    assert 'another machine than "i0"' in alice.run(
+    assert 'a different machine, not on "i0"' in alice.run(
         empty, *start, "--machine", company.first.machine_file, code=1).stderr
-    assert "not the certificate of a machine" in alice.run(empty, *start, "--machine", "bob.pub", code=1).stderr
+    assert "not a machine certificate" in alice.run(empty, *start, "--machine", "bob.pub", code=1).stderr
     started = alice.run(empty, *start, "--machine", empty.machine_file)
     assert PRICE in started.stderr and "Not compared: the build" in started.stderr
     machine_words = started.stderr.partition('"i1" has the words: ')[2].splitlines()[0]
@@ -46,9 +46,10 @@ def test_a_bad_change_of_machines_leaves_the_file_as_it_is(servers):
     company = servers()
     alice, before = company.alice, company.alice.file.read_bytes()
     shutil.rmtree(company.folder / "i2.server")
-    for options, said in [(["--remove", "i7"], 'no machine "i7"'), (["--remove", "i0", "i1", "i2"], "would be left"),
+    for options, said in [(["--remove", "i7"], 'no machine named "i7"'),
+                          (["--remove", "i0", "i1", "i2"], "can't remove every machine"),
                           (["--add", company.first.machine_file], "already lists"),
-                          (["--add", company.first.identity_file], "is the secret identity"),
+                          (["--add", company.first.identity_file], "is a machine's secret identity"),
                           (["--add", company.start("i2").machine_file], 'would have the name "i2"')]:
         assert said in alice.run(None, "ceremony", "machines", FILE, *options, code=1).stderr
     assert alice.file.read_bytes() == before
@@ -61,9 +62,9 @@ def test_a_machine_gets_the_key_once_it_is_added_and_running_enclaves_keep_provi
     for command in ["unlock", FILE], ["unlock", FILE, "--from", first.url], ["status", "--quorum", FILE]:
         assert UNLISTED in alice.run(new, *command, code=1).stderr
     ran = company.agree("machines", "--add", new.machine_file)
-    assert 'the machine "new" is added' in ran.stdout and "another build" not in ran.stdout
+    assert 'the machine "new" is added' in ran.stdout and "a different build" not in ran.stdout
     assert '"i0": has the key, stores manifest 3' in ran.stderr
-    assert "verified here" in alice.run(
+    assert "verified locally" in alice.run(
         None, "forward", "--from", first.url, "--to", new.url, "--manifest", FILE).stdout
     address = *ADDRESS, "--caller", alice.home / "payouts.pem"
     assert alice.run(first, *address).stdout == alice.run(new, *address).stdout
@@ -82,10 +83,10 @@ def test_after_a_dead_tpm_shares_bring_the_key_to_a_new_machine_about_which_an_a
     new = company.start("i0")
     company.agree("machines", "--remove", "i0", "i1", "i2", "--add", new.machine_file)
     bob.send(FILE, carol)
-    assert 'never approved the machine "i0"' in carol.run(new, "unlock", FILE, code=1).stderr
-    assert "other words" in carol.run(new, "unlock", FILE, "--words", "wrong", code=1).stderr
+    assert 'You haven\'t approved the machine "i0"' in carol.run(new, "unlock", FILE, code=1).stderr
+    assert "words don't match" in carol.run(new, "unlock", FILE, "--words", "wrong", code=1).stderr
     seal = "share", "seal", "--manifest", FILE, "--key", carol.key, "--alias", "carol"
-    assert "never approved" in carol.run(new, *seal, code=1).stderr
+    assert "You haven't approved" in carol.run(new, *seal, code=1).stderr
     assert "1 of 2" in bob.run(new, "unlock", FILE).stdout
     for answer in "no", "yes":
         _, shown = run_at_terminal([find_executables() / "renclave", "unlock", FILE, "--url", new.url],
@@ -104,7 +105,7 @@ def test_a_removal_is_complete_when_every_remaining_machine_has_signed_for_it(se
     alice, bob, carol, first, absent, removed = *company.people, *company.instances
     absent.stop()
     said = company.agree("machines", "--remove", "i2").stderr
-    assert "NOT COMPLETE" in said and "takes back nothing" in said
+    assert "NOT COMPLETE" in said and "doesn't revoke anything" in said
     assert removal(alice, first, 1) == {
         "removed": ["i2"], "complete": False, "outstanding_machines": ["i1"], "outstanding_members": ["carol"]}
     absent.reboot()
@@ -117,7 +118,7 @@ def test_a_removal_is_complete_when_every_remaining_machine_has_signed_for_it(se
     removed.reboot()
     assert 'have removed this machine, "i2"' in alice.run(removed, "unlock", FILE, code=1).stderr
     assert "you accepted nonce 3" in bob.run(removed, "unlock", carol.file, code=1).stderr
-    assert "not above 3" in carol.run(removed, "unlock", FILE, "--from", first.url, code=1).stderr
+    assert "must be greater than 3" in carol.run(removed, "unlock", FILE, "--from", first.url, code=1).stderr
     assert not has_key(removed)
 
 
@@ -142,7 +143,7 @@ def test_a_member_with_the_new_file_gives_no_share_under_the_list_from_before_a_
     alice.run(waiting, "unlock", FILE)
     company.agree("machines", "--remove", "i2")
     alice.send(FILE, carol)
-    assert "before the last change of machines" in carol.run(waiting, "unlock", FILE, code=1).stderr
+    assert "predates the last change of machines" in carol.run(waiting, "unlock", FILE, code=1).stderr
     restart(waiting)
     company.unlock(waiting, alice, carol)
 
@@ -155,14 +156,14 @@ def test_members_change_after_the_machines_and_get_their_shares_although_a_crash
     company.approve(words, alice)
     alice.send(FILE, bob)
     backup = shutil.copytree(bob.home, company.folder / "backup")
-    assert "The key is split" in company.approve(words, bob).stdout
+    assert "The key has been split" in company.approve(words, bob).stdout
     lost = json.loads(bob.file.read_text())["splits"]
     shutil.rmtree(bob.home)
     backup.rename(bob.home)
     first.reboot()
-    assert "Unlock one with this file" in company.approve(words, bob).stderr
+    assert "Unlock an enclave with this file" in company.approve(words, bob).stderr
     company.unlock(first, alice, bob)
-    assert "The key is split" in company.approve(words, bob).stdout
+    assert "The key has been split" in company.approve(words, bob).stdout
     assert json.loads(bob.file.read_text())["splits"] == lost
     bob.send(FILE, alice)
     restart(first)
@@ -174,12 +175,12 @@ def test_a_new_release_gets_no_share_before_its_approval_and_unlocks_itself_afte
     alice, first, newer = company.alice, company.first, company.start("i1")
     newer.use_another_build()
     restart(newer)
-    assert "not approved the build" in alice.run(newer, "unlock", FILE, code=1).stderr
+    assert "haven't approved the build" in alice.run(newer, "unlock", FILE, code=1).stderr
     words = company.propose("update", at=newer)
     (alice.home / "other.json").write_text(json.dumps(OTHER_RELEASE))
-    assert "another release than your tool" in alice.run(
+    assert "don't match your installed tool's" in alice.run(
         first, "approve", FILE, "--words", words, "--policy", "other.json", code=1).stderr
-    assert "another build" in company.approve(words, alice, company.bob).stdout
+    assert "a different build" in company.approve(words, alice, company.bob).stdout
     first.use_another_build()
     restart(first)
     wait_until("it has the key", lambda: has_key(first), 0.02)
@@ -194,7 +195,7 @@ def test_an_installed_tool_takes_the_measurements_from_its_package(servers, monk
     (prefix / "bin/renclave-host").touch()
     (prefix / "share/renclave/renclave-server.policy.json").write_text(json.dumps(OTHER_RELEASE))
     monkeypatch.setenv("RENCLAVE_BIN_DIR", str(prefix / "bin"))
-    assert "another build than your tool expects" in alice.run(
+    assert "a different build than your tool expects" in alice.run(
         empty, "ceremony", "start", "second", "--need", 2, "--machine", empty.machine_file, "alice.pub", "bob.pub",
         code=1).stderr
     company.agree("machines", "--remove", "i2")
@@ -250,8 +251,8 @@ def test_a_machine_that_waits_for_the_key_holds_up_a_freeze_and_is_named_after_i
     assert 'NOT FROZEN: the machine "i1"' in alice.run(waiting, *freeze, code=1).stdout
     company.bob.run(waiting, "unlock", FILE)
     ran = alice.run(waiting, *freeze, code=1)
-    assert 'NOT FROZEN: the machine "i1"' in ran.stdout and "has no state yet" in ran.stderr
-    assert '"i1" still runs' in company.agree("machines", "--remove", "i1", at=waiting).stderr
+    assert 'NOT FROZEN: the machine "i1"' in ran.stdout and "has no stored state yet" in ran.stderr
+    assert '"i1" is still running' in company.agree("machines", "--remove", "i1", at=waiting).stderr
 
 
 def test_a_share_under_the_old_list_holds_up_a_removal_and_a_removed_machine_passes_no_key_on(servers):

@@ -86,15 +86,17 @@ def test_a_running_server_gets_and_drops_a_certificate_and_bad_files_change_noth
     server.refuses(command, "/etc/live/chain.pem")
     renew(server, *good)
     server.refuses(f"renclave server certificate {FILES} --browser-port {server.port}", "already uses port", 2)
-    server.refuses("renclave server certificate --certificate /etc/live/chain.pem", "Name both", 2)
+    server.refuses("renclave server certificate --certificate /etc/live/chain.pem", "Specify both", 2)
     server.run(command)
-    for files, words in [(("text", good[1]), "has no certificate in PEM"), ((good[0], ""), "has no private key"),
-                         (issue(passphrase=b"secret"), "needs a passphrase"), ((good[0], issue()[1]), "is not the key"),
+    for files, words in [(("text", good[1]), "doesn't contain a PEM certificate"),
+                         ((good[0], ""), "doesn't contain a PEM private key"),
+                         (issue(passphrase=b"secret"), "requires a passphrase"),
+                         ((good[0], issue()[1]), "doesn't match the first certificate"),
                          (issue(days=(-9, -1)), "expired at"), (issue(days=(1, 9)), "is not valid before"),
-                         (issue("*.example"), "names no other host")]:
+                         (issue("*.example"), "or any other specific host")]:
         renew(server, *files)
         server.refuses(TIMER, words)
-    server.refuses(f"renclave server init one --keep-identity {FILES}", "names no other host")
+    server.refuses(f"renclave server init one --keep-identity {FILES}", "or any other specific host")
     assert browse(port, good[0])
     server.run("renclave server certificate --none; [ ! -e /var/lib/renclave/browser.pem ]")
     assert not browse(port, good[0]) and server.get("/info", server.invitation("alice"))[0] == 200

@@ -32,7 +32,7 @@ def test_a_phone_approves_a_payment_and_its_freeze_outlives_a_reboot(server_home
     browser.text(".progress", "1 of 1")
     world.wallet(machine).call("/sign", **request)
     browser.click("#freeze")
-    browser.text(".freeze", "Only members can lift it")
+    browser.text(".freeze", "Only members can lift the freeze")
     browser.click(".freeze .danger")
     assert browser.text("h2.outcome") == "Signing is frozen"
     machine.end()

@@ -57,9 +57,9 @@ def test_within_the_hour_members_unlock_any_machine_without_a_question(three):
     world, first, second, _ = three(auto_unlock=False)
     power_cut(world, *world.machines)
     assert is_on(first, "renclave_grant_stored")
-    assert 'the machine "i0" has stored the grant' in world.alice.run(second, *GRANT, code=1).stderr
+    assert 'the machine "i0" has the grant stored' in world.alice.run(second, *GRANT, code=1).stderr
     world.at_question = pytest.fail
-    assert "need no new grant" in world.unlock(second, world.alice)
+    assert "continue without a new grant" in world.unlock(second, world.alice)
     assert "budget grant" not in world.unlock(second, world.bob)
     world.settle()
     assert_one_budget(world)
@@ -69,7 +69,7 @@ def test_a_holder_counts_as_gone_only_after_an_hour_and_then_returns_without_the
     world, first, second, _ = three(auto_unlock=True)
     first.end()
     shown = world.grant(second, world.alice)
-    assert 'NO PROOF from: "i0"' in shown and "You approve no grant" in shown
+    assert 'NO PROOF from: "i0"' in shown and "The grant wasn't approved" in shown
     first.stay_off_for_an_hour()
     world.has_copies = lambda: True
     for person in world.alice, world.bob:
@@ -85,11 +85,11 @@ def test_a_locked_peer_with_the_grant_prevents_a_second_one_also_after_its_remov
     first.end()
     assert 'NO PROOF from: "i0"' in world.grant(second, world.alice)
     first.revive()
-    assert "has stored the grant" in world.pay(second, 1)["error"]
+    assert "The budget grant is stored on" in world.pay(second, 1)["error"]
     for command, code in ("budget show", 0), ("status", 0), ("doctor", 1):
         shown = world.alice.run(second, *command.split(), "--quorum", FILE, code=code).stdout
-        assert 'the machine "i0" has stored the grant' in shown and "budget grant" not in shown
-    assert 'the machine "i0" has stored the grant' in world.alice.run(second, *GRANT, code=1).stderr
+        assert 'the machine "i0" has the grant stored' in shown and "budget grant" not in shown
+    assert 'the machine "i0" has the grant stored' in world.alice.run(second, *GRANT, code=1).stderr
     first.erase()
     first.revive()
     for person in world.alice, world.bob:
@@ -165,13 +165,13 @@ def test_a_holder_that_cannot_write_or_has_no_peer_keeps_the_grant_when_it_stops
     world, first, second, third = three(auto_unlock=True)
     first.break_disk()
     assert refusal(world, first, ETHER) == "state_unwritable" and is_on(first, "renclave_state_unwritable")
-    assert "holds the grant for the budgets, and cannot sign" in world.pay(second, 1)["error"]
+    assert "holds the budget grant but can't sign" in world.pay(second, 1)["error"]
     first.end(is_planned=True)
     assert [each.status["custody"] for each in (second, third)] == ["none", "none"]
     power_cut(world, first)
     first.end(is_planned=True)
     log = first._log.read_text()
-    assert "stays on this machine" in log and "ends with this enclave" not in log
+    assert "stays on this machine" in log and "will be lost when this enclave stops" not in log
     world.mend()
     wait_until("all resume", lambda: not any(each.report["awaits_floor"] for each in world.machines), 0.05)
     assert_one_budget(world)

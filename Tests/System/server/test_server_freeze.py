@@ -3,6 +3,7 @@
 """Freezes and changes of rules on servers whose states, disks and quorum files fail."""
 
 import json
+import re
 import shutil
 import tarfile
 
@@ -97,7 +98,7 @@ def test_rules_that_a_disk_has_not_stored_are_never_reported_as_active(begin):
     machine.break_disk()
     world.bob.run(machine, *command, code=1)
     ran = world.bob.run(machine, *command, code=1)
-    assert "active" not in ran.stdout and "cannot write its state" in ran.stderr
+    assert "active" not in ran.stdout and re.search("cannot (save|write) its state", ran.stderr)
     world.mend()
     assert "already active" in world.bob.run(machine, *command).stdout
 

@@ -39,7 +39,8 @@ def one(install):
 
 def test_init_gives_a_server_with_tls_tokens_and_private_invitations(one):
     shown = one.init("--no-tpm --auto-unlock --member a b c d e f g h i j --caller payouts")
-    assert "Root on any approved machine can take the key alone" in shown and "or a backup has the key" in shown
+    assert "Anyone with root access to an approved machine can take the key on their own" in shown
+    assert "or a backup has the key" in shown
     assert "ceremony start treasury --need 6 --machine one.machine\n" in shown
     member, program = one.invitation("a"), one.invitation("payouts")
     assert one.information()["attestation"] == "server"
@@ -59,10 +60,10 @@ def test_init_gives_a_server_with_tls_tokens_and_private_invitations(one):
     (f"{INIT} --no-tpm --member a --caller a", "only once", 2),
     (f"{INIT} --no-tpm --member root", "administrator's token", 2),
     (f"{INIT} --no-tpm --address localhost --member taken", "taken.invitation already exists", 1),
-    (f"{INIT} --directory new", "needs --no-tpm", 2),
+    (f"{INIT} --directory new", "requires --no-tpm", 2),
     (f"{INIT} --keep-identity", "not set up as a server", 1),
     (f"setpriv --reuid {ADMINISTRATOR} {INIT} --no-tpm", "with sudo", 1),
-    (f"rmdir /run/systemd/system; {INIT} --no-tpm", "systemd does not run", 1),
+    (f"rmdir /run/systemd/system; {INIT} --no-tpm", "systemd isn't running", 1),
     ("renclave server forget --directory missing --yes", "not a directory", 1),
 ])
 def test_bad_input_changes_nothing(one, command, words, code):
@@ -71,7 +72,7 @@ def test_bad_input_changes_nothing(one, command, words, code):
 
 
 @pytest.mark.parametrize(("program", "words"), [
-    ("#!/bin/sh\necho other", "decrypted something else"),
+    ("#!/bin/sh\necho other", "doesn't match the original"),
     ('#!/bin/sh\n[ "$1" = encrypt ] || { echo Broken. >&2; exit 1; }', "systemd-creds failed: Broken."),
     (LOCKED, "tpm2_dictionarylockout"),
     (LOCKED_257, "tpm2_dictionarylockout"),
@@ -97,14 +98,14 @@ def test_an_identity_and_a_certificate_are_replaced_only_on_request(one):
     one.init("--no-tpm --member alice")
     first, alice = one.information()["attestation_root"], one.invitation("alice")
     one.refuses(f"{INIT} --no-tpm", "already has an identity")
-    one.refuses("renclave server init two --keep-identity", 'name is "one"')
+    one.refuses("renclave server init two --keep-identity", 'already named "one"')
     one.run(f"{INIT} --no-tpm --replace-identity")
     second = one.information()["attestation_root"]
     assert second != first and one.get("/info", alice)[0] == 200
     assert "--renew" in one.run(f"{INIT} --keep-identity --new-certificate")
     assert one.information()["attestation_root"] == second and one.get("/info", alice)[0] == 0
     one.run("kill $(</run/renclave-host); flock /run/renclave-host true")
-    one.refuses(f"{INIT} --keep-identity", "does not tell whether it holds a key")
+    one.refuses(f"{INIT} --keep-identity", "didn't report whether it holds a key")
 
 
 def test_an_invitation_can_be_given_renewed_and_revoked(one):
@@ -146,7 +147,7 @@ def test_the_gateway_gets_a_webhook_while_its_enclave_keeps_running(one):
     assert url not in one.run(f"echo '{url}' | renclave server webhook")
     assert f"WEBHOOK_URL={url}\0" in one.run(environment)
     for options, words in [("--format irc", "must be one of"), ("--format telegram", "chat_id=ID"),
-                           ("--console https://console.example", "Only a chat"),
+                           ("--console https://console.example", "applies only to chat notices"),
                            ("--format ntfy --console http://console.example", "--console must be")]:
         one.refuses(f"echo '{url}' | renclave server webhook {options}", words, 2)
     one.run(f"echo '{url}' | renclave server webhook --format ntfy --console https://console.example")
@@ -174,8 +175,8 @@ def test_a_second_machine_gets_the_key_as_a_peer_and_can_leave_and_forget_it(one
     propose("start treasury --need 2 --machine one.machine alice.pub bob.pub")
     as_members("unlock treasury.quorum")
     peers = "renclave server peers --quorum treasury.quorum"
-    one.refuses(f"{peers} vault1.peer", 'no approved machine "vault1"')
-    one.refuses(f"{peers} two.machine", "not a peer's file")
+    one.refuses(f"{peers} vault1.peer", 'no approved machine named "vault1"')
+    one.refuses(f"{peers} two.machine", "not a peer file")
     one.refuses(f"{peers} two.peer two.peer", "the same name")
     propose("machines treasury.quorum --add two.machine")
     for name in "one.peer", "treasury.quorum":
@@ -195,7 +196,7 @@ def test_a_second_machine_gets_the_key_as_a_peer_and_can_leave_and_forget_it(one
 
 def test_with_a_directory_init_writes_only_two_files_and_needs_no_root(one):
     command = f"setpriv --reuid {ADMINISTRATOR} {INIT} --no-tpm --directory ."
-    assert "Root on any approved machine" in one.run(f"chown {ADMINISTRATOR} .; umask 022; {command}")
+    assert "root access to an approved machine" in one.run(f"chown {ADMINISTRATOR} .; umask 022; {command}")
     assert one.run("stat -c %n:%a *").split() == ["one.identity:600", "one.machine:644"]
     one.refuses(command, "one.identity already exists")
     before = one.run("cat one.machine")
@@ -207,7 +208,7 @@ def test_with_a_directory_forget_erases_only_a_state_that_no_enclave_uses(one):
     one.refuses("renclave server forget --directory .", "add --yes", 2)
     with (one.home / "state").open() as state:
         fcntl.flock(state, fcntl.LOCK_EX)
-        one.refuses("renclave server forget --directory . --yes", "still uses")
+        one.refuses("renclave server forget --directory . --yes", "is still using")
     assert "Erased" in one.run("renclave server forget --directory . --yes; [ ! -e state ]")
     assert "has no state" in one.run("renclave server forget --directory . --yes")
 

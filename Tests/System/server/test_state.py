@@ -16,12 +16,12 @@ from server_world import OVER_AN_HOUR, ServerMachine, ServerWorld
 from state_file import COUNTS, HOLDINGS, StateFile
 
 FLAWS = {
-    "cut short": lambda state: os.truncate(state.path, 9 << 20),
-    "damaged or was changed": lambda state: state.change(100, COUNTS),
+    "is truncated": lambda state: os.truncate(state.path, 9 << 20),
+    "damaged or has been modified": lambda state: state.change(100, COUNTS),
     "belongs to another machine": lambda state: state.change(20, COUNTS, HOLDINGS),
     "more than an hour old": lambda state: state.age(OVER_AN_HOUR),
     "dated in the future": lambda state: state.age(-OVER_AN_HOUR),
-    "later release": lambda state: state.change(15, COUNTS, HOLDINGS),
+    "newer release": lambda state: state.change(15, COUNTS, HOLDINGS),
 }
 
 
@@ -44,7 +44,7 @@ def test_a_flawed_state_gives_nothing_and_says_why_and_shares_bring_the_key_back
                 assert machine.is_locked and words in machine.report["problem"]
             for person in world.alice, world.bob:
                 person.run(machine, "unlock", FILE)
-            if words == "later release":  # a record that can't be read may have held a freeze
+            if words == "newer release":  # a record that can't be read may have held a freeze
                 assert world.pay(machine, 1)["reason"] == "frozen"
                 for person in world.alice, world.bob:
                     person.run(machine, "unfreeze", "--quorum", FILE, "--yes")
@@ -96,7 +96,7 @@ def test_an_old_quorum_file_verifies_no_run_of_a_new_build_and_says_to_use_the_n
     machine.revive()
     assert "reason" not in world.pay(machine, ETHER)
     verify = "audit", "verify", machine.log, "--quorum", FILE
-    assert "newest quorum file" in world.carol.run(None, *verify, code=1).stderr
+    assert "latest quorum file" in world.carol.run(None, *verify, code=1).stderr
     world.bob.run(None, *verify)
 
 
@@ -123,7 +123,7 @@ def test_a_directory_that_is_in_use_or_open_to_others_or_missing_is_refused(fold
     assert "in use by another enclave" in refusal()
     assert "cannot be opened" in refusal(STATE_DIRECTORY=str(folder / "missing"))
     machine.state_directory.chmod(0o770)
-    assert "can be written by another user" in refusal()
+    assert "is writable by another user" in refusal()
 
 
 def test_the_first_format_gives_key_rules_and_counts_once_members_approve_this_build(folder, stack):
@@ -139,7 +139,7 @@ def test_the_first_format_gives_key_rules_and_counts_once_members_approve_this_b
     for person in alice, bob:
         person.run(machine, "approve", FILE, "--words", words)
         person.send(FILE, bob)
-    assert machine.is_locked and "Restart the enclave, and it unlocks itself" in machine.report["problem"]
+    assert machine.is_locked and "Restart the enclave, and it will unlock itself" in machine.report["problem"]
     machine.end()
     machine.revive()
     assert left(machine)[0] == "5.9 ETH"

@@ -52,11 +52,11 @@ def test_a_member_on_a_token_does_all_that_a_member_does(folder, stack, subtests
         keys = [json.loads(person.join("--renew", "--json").stdout)["secret_file"] for person in (alice, bob)]
         bob.send("bob.pub", alice)
         proposal = alice.run(server, "ceremony", "members", FILE, "--add", "alice.pub", "bob.pub", "--json")
-        assert "The key is split" in company.approve(json.loads(proposal.stdout)["words"], alice, bob).stdout
+        assert "The key has been split" in company.approve(json.loads(proposal.stdout)["words"], alice, bob).stdout
         bob.send(FILE, alice, carol)
         assert alice.run(None, "key", "retire", FILE, "--yes").stdout == "Destroyed: 1 old key\n"
         retired = bob.run(None, "key", "retire", FILE, "--yes").stdout
-        assert "Destroyed: 0 old keys" in retired and "Delete with its maker's tool" in retired
+        assert "Destroyed: 0 old keys" in retired and "Use the manufacturer's tool to delete" in retired
         assert bob.on_token("--list-objects", "--type", "privkey").count("Private Key Object") == 4
         assert recover(alice, keys[0], carol.key) == phrase
         restart(server)

@@ -138,7 +138,7 @@ def test_the_new_shares_come_from_the_enclave_again_if_its_response_was_lost(tea
     words = team.create_key().replace_carol()
     team.gateway.changes["/enclave/change-members"] = lambda _: {}
     team.approve(words, "bob", "dave")
-    assert "lacks the new shares" in team.run("alice", "ceremony", "members", "--need", 3, "--yes", code=1)
+    assert "doesn't have the new shares" in team.run("alice", "ceremony", "members", "--need", 3, "--yes", code=1)
     team.gateway.changes.clear()
     assert team.quorum_words("alice") == words
     assert "Your key opens your share" in team.run("dave", "drill", code=None)
@@ -165,11 +165,11 @@ def test_a_finished_change_of_members_wins_over_a_release_that_the_old_members_a
     team.show(before)
     release = team.propose("carol", "update", "--policy", policy)
     team.show(before + [each for each in team.uploads() if each["sender"] == "carol"])
-    assert "takes your approval of it off" in team.run("alice", "approve", "--words", release, "--policy", policy)
+    assert "withdraws your approval of it" in team.run("alice", "approve", "--words", release, "--policy", policy)
     assert team.quorum_words("alice") == release
     team.gateway.refusals.clear()
     team.show(None)
-    assert "has undone a release. Propose it again" in team.run("alice", "status", code=None)
+    assert "has undone a release update. Propose it again" in team.run("alice", "status", code=None)
     assert team.quorum_words("alice") == words
     again = team.propose("alice", "update", "--policy", policy)
     assert "The change is approved" in team.run("dave", "approve", "--words", again, "--policy", policy)

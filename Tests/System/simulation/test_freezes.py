@@ -30,7 +30,7 @@ def test_a_false_alarm_ends_with_one_command_for_each_member_at_any_gateway(flee
     fleet.freeze(first, fleet.carol)
     for _ in range(2):
         shown = fleet.unfreeze(second, fleet.alice)
-        assert "Frozen by carol since" in shown and "1 of 2 members" in shown and not signs(fleet)
+        assert "Frozen by carol since" in shown and "1 of 2 required members" in shown and not signs(fleet)
     second.restart("gateway")
     assert "The freeze has ended" in fleet.unfreeze(third, fleet.bob)
     assert all(signs(fleet, each) and each.status["rules_version"] == 1 for each in fleet.machines)
@@ -45,7 +45,7 @@ def test_a_second_freeze_needs_its_own_resumptions(single):
     single.freeze(single.first, single.carol)
     single.unfreeze(single.first, single.alice)
     single.freeze(single.first, single.carol)
-    assert "1 of 2 members" in single.unfreeze(single.first, single.bob) and not signs(single)
+    assert "1 of 2 required members" in single.unfreeze(single.first, single.bob) and not signs(single)
     assert "The freeze has ended" in single.unfreeze(single.first, single.alice) and signs(single)
 
 
@@ -55,7 +55,7 @@ def test_a_member_who_does_not_reach_the_gateway_resumes_through_a_file(single):
     alice.run(single.first, *command)
     alice.send("resume.jsonl", bob)
     ran = bob.run(None, *command)
-    assert "Frozen by carol since" in ran.stderr and "Send it to a member" in ran.stdout and not signs(single)
+    assert "Frozen by carol since" in ran.stderr and "Send the file to a member" in ran.stdout and not signs(single)
     (alice.home / "resume.jsonl").write_bytes((bob.home / "resume.jsonl").read_bytes()[:-20])
     assert "is damaged" in alice.run(single.first, *command, code=1).stderr
     bob.send("resume.jsonl", alice)
@@ -69,12 +69,12 @@ def test_members_who_are_shown_the_freeze_end_it_by_approving_a_higher_version(s
     assert "FROZEN by carol" in single.said and not signs(single)
     if sender == "tool":
         shown = single.tool(single.bob, single.first, "rules", "load", "rules.json")
-        assert "Version 2 of the rules is in force" in shown and "The freeze has ended" in shown
+        assert "Version 2 of the rules is active" in shown and "The freeze has ended" in shown
     else:
         single.load_without_grant(single.first, single.bob)
     assert signs(single)
     restart(single)
-    assert "Version 2 of the rules is in force" in single.unlock(single.first, single.bob, single.carol)
+    assert "Version 2 of the rules is active" in single.unlock(single.first, single.bob, single.carol)
     assert signs(single)
 
 

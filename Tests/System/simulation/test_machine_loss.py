@@ -92,8 +92,8 @@ class Installation:
             said = self.trial.run(self.balancer.url, f"renclave payments recover --signer {self.payer.signer.url} "
                                                      "2>&1 || true").stdout
             # A standby that reconnects later, and notices the restore too, ends the sender's term once more.
-            if "The journal is complete" not in said and "a running signer reconnects by itself" not in said:
-                assert "exists only as a copy" in said and "renclave payments confirm" in said, said
+            if "The journal is complete" not in said and "a running signer reconnects automatically" not in said:
+                assert "is only available as a copy" in said and "renclave payments confirm" in said, said
                 self.payer.tool("confirm --yes")
             return True
         if "no_grant" in hint and not any(custody(each) == "held" for each in self.instances):
@@ -199,4 +199,4 @@ def test_each_id_is_mined_once_the_limit_holds_and_the_report_names_its_gap(tria
     assert site.chose_copy and [site.steal(int(rest * ETHER)), site.steal(UNIT)] == [None, "over_budget"]
     report = trial.run(site.balancer.url, "renclave audit show --payments --csv")
     assert invoices(report.stdout) >= site.paid - site.uncopied
-    assert "INCOMPLETE: A log of" in report.stderr
+    assert "INCOMPLETE: An audit log from" in report.stderr

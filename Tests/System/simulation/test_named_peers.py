@@ -72,7 +72,8 @@ def named(homes, stack):
 
 
 @pytest.mark.parametrize(("names", "words"), [
-    (("one", "two"), "did not send its log"), (("fleet", "fleet"), "No log shows which run took the last grant"),
+    (("one", "two"), "did not send its log"),
+    (("fleet", "fleet"), "No audit log shows which run accepted the last grant"),
 ], ids=["a name each", "one name"])
 def test_a_holder_that_left_the_dns_has_not_spent_nothing(named, names, words):
     world = named(*names)
@@ -95,7 +96,7 @@ def test_payments_that_an_earlier_replacement_counted_are_not_forgotten_by_the_n
     survivor.revive()
     for person in world.alice, world.bob:
         person.run(survivor, "unlock", FILE)
-    assert "lack payments that you counted" in world.alice.run(survivor, *GRANT, code=1).stderr
+    assert "are missing payments that you counted" in world.alice.run(survivor, *GRANT, code=1).stderr
 
 
 def test_the_log_of_the_run_that_received_the_grant_is_required(named):
@@ -107,7 +108,7 @@ def test_the_log_of_the_run_that_received_the_grant_is_required(named):
     wait_for_rules(world)
     assert "reason" not in world.pay(second, ETHER)
     world.remove(second)
-    assert "whose log is missing" in world.alice.run(first, *GRANT, code=1).stderr
+    assert "whose audit log is missing" in world.alice.run(first, *GRANT, code=1).stderr
 
 
 def test_complete_logs_behind_one_name_give_figures_and_no_concurrent_report_lacks_a_peer(named):

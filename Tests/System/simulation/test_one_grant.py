@@ -36,7 +36,7 @@ def test_a_hidden_holder_that_has_restarted_since_the_approval_is_not_gone(fleet
     fleet.holder.end("gateway")
     other = next(each for each in fleet.machines if each.is_reachable)
     for person in fleet.alice, fleet.bob:
-        assert "You approve no grant" in fleet.grant(other, person)
+        assert "The grant wasn't approved" in fleet.grant(other, person)
 
 
 def test_a_holder_that_hands_over_while_members_are_at_the_question_keeps_the_only_grant(fleet):
@@ -50,14 +50,14 @@ def test_a_holder_that_hands_over_while_members_are_at_the_question_keeps_the_on
 
     fleet.at_question = let_bob_answer_first
     shown.append(fleet.grant(third, fleet.alice))
-    assert all("is held by" in each and "You approve a grant" not in each for each in shown)
+    assert all("is held by" in each and "You're approving a grant" not in each for each in shown)
     assert sorted(each.status["custody"] for each in (second, third)) == ["held", "none"]
 
 
 def test_a_listed_run_that_hides_during_the_question_stops_the_approval(fleet):
     crash_holder(fleet)
-    fleet.at_question = lambda question: "further files" in question and fleet.machines[2].end("gateway")
-    assert "no longer answers" in fleet.grant(fleet.first, fleet.alice)
+    fleet.at_question = lambda question: "additional files" in question and fleet.machines[2].end("gateway")
+    assert "has stopped responding" in fleet.grant(fleet.first, fleet.alice)
 
 
 def test_members_at_two_gateways_approve_the_same_run_also_at_the_same_time(fleet):
@@ -85,7 +85,7 @@ def test_approvals_for_two_runs_are_named_with_the_way_out(fleet):
     fleet.machines[1].end("gateway")  # with Alice's offer
     fleet.mend()
     fleet.grant(*places[1])
-    assert "are split: alice for the run" in fleet.grant(*places[0])
+    assert "for different enclaves: alice for the run" in fleet.grant(*places[0])
     fleet.recover(*places)
     fleet.check()
 
@@ -98,7 +98,7 @@ def test_two_holders_after_a_false_answer_are_reported(fleet):
     for options in [], ["--json"]:
         ran = fleet.carol.run(fleet.first, "budget", "show", "--quorum", FILE, *options, code=1)
         assert "2 runs hold a grant" in ran.stderr
-    assert "limits DO NOT HOLD" in fleet.carol.run(fleet.first, "status", code=None).stdout
+    assert "limits ARE NOT ENFORCED" in fleet.carol.run(fleet.first, "status", code=None).stdout
 
 
 def test_a_new_grant_replaces_an_ended_one_so_that_no_old_renewal_revives_it(homes, stack):
@@ -120,7 +120,7 @@ def test_after_rules_have_lapsed_and_a_restart_the_log_tells_what_is_spent(homes
     world.mend()
     world.unlock(world.first, world.alice, world.bob)
     world.draft_rules(world.first, world.alice, world.carol)
-    assert 'as the audit log says: 4 ETH of "daily"' in world.said
+    assert 'according to the audit log: 4 ETH of "daily"' in world.said
     world.load_without_grant(world.first, world.carol)
     for person in world.bob, world.carol:
         person.run(world.first, *GRANT, "--spent", world.first.log)

@@ -35,7 +35,8 @@ def test_unlock_fetches_and_shows_the_figures_over_several_pages_and_a_rotation(
     crash(single)
     for person in single.alice, single.bob:
         shown = single.unlock(single.first, person)
-        assert all(words in shown for words in ('4.4 ETH of "daily"', "last entry 20", "hostile gateway can cut"))
+        assert all(words in shown for words in ('4.4 ETH of "daily"', "last entry 20",
+                                                "compromised gateway can truncate"))
     assert left(single.first)[0] == "5.6 ETH"
 
 
@@ -43,10 +44,10 @@ def test_enter_counts_no_budget_as_spent_and_the_repair_of_a_confirmed_pause_is_
     crash_and_unlock_without_a_grant(single)
     truth = single.answer
     single.answer = lambda person, machine, text, _: "yes" if "Are they all" in text else ""
-    assert "accepted no figures" in single.grant(single.first, single.alice)
+    assert "haven't accepted any figures" in single.grant(single.first, single.alice)
     single.answer = lambda person, machine, text, _: "yes" if "to confirm" in text else ""
     for person in single.alice, single.bob:
-        assert "Stop all payments" in single.grant(single.first, person)
+        assert "Block all payments" in single.grant(single.first, person)
     assert left(single.first)[0] == "0 ETH"
     assert "kill the enclave" in single.alice.run(single.first, *GRANT, "--spent-from-gateway").stderr
     single.answer = truth
@@ -81,10 +82,10 @@ def test_a_flaw_within_the_window_gives_no_figures(single, subtests):
     whole = earlier.read_text()
     lines, signature = whole.splitlines(keepends=True), json.loads(whole.splitlines()[-1])["signature"]
     for name, text, words in [
-            ("archived", "", "Entries are missing"), ("cut", "".join(lines[:-1]), "Entries are missing"),
-            ("a gap", "".join(lines[:2] + lines[3:]), "Entries are missing"),
-            ("an amount", whole.replace('"amount":"4"', '"amount":"1"'), "was changed"),
-            ("a signature", whole.replace(signature, signature[::-1]), "was changed")]:
+            ("archived", "", "are missing from"), ("cut", "".join(lines[:-1]), "are missing from"),
+            ("a gap", "".join(lines[:2] + lines[3:]), "are missing from"),
+            ("an amount", whole.replace('"amount":"4"', '"amount":"1"'), "has been modified"),
+            ("a signature", whole.replace(signature, signature[::-1]), "has been modified")]:
         with subtests.test(name):
             earlier.write_text(text)
             assert words in single.alice.run(single.first, *GRANT, "--spent-from-gateway", code=1).stderr
@@ -149,7 +150,7 @@ def test_a_holder_that_returns_with_an_empty_disk_has_not_spent_nothing(single):
     single.first.log.unlink()
     crash_and_unlock_without_a_grant(single)
     assert "had an earlier log" in single.alice.run(single.first, *GRANT, "--spent-from-gateway", code=1).stderr
-    assert "Warning: The log at" in single.grant(single.first, single.alice)
+    assert "Warning: The audit log at" in single.grant(single.first, single.alice)
 
 
 def test_figures_for_the_shorter_window_of_older_rules_are_not_enough(homes, stack):
