@@ -72,7 +72,7 @@ struct BytesTests {
     func length(count: Int) {
         let share = Bytes("a share", 33)
         let value = [UInt8](repeating: 7, count: count)
-        let sentence = "The field \"f\" has the wrong length: a share has 33 bytes, this has \(count)."
+        let sentence = "The field \"f\" has the wrong length: a share must be 33 bytes, but got \(count)."
         for json in ["\(value)", "\"\(Hex.encode(value))\"", "\"base64:\(Base64.encode(value))\""] {
             #expect(refusal(json, share) == RequestError(.outOfRange, field: "f", message: sentence))
         }
@@ -82,8 +82,8 @@ struct BytesTests {
     func digitsInBase64(mark: String) {
         let digits = Array(String(repeating: "0a", count: 33).utf8)
         let error = refusal("\"\(mark)\(Base64.encode(digits))\"", Bytes("a share", 33))
-        #expect(error?.message == "The field \"f\" has the wrong length: a share has 33 bytes, this has 66.")
-        #expect(error?.hint == "this is hex encoded again as base64; send the hex digits themselves")
+        #expect(error?.message == #"The field "f" has the wrong length: a share must be 33 bytes, but got 66."#)
+        #expect(error?.hint == "the value is hex that was encoded again as base64; send the hex directly")
     }
 
     @Test("a field can allow a second length")

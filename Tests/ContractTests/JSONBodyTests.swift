@@ -110,7 +110,7 @@ struct JSONBodyTests {
     func precedence() {
         #expect(refusal(#"{"x":1,"value":1,"value":1"#)?.reason == .invalidJSON)
         let duplicate = RequestError(
-            .duplicateKey, field: "value", message: "The field \"value\" occurs more than once.")
+            .duplicateKey, field: "value", message: #"The field "value" appears more than once."#)
         #expect(refusal(#"{"x":1,"value":1,"v\u0061lue":1}"#) == duplicate)
         #expect(refusal(#"{"x":1,"y":1}"#)?.field == "x")
     }

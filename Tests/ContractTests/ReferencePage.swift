@@ -153,7 +153,7 @@ struct ReferencePage {
             return "A whole number from \(words[1])."
         }
         let text = words.joined(separator: " ")
-            .replacing("UTF-8, without control and format characters and line separators", with: "visible text")
+            .replacing("UTF-8, with no control characters, format characters or line separators", with: "visible text")
         return text.prefix(1).uppercased() + text.dropFirst() + "."
     }
 

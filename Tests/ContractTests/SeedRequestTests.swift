@@ -29,10 +29,13 @@ struct SeedRequestTests {
     @Test(
         "a hint points out white space and separate accents, which give another wallet",
         arguments: [
-            (#"{"seed_type":"wallet","seed_data":"1\n"}"#, "seed_data begins or ends with white space"),
-            (#"{"seed_type":" wallet","seed_data":"1"}"#, "seed_type begins or ends with white space"),
-            (#"{"passphrase":"correct horse\n"}"#, "passphrase begins or ends with white space"),
-            (#"{"seed_type":"wallet","seed_data":"cafe\u0301"}"#, "seed_data has an accent as a separate character"),
+            (#"{"seed_type":"wallet","seed_data":"1\n"}"#, "seed_data starts or ends with whitespace"),
+            (#"{"seed_type":" wallet","seed_data":"1"}"#, "seed_type starts or ends with whitespace"),
+            (#"{"passphrase":"correct horse\n"}"#, "passphrase starts or ends with whitespace"),
+            (
+                #"{"seed_type":"wallet","seed_data":"cafe\u0301"}"#,
+                "seed_data contains an accent as a separate character"
+            ),
             (#"{"seed_type":"wallet","seed_data":"caf\u00e9 1","passphrase":"a b"}"#, nil), ("{}", nil),
         ] as [(String, String?)])
     func hints(json: String, words: String?) throws {

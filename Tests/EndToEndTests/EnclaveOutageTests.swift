@@ -147,7 +147,8 @@ extension TwoProcesses {
             try Workplace.with { workplace in
                 _ = try workplace.startEnclave()
                 let gateway = try workplace.startGateway(["ENCLAVE_UID": "12345"])
-                let reason = "the process that listens there runs as uid \(geteuid()), not 12345: see ENCLAVE_UID"
+                let reason =
+                    "the process listening on this socket runs as uid \(geteuid()) instead of 12345: check ENCLAVE_UID"
                 try wait(until: "the log says why", found: { gateway.process.log }) {
                     gateway.process.log.contains(reason)
                 }

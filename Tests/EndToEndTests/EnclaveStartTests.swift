@@ -45,7 +45,7 @@ extension TwoProcesses {
                 let path = try workplace.directory.write("precious", to: "enclave.sock")
                 let (end, words) = try Self.failure(workplace)
                 #expect(end == .exited(73))
-                #expect(words.contains("\(path) exists but is not a socket; remove it, or set another ENCLAVE_SOCKET"))
+                #expect(words.contains("\(path) exists but is not a socket; remove it, or change ENCLAVE_SOCKET"))
                 #expect(try String(contentsOfFile: path, encoding: .utf8) == "precious")
             }
         }
@@ -98,7 +98,7 @@ extension TwoProcesses {
                 try #require(unsafe chown(workplace.socket, 12345, 12345) == 0)
                 let (end, words) = try Self.failure(workplace)
                 #expect(end == .exited(77))
-                #expect(words.contains("belongs to uid 12345; remove it, or set another ENCLAVE_SOCKET"))
+                #expect(words.contains("belongs to uid 12345; remove it, or change ENCLAVE_SOCKET"))
                 #expect(FileManager.default.fileExists(atPath: workplace.socket))
             }
         }
@@ -174,13 +174,13 @@ extension TwoProcesses {
             try Workplace.with { workplace in
                 let (end, words) = try Self.failure(workplace, [name: value])
                 #expect(end == .exited(2))
-                #expect(words.contains("\(name) is \"\(value)\" (from the environment); allowed: "))
+                #expect(words.contains("\(name) is \"\(value)\" (from the environment), which is invalid; allowed: "))
                 #expect(words.contains(allowed))
 
                 let flag = "--" + name.lowercased().replacing("_", with: "-")
                 let (flagEnd, flagWords) = try Self.failure(workplace, arguments: ["\(flag)=\(value)"])
                 #expect(flagEnd == .exited(2))
-                #expect(flagWords.contains("(from the flag \(flag)); allowed: "))
+                #expect(flagWords.contains("(from the flag \(flag)), which is invalid; allowed: "))
             }
         }
 

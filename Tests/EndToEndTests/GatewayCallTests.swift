@@ -151,7 +151,7 @@ extension TwoProcesses {
                 try call.reply(Self.verdict(call))
             } _: { gateway, _ in
                 try wait(until: "the log names the versions", found: { gateway.process.log }) {
-                    gateway.process.log.contains("no protocol version in common: the enclave speaks 7 to 9")
+                    gateway.process.log.contains("no common protocol version: the enclave supports versions 7 to 9")
                 }
                 try expectRefusal(gateway.post("/generate-seed", "{}"), 503, "enclave_unavailable")
                 #expect(try gateway.get("/health").status == 503)

@@ -147,7 +147,7 @@ extension TwoProcesses {
                 gateway.process.signal(SIGTERM)
                 try wait(until: "it reports that it is not ready") { try gateway.get("/readyz").status == 503 }
                 let standing = try gateway.get("/readyz").json()
-                #expect(standing["reason"] == "gateway: the gateway was told to stop")
+                #expect(standing["reason"] == "gateway: the gateway is shutting down")
                 // Answered, but the connection is closed afterwards.
                 let answer = try kept.answer(to: .get("/livez"))
                 #expect(answer.status == 200)

@@ -30,7 +30,7 @@ extension TwoProcesses {
                 for ports in ["\(port)", "\(free),\(port)"] {
                     let (end, words) = try Self.failure(workplace, [], ["HOST_PORT": ports])
                     #expect(end == .exited(69))
-                    #expect(words.contains("the port is in use by another process; set another HOST_PORT"))
+                    #expect(words.contains("the port is in use by another process; set HOST_PORT to a different port"))
                 }
             }
         }
@@ -41,7 +41,7 @@ extension TwoProcesses {
                 let environment = ["HOST_ADDRESS": "192.0.2.1", "HOST_PORT": "\(try FreePort.find())"]
                 let (end, words) = try Self.failure(workplace, [], environment)
                 #expect(end == .exited(69))
-                #expect(words.contains("this machine does not have the address in HOST_ADDRESS"))
+                #expect(words.contains("HOST_ADDRESS is not an address of this machine"))
             }
         }
 
@@ -61,7 +61,7 @@ extension TwoProcesses {
                 ("LOG_FORMAT", "yaml", "text or json"), ("HOST_ALLOWED_NAMES", "a,,b", "comma-separated host names"),
                 ("NETWORK_GATEWAY", "gate", "an IPv4 or IPv6 address; empty to skip this part"),
                 ("NETWORK_DNS_SERVERS", "dns.example", "comma-separated ADDRESS"),
-                ("NETWORK_TAP_INTERFACE", "a/b", "the name of an interface"),
+                ("NETWORK_TAP_INTERFACE", "a/b", "an interface name"),
                 ("NETWORK_GUEST_CIDR", "10.0.0.2", "with its prefix length"),
                 ("NETWORK_TEST_ADDRESS", "10.77", "an IPv4 or IPv6 address; empty to skip this part"),
                 ("NETWORK_TEST_HOSTNAME", "a..b", "a host name; empty to skip this part"),
@@ -81,7 +81,8 @@ extension TwoProcesses {
                     let (end, words) = try Self.failure(workplace, arguments, environment)
                     #expect(end == .exited(2))
                     let line = words.split(separator: "\n").last { $0.contains(source) } ?? ""
-                    #expect(line.contains("\(name) is \"\(value)\" (\(source)); allowed: "), "\(words)")
+                    #expect(
+                        line.contains("\(name) is \"\(value)\" (\(source)), which is invalid; allowed: "), "\(words)")
                     #expect(line.contains(allowed), "\(words)")
                 }
             }
@@ -108,7 +109,7 @@ extension TwoProcesses {
             try Workplace.with { workplace in
                 let (end, words) = try Self.failure(workplace, ["--config-file=/nowhere/settings"])
                 #expect(end == .exited(2))
-                #expect(words.contains("there is no such file"))
+                #expect(words.contains("the file doesn't exist"))
             }
         }
 

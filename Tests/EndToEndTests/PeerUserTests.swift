@@ -66,7 +66,7 @@ extension TwoProcesses {
                 #expect(end == .exited(0))
                 #expect(bytes.isEmpty)
                 try wait(until: "the log names the user", found: { enclave.log }) {
-                    enclave.log.contains("a peer was refused: its user is not allowed uid=12346")
+                    enclave.log.contains("rejected a connection: the peer's user is not allowed uid=12346")
                 }
             }
         }

@@ -89,7 +89,7 @@ extension TwoProcesses {
             #expect(body["valid"] == false)
             #expect(body["reason"] == "unknown_word")
             #expect(body["position"] == 11)
-            #expect(body["hint"]?.string?.contains("lower case") == true)
+            #expect(body["hint"]?.string?.contains("lowercase") == true)
             #expect(body["hint"]?.string?.lowercased().contains("about") == false)
         }
 

@@ -98,7 +98,7 @@ struct AttestationBodyTests {
             let error = #expect(throws: RequestError.self) {
                 try request("{\"manifest_hash\":\(Samples.list(1, count))}")
             }
-            #expect(error?.message.hasSuffix("a hash has 32 bytes, this has \(count).") == true)
+            #expect(error?.message.hasSuffix("a hash must be 32 bytes, but got \(count).") == true)
         }
     }
 

@@ -11,8 +11,8 @@ import Testing
 @Suite("collection of request bodies")
 struct BodyCollectorTests {
     private static let tooLarge = RequestError(
-        .bodyTooLarge, message: "The body is larger than 100 bytes.",
-        hint: "MAX_BODY_BYTES sets this limit; give gateway and enclave the same value")
+        .bodyTooLarge, message: "The request body is larger than 100 bytes.",
+        hint: "MAX_BODY_BYTES sets this limit; use the same value for the gateway and the enclave")
     private static let free = BodyBudget.freeBytes
 
     private func part(_ count: Int) -> ByteBuffer {
@@ -50,7 +50,7 @@ struct BodyCollectorTests {
         var two = BodyCollector(limit: 10 * Self.free, budget: budget)
         try one.append(part(2 * Self.free))
         try two.append(part(Self.free))
-        let busy = RequestError(.busy, message: "Too many large requests at a time; try again soon.")
+        let busy = RequestError(.busy, message: "Too many large requests are in progress; try again soon.")
         #expect(throws: busy) { try two.append(part(Self.free)) }
         #expect(two.bytes.readableBytes == Self.free)
         try one.append(part(Self.free))

@@ -78,7 +78,7 @@ struct EnclaveInfoAnswerTests {
         #expect(try !readyz("verbose", nil).contains("join"))
         #expect(
             try readyz("verbose", status).hasSuffix(
-                #"],"join":{"state":"idle","reason":"the enclave has not been asked yet"}}"#))
+                #"],"join":{"state":"idle","reason":"the enclave has not been checked yet"}}"#))
         status.report = .init(state: .refused, reason: "a \"reason\"")
         #expect(try readyz("verbose", status).hasSuffix(#","join":{"state":"refused","reason":"a \"reason\""}}"#))
         let silent = try text("/readyz", .failure(EnclaveCallError.unavailable), query: "verbose", joining: status)

@@ -43,18 +43,18 @@ struct SharesBodyTests {
         for (share, name, expected) in [
             (
                 Samples.plainShare(["decrypted_share": Samples.list(1, count)]), "decrypted_share",
-                "a share has 33 bytes"
+                "a share must be 33 bytes"
             ),
             (
                 Samples.sealedShare(["sealed_share": Samples.list(1, count)]), "sealed_share",
-                "a sealed share has 130 bytes"
+                "a sealed share must be 130 bytes"
             ),
         ] {
             let error = #expect(throws: RequestError.self) { try body(Samples.shares([share])) }
             #expect(error?.reason == .outOfRange)
             #expect(
                 error?.message
-                    == "The field \"shares[0].\(name)\" has the wrong length: \(expected), this has \(count).")
+                    == "The field \"shares[0].\(name)\" has the wrong length: \(expected), but got \(count).")
         }
     }
 

@@ -55,7 +55,7 @@ struct OriginRulesTests {
     func wayOut() throws {
         let elsewhere = try request("localhost:3000", origin: ["http://localhost:5173"])
         let pretended = try request("evil.example", origin: ["http://evil.example"])
-        for (request, words) in [(elsewhere, "keeps the Host header"), (pretended, "HOST_ALLOWED_NAMES")] {
+        for (request, words) in [(elsewhere, "preserves the Host header"), (pretended, "HOST_ALLOWED_NAMES")] {
             let error = #expect(throws: RequestError.self) { try Self.open.check(request) }
             #expect(error?.hint?.contains(words) == true)
         }

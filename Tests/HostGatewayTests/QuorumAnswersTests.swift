@@ -148,7 +148,8 @@ struct SharesAnswerTests {
         #expect(
             text.hasSuffix(
                 #"{"member_alias":"m1","accepted":false,"reason":"share_still_encrypted"},{"member_alias":"m2","#
-                    + #""accepted":true}],"hint":"a member decrypts a share with: \#(Self.command)"}"#))
+                    + #""accepted":true}],"hint":"the member must first decrypt the share with: "#
+                    + #"\#(Self.command)"}"#))
     }
 
     @Test("if no share is accepted, the reason is the flaw of the first", arguments: InjectSharesResult.Flaw.allCases)
@@ -179,8 +180,8 @@ struct SharesAnswerTests {
         #expect(
             String(buffer: try Answer.shares(result([], received: 2, key: [4, 5])).body)
                 == #"{"success":true,"state":"ApplicationReady","reconstructed_quorum_key":[4,5],"shares_received":2,"#
-                + #""threshold":2,"shares":[],"hint":"the key is already loaded; the shares of this call are not "#
-                + #"needed and were not checked"}"#)
+                + #""threshold":2,"shares":[],"hint":"the key is already loaded, so the shares in this request "#
+                + #"were not needed and were not checked"}"#)
     }
 
     @Test("a result without shares is a wrong answer")
@@ -197,7 +198,7 @@ struct SharesAnswerTests {
         let hint =
             #""hint":"if the enclave has restarted since the share was sealed, seal it again with: "#
             + #"renclave share seal""#
-        let sentence = #"The share of \"m1\" is not the one that was made for this member."#
+        let sentence = #"The share for \"m1\" is not the one that was issued to this member."#
         let plain = refusal?.answer(requestIdentifier: "r", asProblem: false)
         #expect(
             plain.map { String(buffer: $0.body) }

@@ -140,7 +140,10 @@ struct QuorumRoutesTests {
             #expect(refusal?.field == field)
             #expect(
                 refusal?.message
-                    == "The field \"\(field)\" does not consist of two different points on the curve P-256.")
+                    == """
+                    The field "\(field)" is not a valid public key: it must consist of two different points on the \
+                    P-256 curve.
+                    """)
         }
         let other = try call(.post, "/enclave/genesis-boot", Samples.envelope())
         let refusal = #expect(throws: Refusal.self) { try other.answer(.failure(EnclaveError(.busy))) }

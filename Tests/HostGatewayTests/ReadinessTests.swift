@@ -24,7 +24,7 @@ struct ReadinessTests {
         #expect(names(readiness, info(phase)) == ["enclave ok", isWanted ? "state ok" : "state failed"])
         let finding = readiness.checks(info(phase)).last?.finding
         let standing = KeyStanding(info(phase)).words
-        #expect(finding == "the state is \(phase.rawValue) (\(standing)), wanted: ApplicationReady, GenesisBooted")
+        #expect(finding == "the state is \(phase.rawValue) (\(standing)), expected: ApplicationReady, GenesisBooted")
     }
 
     @Test("the state says in words whether the enclave has its key")
@@ -54,7 +54,7 @@ struct ReadinessTests {
         arguments: [
             (0xEF, true, true, "the enclave holds the expected quorum key"),
             (0xEF, false, false, "the enclave holds no quorum key"),
-            (0xEE, true, false, "the enclave holds another quorum key"),
+            (0xEE, true, false, "the enclave holds a different quorum key"),
             (0xEE, false, false, "the enclave holds no quorum key"),
         ] as [(UInt8, Bool, Bool, String)])
     func heldKey(expected: UInt8, isHeld: Bool, isPassed: Bool, finding: String) {

@@ -126,7 +126,8 @@ struct RefusalTests {
     func sharesHeld() {
         #expect(
             Refusal(EnclaveError(.sharesHeld)).message
-                == "The enclave holds shares for its manifest, so it does not accept a manifest.")
+                == "The enclave has already received shares for its current manifest, "
+                + "so it can't accept a manifest now.")
     }
 
     @Test("an error names the invalid field")
@@ -136,7 +137,7 @@ struct RefusalTests {
             #expect(refusal.field == "share_members[3].pub_key")
             #expect(refusal.message.hasPrefix("The field \"share_members[3].pub_key\" "))
         }
-        #expect(Refusal(EnclaveError(.badManifest)).message == "The manifest cannot be read, or contradicts itself.")
+        #expect(Refusal(EnclaveError(.badManifest)).message == "The manifest is malformed or inconsistent.")
         #expect(Refusal(EnclaveError(.outOfRange, field: "a"), field: "p.a").field == "p.a")
         #expect(Refusal(EnclaveError(.outOfRange, field: "passphrase")).field == "passphrase")
         #expect(Refusal(RequestError.missingField("seed_phrase")).field == "seed_phrase")
@@ -178,7 +179,7 @@ struct RefusalTests {
         #expect(answer.contentType == "application/json")
         #expect(
             String(buffer: answer.body)
-                == #"{"error":"The enclave is in the state GenesisBooted, which does not permit this call.","#
+                == #"{"error":"This call is not allowed while the enclave is in the state GenesisBooted.","#
                 + #""code":409,"reason":"wrong_state","request_id":"r-1","field":"f","state":"GenesisBooted","#
                 + #""allowed_states":["ApplicationReady"],"hint":"h"}"#
         )

@@ -98,7 +98,7 @@ struct RequestDispatcherTests {
                 try dispatcher.begin(route, head, ByteBuffer(string: body), requestIdentifier: "r")
             }
             #expect(error?.reason == .unsupportedMediaType)
-            #expect(error?.message == "The body is compressed, which is not supported.")
+            #expect(error?.message == "Compressed request bodies are not supported.")
         } else {
             _ = try dispatcher.begin(route, head, ByteBuffer(string: body), requestIdentifier: "r")
         }
@@ -159,8 +159,8 @@ struct RequestDispatcherTests {
         #expect(
             throws: RequestError(
                 .unsupportedMediaType,
-                message: "The body must be declared as application/json, in UTF-8.",
-                hint: "curl needs -H 'Content-Type: application/json'"
+                message: "The request body must have the content type application/json and be encoded in UTF-8.",
+                hint: "with curl, add -H 'Content-Type: application/json'"
             )
         ) {
             try dispatcher.begin(route, text, body, requestIdentifier: "r")

@@ -14,31 +14,31 @@ struct SettingsErrorTests {
             (
                 SettingsError.badValue(
                     name: "HOST_PORT", source: .environment, value: "abc", allowed: "one port 1–65535, or a list"),
-                "HOST_PORT is \"abc\" (from the environment); allowed: one port 1–65535, or a list"
+                #"HOST_PORT is "abc" (from the environment), which is invalid; allowed: one port 1–65535, or a list"#
             ),
             (
                 .badValue(name: "HOST_PORT", source: .flag, value: "", allowed: "x"),
-                "HOST_PORT is \"\" (from the flag --host-port); allowed: x"
+                #"HOST_PORT is "" (from the flag --host-port), which is invalid; allowed: x"#
             ),
             (
                 .badValue(name: "HOST_PORT", source: .file(path: "/etc/a\nb", line: 7), value: "1", allowed: "x"),
-                "HOST_PORT is \"1\" (from \"/etc/a\\nb\", line 7); allowed: x"
+                "HOST_PORT is \"1\" (from \"/etc/a\\nb\", line 7), which is invalid; allowed: x"
             ),
             (
                 .unreadableFile(path: "/a", source: .flag, fault: .failed(errno: ENOENT)),
-                "CONFIG_FILE is \"/a\" (from the flag --config-file); there is no such file"
+                #"CONFIG_FILE is "/a" (from the flag --config-file); the file doesn't exist"#
             ),
             (
                 .unreadableFile(path: "/a", source: .environment, fault: .failed(errno: EIO)),
-                "CONFIG_FILE is \"/a\" (from the environment); reading it failed with error number 5"
+                #"CONFIG_FILE is "/a" (from the environment); reading the file failed with errno 5"#
             ),
             (
                 .badLine(path: "/a", line: 3, fault: .repeated(firstLine: 1)),
-                "\"/a\", line 3: line 1 sets this name too; keep one of the two"
+                #""/a", line 3: this setting is already set on line 1; remove one of the two lines"#
             ),
             (
                 .badLine(path: "/a", line: 2, fault: .unknownName("HOST_PROT")),
-                "\"/a\", line 2: there is no setting \"HOST_PROT\"; --help lists all"
+                #""/a", line 2: there is no setting "HOST_PROT"; run with --help to list all settings"#
             ),
         ]
     )

@@ -39,8 +39,8 @@ struct JSONFaultTests {
     func words() {
         let file = Array("{\r\n  \"é\": 1,\r\n}".utf8)
         let fault = #expect(throws: JSONFault.self) { try JSONValue(parsing: file) }
-        #expect(fault?.words(in: file.span) == "a comma before } (line 3, column 1)")
-        #expect(JSONFault(kind: .duplicate("a.b"), offset: 1).words == "the field \"a.b\" occurs twice")
+        #expect(fault?.words(in: file.span) == "trailing comma before } (line 3, column 1)")
+        #expect(JSONFault(kind: .duplicate("a.b"), offset: 1).words == #"the field "a.b" appears twice"#)
     }
 
     @Test("the requested fields of an object are found, and the first unknown one is reported")

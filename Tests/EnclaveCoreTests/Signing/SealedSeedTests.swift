@@ -131,7 +131,8 @@ struct SealedSeedTests {
         #expect(try Samples.verdict(on: phrase).language == .spanish)
         #expect(seed.utf8.count == 128)
         #expect(
-            json.member("hint") == .string("passphrase begins or ends with white space, which counts as part of it"))
+            json.member("hint")
+                == .string("passphrase starts or ends with whitespace, which is treated as part of the value"))
         #expect(json.member("deterministic") == .bool(false))
         #expect(enclave.arena.slotsLent == 0)
     }

@@ -154,7 +154,7 @@ extension TwoProcesses {
                     try gateway.post("/generate-seed", body.text).json()["error"]?.string?.contains("older") == true
                 }
                 let refusal = try expectRefusal(gateway.post("/generate-seed", body.text), 503, "enclave_unavailable")
-                #expect(refusal["hint"]?.string?.contains("update the enclave") == true)
+                #expect(refusal["hint"]?.string?.contains("upgrade the enclave") == true)
             }
         }
     }

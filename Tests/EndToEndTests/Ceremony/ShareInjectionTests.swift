@@ -90,7 +90,8 @@ extension TwoProcesses {
                     let refusal = try expectRefusal(
                         ceremony.inject([Ceremony.plain("member2", bytes)]), 400, "out_of_range",
                         field: "shares[0].decrypted_share")
-                    #expect(refusal["error"]?.string?.contains("a share has 33 bytes, this has \(bytes.count)") == true)
+                    #expect(
+                        refusal["error"]?.string?.contains("a share must be 33 bytes, but got \(bytes.count)") == true)
                 }
                 #expect(try gateway.get("/enclave/info").json() == before)
                 #expect(try expectSuccess(ceremony.inject([try ceremony.plain(1)]))["state"] == "ApplicationReady")

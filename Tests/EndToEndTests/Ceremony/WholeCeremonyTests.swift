@@ -224,7 +224,7 @@ extension TwoProcesses {
                 #expect(third["state"] == "ApplicationReady")
                 let more = try expectSuccess(ceremony.inject([try ceremony.plain(1)]))
                 #expect(more["success"] == true && more["shares"] == [])
-                #expect(more["hint"]?.string?.contains("the shares of this call are not needed") == true)
+                #expect(more["hint"]?.string?.contains("the shares in this request were not needed") == true)
                 let boot = try gateway.post("/enclave/boot-standard", ceremony.bootBody().text)
                 #expect(try expectRefusal(boot, 409, "wrong_state")["state"] == "ApplicationReady")
                 try ceremony.expectInfo(Course.ready(after: Course.born), received: 2)

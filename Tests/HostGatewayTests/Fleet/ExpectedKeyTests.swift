@@ -61,7 +61,7 @@ struct ExpectedKeyTests {
             #expect(!peers[0].calls.contains(Samples.exportCall))
             let warnings = fleet.lines.all.filter { $0.hasPrefix("warning ") }
             #expect(warnings.count == 1)
-            #expect(warnings.first?.contains("its quorum key is not the one that EXPECTED_QUORUM_KEY names") == true)
+            #expect(warnings.first?.contains("its quorum key does not match EXPECTED_QUORUM_KEY") == true)
         }
     }
 
@@ -88,9 +88,9 @@ struct ExpectedKeyTests {
                 fleet.status.report
                     == .init(
                         state: .refused,
-                        reason: "EXPECTED_QUORUM_KEY is not set, but in production PEERS requires it"))
+                        reason: "EXPECTED_QUORUM_KEY is required when PEERS is set in production"))
             #expect(fleet.lines.all.count == 1)
-            #expect(fleet.lines.all[0].hasPrefix("error this instance does not join a fleet"))
+            #expect(fleet.lines.all[0].hasPrefix("error this instance cannot join the fleet"))
             // A key that was loaded in another way also counts.
             enclave.state.withLock { $0.phase = .applicationReady }
             try await fleet.until("the loaded key was noticed") { fleet.status.report.state == .idle }

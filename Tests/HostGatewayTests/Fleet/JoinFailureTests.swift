@@ -24,8 +24,10 @@ struct JoinFailureTests {
             #expect(JoinFailure(step: .export, cause: cause).isOfThePeer == (cause != .interrupted))
         }
         #expect(Set(Self.causes.map { "\($0.0)" }).count == Self.causes.count)
-        #expect("\(JoinFailure.Cause.refused(status: 422, reason: "bad_nonce"))" == "it refused with 422 bad_nonce")
-        #expect("\(JoinFailure.Cause.refused(status: 404, reason: nil))" == "it refused with 404")
+        #expect(
+            "\(JoinFailure.Cause.refused(status: 422, reason: "bad_nonce"))"
+                == "it refused the request with status 422 bad_nonce")
+        #expect("\(JoinFailure.Cause.refused(status: 404, reason: nil))" == "it refused the request with status 404")
         #expect(
             "\(JoinFailure.Cause.enclaveRefused(.sharesHeld))" == "this instance's enclave refused with wrong_state")
     }

@@ -236,9 +236,8 @@ struct JoiningServiceTests {
                 fleet.status.report
                     == .init(
                         state: .waiting,
-                        reason: "http://127.0.0.1:\(peers[0].port), at share-manifest: "
-                            + "this instance's enclave holds another manifest and cannot replace it: restart the "
-                            + "enclave"))
+                        reason: "http://127.0.0.1:\(peers[0].port), at share-manifest: this instance's enclave already "
+                            + "has a different manifest and cannot replace it: restart the enclave"))
             isApproved.set()
             try await fleet.until("the enclave is ready") { fleet.attempts(.joined) == 1 }
         }
@@ -261,7 +260,7 @@ struct JoiningServiceTests {
             try await fleet.until("both failed") {
                 fleet.attempts(.peerRefused) >= 2 && fleet.attempts(.badAnswer) >= 2
             }
-            #expect(fleet.lines.everything.contains { $0.contains("it refused with 422") })
+            #expect(fleet.lines.everything.contains { $0.contains("it refused the request with status 422") })
             for line in fleet.lines.everything {
                 #expect(!line.lowercased().contains("canary") && !line.contains("119") && !line.contains("[5"))
             }

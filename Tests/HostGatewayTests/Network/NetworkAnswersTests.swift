@@ -105,7 +105,7 @@ struct NetworkAnswersTests {
                 + #""dns_test":{"success":false,"hostname":"name.test","duration_ms":13,"#
                 + #""cause":"the name does not exist"},"#
                 + #""http_test":{"success":false,"url":"http://name.test/page","duration_ms":7,"status":500,"#
-                + #""cause":"the status is 500"},"total_duration_ms":5001}"#)
+                + #""cause":"the server returned status 500"},"total_duration_ms":5001}"#)
     }
 
     @Test("a test without targets shows every part as skipped")

@@ -102,13 +102,13 @@ struct VouchedEnclaveTests {
 
     @Test("in production, the enclave does not start under an untrusted root")
     func otherRoot() {
-        expectFailure("the root certificate of the security module is not trusted", Module(), .production)
+        expectFailure("the security module's root certificate is not trusted", Module(), .production)
     }
 
     @Test("if the module's registers cannot be read, the enclave does not start", arguments: 0..<4)
     func registers(count: Int) {
         expectFailure(
-            "the registers of the security module cannot be read",
+            "failed to read the security module's registers",
             Module(registers: Array(Self.registers.prefix(count))))
     }
 
@@ -117,7 +117,10 @@ struct VouchedEnclaveTests {
         var registers = Self.registers
         registers[index] = Self.zero
         expectFailure(
-            "this enclave runs in debug mode, so its memory can be read; start it without nitro-cli's --debug-mode",
+            """
+            this enclave is running in debug mode, so its memory can be read; start it without nitro-cli's \
+            --debug-mode
+            """,
             Module(registers: registers),
             EnclavePolicy.development.rehearsingProduction)
         #expect(try vouched(Module(registers: registers)).measurements.registers[index] == Self.zero)
@@ -198,7 +201,7 @@ struct VouchedEnclaveTests {
             _ = try vouched.clock(.production)
             Issue.record("it started")
         } catch {
-            #expect(error.message == "the security module returned no time")
+            #expect(error.message == "the security module didn't return the time")
             #expect(error.status == .protectionMissing)
         }
     }

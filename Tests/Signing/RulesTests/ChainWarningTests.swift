@@ -31,7 +31,7 @@ struct ChainWarningTests {
             "chain":"ethereum","allows":["typed_data"],"primary_type":"SafeTx","contract":"\(Cast.safe)",
             "also":["batches"],"max_value":"1","chain_ids":
             """
-        #expect(try remarks(rule + "[1,324]").contains("knows no MultiSendCallOnly on chain 324, so"))
+        #expect(try remarks(rule + "[1,324]").contains("doesn't know a MultiSendCallOnly contract on chain 324, so"))
         #expect(try !remarks(rule + "[1,8453]").contains("MultiSendCallOnly"))
     }
 }

@@ -15,7 +15,7 @@ struct MistakeTests {
 
     private static let mistakes: [(fields: String, says: String)] = [
         (#""contract":"USD","max_fee":"1","method":"f(uint7)""#, #"rules[0].method" has the unknown type "uint7""#),
-        (#""contract":"USD","max_fee":"1","method":"f(uint256""#, "lacks a comma or a closing parenthesis"),
+        (#""contract":"USD","max_fee":"1","method":"f(uint256""#, "is missing a comma or a closing parenthesis"),
         (#""max_fee":"1","method":"*""#, #"rules[0].contract" is required"#),
         (call, #"rules[0].arguments" is required"#),
         (call + #","arguments":{"who":"any"}"#, #"arguments.items[].amount" is required"#),
@@ -26,33 +26,36 @@ struct MistakeTests {
         (call + #","arguments":{"whom":"any"}"#, #"arguments.whom" is not an argument"#),
         (call + #","arguments":{"who":{"max":"1"},"items":"any"}"#, "arguments.who.max"),
         (call + #","arguments":{"who":{"in":["Eve"]},"items":"any"}"#, "is neither an address nor a name"),
-        (call + #","arguments":{"who":{"in":["Exchange"]},"items":"any"}"#, "names an address with a memo"),
+        (call + #","arguments":{"who":{"in":["Exchange"]},"items":"any"}"#, "refers to an address with a memo"),
         (
             call + #","arguments":{"who":"any","items.amount":{"each":{"max":"1.25 USD"}},"items.flag":"any"}"#,
-            "at most 1 digits"
+            "at most 1 decimal places"
         ),
         (
             call + #","arguments":{"who":"any","items.amount":{"each":{"max":"1 EUR","spends":"USD"}}}"#,
-            "another symbol"
+            "must use the same symbol"
         ),
-        (call + #","arguments":{"who":"any","items":"any"},"max_amount":"5""#, "would limit nothing"),
+        (call + #","arguments":{"who":"any","items":"any"},"max_amount":"5""#, "wouldn't limit anything"),
         (call + #","arguments":{"who":"any","items":"any"},"to":["Ann"]"#, #"rules[0].to" does not apply"#),
-        (#""max_fee":"1","max_value":"1 GBP""#, #"max_value" has the symbol "GBP""#),
-        (#""max_fee":"1","max_value":"1 USD""#, "names a token"),
-        (#""max_fee":"1","contract":"USD","method":"approve(address,uint256)","max_amount":"1 EUR""#, "cannot move it"),
+        (#""max_fee":"1","max_value":"1 GBP""#, #"max_value" uses the symbol "GBP""#),
+        (#""max_fee":"1","max_value":"1 USD""#, "specifies a token"),
+        (
+            #""max_fee":"1","contract":"USD","method":"approve(address,uint256)","max_amount":"1 EUR""#,
+            "could never move it"
+        ),
         (
             call
                 + #","arguments":{"who":"any","items":{"each":{"0":{"spends":"USD"},"1":"any"}}},"max_amount":"1 EUR""#,
-            "cannot move it"
+            "could never move it"
         ),
-        (safe + #","allows":["delegate"],"approvals":2,"method":"changeThreshold(uint256)""#, "would not hold"),
-        (safe + #","allows":["typed_data"],"to":["USD"],"max_amount":"1 USD""#, "lists who gets it"),
+        (safe + #","allows":["delegate"],"approvals":2,"method":"changeThreshold(uint256)""#, "can't be enforced"),
+        (safe + #","allows":["typed_data"],"to":["USD"],"max_amount":"1 USD""#, "must list the recipients"),
         (#""allows":["delegate"]"#, #"rules[0].approvals" is required"#),
         (#""approvals":2,"also":["accounts"]"#, "must be one of blobs, authorizations, large_access_lists"),
         (#""approvals":2,"programs":["*"]"#, #"programs" does not apply"#),
         (
             #""allows":["typed_data"],"primary_type":"PermitSingle","chain_ids":[1],"contract":"Ann","max_amount":"5""#,
-            "must have a symbol"
+            "must include a symbol"
         ),
     ]
 
@@ -63,7 +66,7 @@ struct MistakeTests {
             #""rules":[]"#, with: #""rules":[\#(rule)]"#)
         let refusal = try #require(throws: RequestError.self) { try SigningRules(Array(text.utf8)) }
         #expect(refusal.message.contains(says), "\(refusal)")
-        #expect(refusal.message.hasSuffix(#"This is in the rule "the one"."#))
+        #expect(refusal.message.hasSuffix(#"The error is in the rule "the one"."#))
     }
 
     @Test(

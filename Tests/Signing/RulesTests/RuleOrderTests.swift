@@ -92,11 +92,11 @@ struct RuleOrderTests {
     func weakerLater() throws {
         let first = onEthereum + #","approvals":2,"budgets":["daily"]"#
         let weaker = remarks(try .with(rules: [first, onEthereum + #","approvals":1"#], ether))
-        #expect(weaker.count == 1 && weaker[0].hasPrefix(#"Warning: The rule "1" overlaps "0", but requires less."#))
+        #expect(weaker.count == 1 && weaker[0].hasPrefix(#"Warning: The rule "1" overlaps "0", but is less strict."#))
         #expect(
             remarks(try .with(rules: [first, onEthereum + #","approvals":2"#], ether)) == [
-                #"Note: The rule "1" overlaps "0", which decides where both match, "#
-                    + "if its budgets have room for the request."
+                "Note: The rule \"1\" overlaps \"0\", which takes precedence when both match, as long as its "
+                    + "budgets have enough left."
             ])
     }
 
@@ -132,7 +132,7 @@ struct RuleOrderTests {
         let old = try rules(on: [1], countedOn: [1])
         #expect(try !rules(on: [1, 10], countedOn: [1]).permitsMore(than: old))
         let changes = try rules(on: [1, 10], countedOn: [1, 10]).changes(from: old, quote: ForeignText.quoted)
-        #expect(changes.contains { $0.permitsMore && $0.text.hasSuffix("counts OTHER ASSETS") })
+        #expect(changes.contains { $0.permitsMore && $0.text.hasSuffix("now covers DIFFERENT ASSETS") })
     }
 
     @Test("a further budget permits no more, but one that replaces another does")
@@ -145,7 +145,7 @@ struct RuleOrderTests {
         }
         #expect(try !rules(["24h", "1h"]).permitsMore(than: rules(["24h"])))
         let changes = try rules(["1h"]).changes(from: rules(["24h"]), quote: ForeignText.quoted)
-        #expect(changes.contains { $0.permitsMore && $0.text.contains("STARTS FROM ZERO") })
+        #expect(changes.contains { $0.permitsMore && $0.text.contains("counted from zero") })
     }
 
     @Test("removing a rule that barred a fallback permits more, also behind a wider rule with the same budgets")

@@ -12,39 +12,40 @@ import VectorKit
 struct SentenceTests {
     private static let examples: [String: [String]] = [
         "payment-service": [
-            "On ethereum 1, payouts may pay up to 0.5 ETH to ANYONE, and cancel transactions, within 5 ETH in any 24h.",
-            "On ethereum 1, payouts may pay up to 2000 USDC to ANYONE, and cancel transactions, "
-                + "within 20000 USDC in any 24h and 5 ETH in any 24h.",
-            "On ethereum 1, payouts may make ANY call of ANY contract with ANY amount of coins, "
+            "On Ethereum, payouts may pay up to 0.5 ETH to ANYONE, and cancel transactions, within 5 ETH per 24h.",
+            "On Ethereum, payouts may pay up to 2000 USDC to ANYONE, and cancel transactions, "
+                + "within 20000 USDC per 24h and 5 ETH per 24h.",
+            "On Ethereum, payouts may make ANY call to ANY contract with ANY amount of coins, "
                 + "and deploy ANY code with ANY amount of coins, with 2 approvals.",
         ],
         "bitcoin": [
-            "On bitcoin, payouts may pay up to 0.02 BTC to ANYONE, within 0.2 BTC in any 24h.",
+            "On bitcoin, payouts may pay up to 0.02 BTC to ANYONE, within 0.2 BTC per 24h.",
             "On bitcoin, payouts may pay ANY amount of BTC to ANYONE, with 2 approvals.",
         ],
         "solana": [
-            "On solana, payouts may pay up to 2 SOL to ANYONE, within 10 SOL in any 24h.",
-            "On solana, payouts may pay up to 2000 USDC to ANYONE, within 10 SOL in any 24h and 20000 USDC in any 24h.",
+            "On solana, payouts may pay up to 2 SOL to ANYONE, within 10 SOL per 24h.",
+            "On solana, payouts may pay up to 2000 USDC to ANYONE, within 10 SOL per 24h and 20000 USDC per 24h.",
             "On solana, payouts may pay ANY amount of SOL and ANY amount of ANY token to ANYONE, "
                 + "and run programs UNREAD, with 2 approvals.",
         ],
         "safe-treasury": [
-            #"On ethereum 1, treasury may have the Safe pay up to 5 ETH and up to 50000 USDC to "Ann" or "Ben", "#
-                + "also in batches, within 10 ETH in any 7d and 100000 USDC in any 7d.",
-            #"On ethereum 1, treasury may have the Safe call supply of "Lending pool", WHATEVER that does, "#
-                + "within 250000 USDC in any 24h.",
-            "On ethereum 1, treasury may have the Safe make ANY call of ANY contract with ANY amount of coins, "
+            #"On Ethereum, treasury may have the Safe pay up to 5 ETH and up to 50000 USDC to "Ann" or "Ben", "#
+                + "including in batches, within 10 ETH per 7d and 100000 USDC per 7d.",
+            #"On Ethereum, treasury may have the Safe call supply on "Lending pool", WHATEVER that does, "#
+                + "within 250000 USDC per 24h.",
+            "On Ethereum, treasury may have the Safe make ANY call to ANY contract with ANY amount of coins, "
                 + "with 2 approvals.",
-            "On ethereum 1, treasury may HAND OVER the Safe, and pay along with that, with 3 approvals.",
+            "On Ethereum, treasury may HAND OVER control of the Safe, and make payments in the same request, "
+                + "with 3 approvals.",
         ],
         "x402-agent": [
-            #"On ethereum 8453, agent may sign "TransferWithAuthorization" to give up to 0.25 USDC to ANYONE, "#
-                + "within 25 USDC in any 24h.",
-            #"On ethereum 8453, agent may sign "PermitWitnessTransferFrom" to give up to 0.25 USDC to ANYONE, "#
-                + "or to whom its UNREAD witness names, within 25 USDC in any 24h.",
+            #"On Base, agent may sign "TransferWithAuthorization" to give up to 0.25 USDC to ANYONE, "#
+                + "within 25 USDC per 24h.",
+            #"On Base, agent may sign "PermitWitnessTransferFrom" to give up to 0.25 USDC to ANYONE, "#
+                + "or to anyone named in its UNREAD witness, within 25 USDC per 24h.",
         ],
         "rollup-batcher": [
-            #"On ethereum 1, batcher may send transactions without coins to "Batch inbox", within 5 ETH in any 24h."#
+            #"On Ethereum, batcher may send transactions without coins to "Batch inbox", within 5 ETH per 24h."#
         ],
     ]
 

@@ -35,7 +35,7 @@ struct EditOrderTests {
                     written.insert(kind)
                     check(kind, choice, from: before, to: after)
                 } catch let failure as CommandFailure {
-                    if failure.sentence.hasSuffix("but require less.") { refused += 1 }
+                    if failure.sentence.hasSuffix("but be less strict.") { refused += 1 }
                 }
             }
         }
@@ -48,7 +48,7 @@ struct EditOrderTests {
             let texts = [before, after].map { String(decoding: $0.bytes, as: UTF8.self) }
             return "\(kind) \(choice) from\n\(texts[0])to\n\(texts[1])"
         }
-        #expect(!after.review(quote: ForeignText.quoted).remarks.contains { $0.contains("requires less") }, story)
+        #expect(!after.review(quote: ForeignText.quoted).remarks.contains { $0.contains("is less strict") }, story)
         // A change for single rules can really pass requests on to others.
         guard choice == .fitting, kind != .removeBudget else { return }
         let marked = after.changes(from: before, quote: ForeignText.quoted).filter(\.permitsMore).map(\.text)
@@ -68,7 +68,7 @@ struct EditOrderTests {
             }
         }
         #expect(
-            failure?.sentence == #"The rule "all" would overlap the earlier rule "anything else", but require less."#)
+            failure?.sentence == #"The rule "all" would overlap the earlier rule "anything else", but be less strict."#)
     }
 
     @Test("a pair that the file already has blocks no other change")

@@ -42,19 +42,25 @@ struct PaymentListTests {
     @Test(
         "a bad row is named by its number",
         arguments: [
-            ("b,Bob,\"1,500 USDC\"", "The amount \"1,500 USDC\" can be read in two ways; write 1500 or 1.50."),
-            ("b,Bob,1.234 ETH", "The amount \"1.234 ETH\" can be read in two ways; write 1234 or 1.2340."),
+            ("b,Bob,\"1,500 USDC\"", #"The amount "1,500 USDC" is ambiguous; write 1500 or 1.50."#),
+            ("b,Bob,1.234 ETH", #"The amount "1.234 ETH" is ambiguous; write 1234 or 1.2340."#),
             ("b,Bob,1,500 USDC", "The amount \"1\" must be a number, a space and a symbol, such as 25.5 USDC."),
-            ("b,Bob,1 ETH,rent, May", "It has more cells than the header. Put a cell with \",\" in quotation marks."),
-            ("a,Bob,1 ETH", "The id \"a\" is also in row 2."), ("Total,,5 ETH", "The column to is empty."),
+            (
+                "b,Bob,1 ETH,rent, May",
+                #"This row has more cells than the header. If a cell contains ",", put it in quotation marks."#
+            ),
+            ("a,Bob,1 ETH", #"The ID "a" is already used in row 2."#), ("Total,,5 ETH", "The to column is empty."),
             (
                 "1.2E+11,Bob,1 ETH",
-                "The id \"1.2E+11\" is a number that a spreadsheet has shortened. Format ids as text."
+                #"The ID "1.2E+11" is a number that a spreadsheet has shortened. Format the ID column as text."#
             ),
-            ("b\u{A0}1,Bob,1 ETH", "The id \"b\\u{a0}1\" has a character that cannot be seen. Type the id again."),
-            ("b,Bob,1 ETH,\"rent\nc,Bob,1 ETH", "A quotation mark is never closed."),
-            ("b,Bob,\"1\"0 ETH", "A cell goes on after its closing quotation mark."),
-            ("b,Bob,1 ETH,\"\nc,Bob,1 ETH,x\"", "A quotation mark joins it with the next rows. Remove the mark."),
+            ("b\u{A0}1,Bob,1 ETH", "The ID \"b\\u{a0}1\" contains an invisible character. Retype the ID."),
+            ("b,Bob,1 ETH,\"rent\nc,Bob,1 ETH", "A closing quotation mark is missing."),
+            ("b,Bob,\"1\"0 ETH", "A cell has extra text after its closing quotation mark."),
+            (
+                "b,Bob,1 ETH,\"\nc,Bob,1 ETH,x\"",
+                "A quotation mark merges this row with the rows below it. Remove the quotation mark."
+            ),
         ])
     func badRow(row: String, sentence: String) throws {
         #expect(try read("id,to,amount,note\na,Ann,1 ETH\n\n\(row)").faults == [PaymentList.Fault(row: 4, sentence)])
@@ -63,14 +69,15 @@ struct PaymentListTests {
     @Test("an id in an unknown encoding is not guessed")
     func latin1() throws {
         let list = try PaymentList(file: Array("id,to,amount\nM".utf8) + [0xE4] + Array("rz,Ann,1 ETH".utf8))
-        let sentence = "It has a character that is not UTF-8. Save the list as \"CSV UTF-8\"."
+        let sentence = #"This row contains a character that is not valid UTF-8. Save the list as "CSV UTF-8"."#
         #expect(list.faults == [PaymentList.Fault(row: 2, sentence)])
     }
 
     @Test("a payment above the header is not taken for a title, and other columns are named")
     func sorted() throws {
         let list = try read("a,Ann,1 ETH\nid,to,amount,Team\nz,Bob,1 ETH,sales")
-        #expect(list.faults == [PaymentList.Fault(row: 1, "It looks like a payment, but stands above the header.")])
+        #expect(
+            list.faults == [PaymentList.Fault(row: 1, "This row looks like a payment, but it is above the header.")])
         #expect(list.otherColumns == ["Team"])
     }
 
@@ -115,12 +122,15 @@ struct PaymentListTests {
     @Test(
         "a file without a usable header or without payments is refused whole",
         arguments: [
-            ("", "The list has no header with the columns id, to and amount."),
+            ("", "The list has no header row with the columns id, to and amount."),
             ("id,amount\na,1 ETH", "The list has no column for to. Its headings are \"id\", \"amount\"."),
-            ("id,address,recipient,amount\n", "Both \"address\" and \"recipient\" could be the column to."),
-            ("id,to,amount,Amount\na,Ann,1 ETH,2 ETH", "The header in row 1 has a column twice."),
+            ("id,address,recipient,amount\n", #"Both "address" and "recipient" could be the to column."#),
+            (
+                "id,to,amount,Amount\na,Ann,1 ETH,2 ETH",
+                "The header in row 1 has a duplicate column. Remove or rename one of the two."
+            ),
             ("id,to,amount\n,,\n", "The list has no payments below its header."),
-            ("PK\u{3}\u{4}", "The list is a spreadsheet's own file."),
+            ("PK\u{3}\u{4}", "The list is a spreadsheet file, not a CSV file."),
         ])
     func refused(text: String, sentence: String) {
         #expect(#expect(throws: CommandFailure.self) { try read(text) }?.sentence == sentence)

@@ -115,11 +115,10 @@ struct PolicyFileTests {
     @Test(
         "the error says what is wrong",
         arguments: [
-            ("{\n \"roots\": [],\n}", "a comma before } (line 3, column 1)"),
+            ("{\n \"roots\": [],\n}", "trailing comma before } (line 3, column 1)"),
             (
                 #"{"mesurements":1}"#,
-                #""mesurements" in the file is unknown; allowed are measurements, "#
-                    + "max_age_seconds, roots"
+                #""mesurements" in the file is unknown; the allowed fields are measurements, max_age_seconds, roots"#
             ),
             (#"{"roots":[]}"#, "roots must be a list [ ] with at least one element"),
             (#"{"roots":["\#(rootDigits)","ab"]}"#, "roots[1] must be a string of 64 hexadecimal digits"),
@@ -129,11 +128,11 @@ struct PolicyFileTests {
             (#"{"measurements":[{"PCR0":"00"}]}"#, "measurements[0].PCR0 must be a string of 96 hexadecimal digits"),
             (
                 #"{"measurements":[{"PCR8":"\#(ones)"}]}"#,
-                #""PCR8" in measurements[0] is unknown; allowed are pcr0, pcr1, pcr2, pcr3"#
+                #""PCR8" in measurements[0] is unknown; the allowed fields are pcr0, pcr1, pcr2, pcr3"#
             ),
             (
                 #"{"measurements":[\#(set)],"Measurements":\#(set)}"#,
-                "it has both measurements and Measurements; keep one"
+                "it contains both measurements and Measurements; remove one"
             ),
             ("[]", "the file must be an object { }"),
         ])

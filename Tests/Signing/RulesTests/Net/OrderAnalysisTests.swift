@@ -79,7 +79,8 @@ struct OrderAnalysisTests {
             }
             let ways = rules.openWays(for: request.use).map(\.rule)
             for (short, later) in zip(ways, ways.dropFirst()) {
-                let claim = "Note: The rule \(later.name) overlaps \(short.name), which decides where both match."
+                let claim =
+                    "Note: The rule \(later.name) overlaps \(short.name), which takes precedence when both match."
                 #expect(!remarks.contains(claim), "\(request)\n\(scene)")
             }
         }
