@@ -119,7 +119,8 @@ def test_an_approver_with_a_key_freezes_with_the_tool(own_office):
     office.trial.write("rules.json", office.members.document(SMALL, approvers=[entry | {"may_freeze": True}]))
     shown = run(office.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
                                      "done; renclave rules load rules.json").stderr
-    assert 'PERMITS MORE  The approver "dora" has the right to FREEZE' in shown and "count nowhere" not in shown
+    assert 'PERMITS MORE  The approver "dora" has gained permission to FREEZE' in shown
+    assert "approvals never count" not in shown
     assert run(office.instance.url, command).stdout.startswith("Frozen: ")
     office.wallet.refuses("frozen", "/sign", **payment())
 

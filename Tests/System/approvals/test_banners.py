@@ -28,13 +28,13 @@ def test_every_view_tells_of_a_trial_and_of_rules_that_end_within_two_weeks(brow
     load(13)
     for view in "inbox", "payments", "rules", "settings", "freeze", "passkey":
         browser.open(f"{console.origin}/#{view}")
-        assert "renclave rules propose" in browser.text("#banners", "The rules end on")
+        assert "renclave rules propose" in browser.text("#banners", "The rules expire on")
         assert browser.text("#banners", "This is a trial")
     for level, is_trial in ({"attestation_root": "00" * 32}, True), ({"attestation": "server"}, False), (
             {"attestation": "nitro", "attestation_root": NITRO_ROOT}, False):
         gateway.changes["/overview"] = lambda answer, level=level: answer | level | {"rules_valid_until_ms": 1}
         ended, *others = banners()
-        assert ended.startswith("The rules ended on")
+        assert ended.startswith("The rules expired on")
         assert others == ["This is a trial. Do not use it for real money."] * is_trial
 
 
@@ -68,10 +68,11 @@ def test_after_a_restart_of_the_machine_the_hosted_page_says_locked_and_names_th
     origin = stack.enter_context(hosting(office.trial.folder / "site"))
     office.load(Office.RULE | {"approvers": ["alice", "fay"]}, people=[PasskeyHolder("fay", origin)])
     browser.open(origin)
-    assert browser.text("#view", "Nothing waits") and "locked" not in browser.text("main")
+    assert browser.text("#view", "Nothing to approve") and "locked" not in browser.text("main")
     instance.stop()
     instance.start()
     instance.wait()
     for view in "inbox", "rules":
         browser.open(f"{origin}/#{view}")
-        assert "The enclave is locked, and signs nothing. Members must run renclave unlock." in browser.text("main")
+        assert ("The enclave is locked and can’t sign anything. Members must run renclave unlock."
+                in browser.text("main"))

@@ -54,7 +54,7 @@ def office(share, ceremony):
     (dollars(400, 3), "tokens", "dollars", "300 USD", "400 USD")])
 def test_a_short_budget_is_told_everywhere_and_the_signature_names_its_approvers(
         office, asked, rule, budget, left, needed):
-    text = f'The budget "{budget}" has {left} left, and this needs {needed}.'
+    text = f'The budget "{budget}" has {left} left, but this request needs {needed}.'
     because = {"reason": "over_budget", "rule": rule, "budget": budget, "left": left, "text": text}
     before = len(entries(office.instance))
     assert office.wallet.call("/sign", **asked, dry_run=True)["because"] == because

@@ -139,7 +139,7 @@ def test_a_chat_gets_its_own_body_with_one_link_and_a_note_as_text(office, conne
     assert path == posted and link == f"{CONSOLE}#request={waiting}"
     assert not re.search(r"[<>@#*_`\[\]{}|/&\r\u202e]|\.\w*[a-z]|:\d+:\s|(\d\.){3}", text), text
     *_, note, command, moment = text.split("\n")
-    assert note.startswith("The caller's note, unchecked:") and f"1.5 ETH{LONG_NAME}" in note
+    assert note.startswith("Caller's note (unverified):") and f"1.5 ETH{LONG_NAME}" in note
     assert command == f"To approve: renclave inbox approve {waiting}"
     assert re.fullmatch(r"Time: [-\d]{10} [:\d]{8} UTC", moment)
 
@@ -154,7 +154,7 @@ def test_a_long_notice_is_cut_between_words_and_keeps_every_line(office, connect
                           "payment_id": "*" * 64, "flexible": {"id": "1", "max_fee": "0.001 SOL"}})
     text, _ = discord(json.loads(chat.take(waiting)[2]))
     *_, note, command, _ = text.split("\n")
-    assert re.fullmatch(r"The caller's note, unchecked: .(·{7} )+\(CUT\)", note) and text.count("(CUT)") == 1, text
+    assert re.fullmatch(r"Caller's note \(unverified\): .(·{7} )+\(CUT\)", note) and text.count("(CUT)") == 1, text
     assert command == f"To approve: renclave inbox approve {waiting}"
 
 
@@ -180,4 +180,4 @@ def test_retry_after_holds_back_all_events_and_the_log_has_no_token(office, conn
         chat.take(waiting)
     assert chat.times[1] - chat.times[0] >= 1.5
     log = "".join(file.read_text() for file in office.trial.folder.glob("*.log"))
-    assert "the status 429" in log and "secret-token" not in log
+    assert "HTTP status 429" in log and "secret-token" not in log

@@ -94,7 +94,8 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     browser.click(row(waiting))
     assert browser.text(".sum") == "5 of the chain's coin" and browser.text(".address") == Treasury.ANN
     assert browser.text(".decision", "at most 0.02") and "wei" not in browser.text(".decision")
-    assert browser.text(".because", "Over the limit") and browser.text("#view").count("Reported by the gateway") == 1
+    assert browser.text(".because", 'exceeds the limit of the rule "small"')
+    assert browser.text("#view").count("Reported by the gateway") == 1
     assert "rent" in browser.text(".words", "invoice-4711") and browser.text(".words", "order-17")
     browser.click(".approve")
     assert browser.text(".outcome") == "You approved as fay."
@@ -136,7 +137,7 @@ def test_a_person_approves_and_rejects_with_the_keyboard_alone(browser, office, 
     browser.press(Keys.SPACE, Keys.ESCAPE)
     assert browser.has_focus(".reject")
     browser.press(Keys.ENTER)
-    assert browser.driver.switch_to.active_element.accessible_name == "Why do you reject it?"
+    assert browser.driver.switch_to.active_element.accessible_name == "Why are you rejecting this request?"
     browser.press("the wrong <b>café</b>", Keys.ENTER)
     assert browser.text(".outcome") == "You rejected it as fay."
     answer = office.wallet.refuses("rejected", "/sign", **request)
@@ -174,13 +175,13 @@ def test_a_gateway_that_lies_gets_an_approval_that_fits_nothing(browser, office,
     text = entry["text"].replace("0x" + "11" * 20, "0x" + "22" * 20)
     gateway.changes["/inbox"] = lambda _: {"requests": [entry | {"text": text}]}
     browser.open(console.url)
-    assert browser.text("#view", "false id") and not browser.texts(".headline")
+    assert browser.text("#view", "whose ID doesn’t match") and not browser.texts(".headline")
     gateway.changes["/inbox"] = lambda _: {"requests": [entry | {"text": text, "request": identifier(text)}]}
     gateway.rewrite = lambda body: body.replace(identifier(text).encode(), waiting.encode())
     browser.open_request(console.url, identifier(text))
     browser.text(".summary", "0x" + "22" * 20)
     browser.click(".approve")
-    assert "is for another text" in browser.text(".outcome")
+    assert "was created for a different message" in browser.text(".outcome")
     signed, = (json.loads(body) for path, body in gateway.bodies if path == "/inbox/approve")
     del signed["request"]
     # Nor does it count if the gateway keeps it without asking the enclave.
@@ -218,7 +219,7 @@ def test_a_text_with_a_part_that_would_stay_unseen_cannot_be_approved(browser, o
     gateway.changes["/inbox"] = lambda _: {"requests": [
         entry | {"text": text, "request": identifier(text.replace("\ud800", "\ufffd"))} for text in texts]}
     browser.open(console.url)
-    assert browser.text("#view", "5 requests that this page cannot read") and not browser.texts(".headline")
+    assert browser.text("#view", "5 requests that this page can’t read") and not browser.texts(".headline")
 
 
 @pytest.mark.parametrize("junk", ["__proto__", 1e300, {"constructor": [], "toString": 1}])
@@ -243,7 +244,7 @@ def test_bad_answers_do_not_break_the_page(browser, office, console, gateway, ju
     browser.text(".freeze", "renclave freeze")
     gateway.changes["/inbox"] = lambda _: junk
     browser.view("inbox")
-    browser.text("[role=alert]", "cannot read")
+    browser.text("[role=alert]", "couldn’t read")
     gateway.changes.clear()
     browser.click("#refresh")
     browser.click(row(waiting))
@@ -284,7 +285,7 @@ def test_the_hosted_page_registers_without_a_gateway_and_then_calls_it_with_a_to
     origin = stack.enter_context(hosting(trial.folder / "site"))
     browser.open(origin)
     assert browser.text("#view", "Welcome") and not browser.texts("[role=alert]")
-    assert "CONSOLE_URL" in browser.text("#view details", f"its rules have no passkey from {origin}")
+    assert "CONSOLE_URL" in browser.text("#view details", f"it may not allow {origin} because its rules have no")
     instance.stop("gateway")
     entry = browser.register("alice") | {"member": hashlib.sha256(bytes.fromhex(trial.public_key("alice"))).hexdigest()}
     assert entry["passkey"]["origin"] == origin
@@ -296,7 +297,7 @@ def test_the_hosted_page_registers_without_a_gateway_and_then_calls_it_with_a_to
     instance.restart("gateway", API_TOKENS_FILE=trial.folder / "tokens")
     browser.wait("the gateway admits the page", lambda: browser.open(origin) or browser.texts("#token"))
     browser.find("#token").send_keys("wrong", Keys.ENTER)
-    browser.text("[role=alert]", "refused this token")
+    browser.text("[role=alert]", "rejected this token")
     browser.find("#token").send_keys((trial.folder / "alice.token").read_text().strip(), Keys.ENTER)
     browser.click(row(waiting))
     browser.click(".approve")
@@ -313,7 +314,7 @@ def test_the_written_page_runs_in_no_frame_and_with_no_other_script_or_server(br
     (folder / "changed.html").write_text((folder / "index.html").read_text().replace("10_000", "10_001"))
     with hosting(folder) as origin:
         browser.open(f"{origin}/frame.html")
-        assert browser.script("return frames[0].document.body.innerText").endswith("not work inside another page.")
+        assert browser.script("return frames[0].document.body.innerText").endswith("be embedded in another page.")
         browser.open(f"{origin}/changed.html")
         assert browser.text("h1") == "Console"
         browser.open(origin)
@@ -367,7 +368,7 @@ def test_the_console_does_not_share_its_origin_with_another_program(office, fami
 
 
 @pytest.mark.parametrize(("options", "words"), [
-    ("--port 0", "from 1"), ("--port 1 --write page.html", "either"), ("--force", "needs --write"),
+    ("--port 0", "from 1"), ("--port 1 --write page.html", "either"), ("--force", "requires --write"),
     ("--write page.html --url http://[::1]:3000", "IPv6")])
 def test_wrong_usage_is_explained(office, options, words):
     assert words in office.trial.run(office.instance.url, f"set -f; renclave console {options}", 2).stderr

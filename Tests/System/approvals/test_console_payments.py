@@ -132,7 +132,7 @@ def test_filters_narrow_the_rows_and_the_file_and_outlast_a_refresh(browser, boo
     assert len(table(browser, "first")) == 4
     choose(browser, "recipient", "Northwind")
     browser.view("payments")
-    assert browser.text(".totals", "Totals of the matches0.300000000000000003 ETH")
+    assert browser.text(".totals", "Totals for these results0.300000000000000003 ETH")
     assert len(download(browser, folder)[1]) == 3
     choose(browser, "wallet", "old")
     browser.text(".empty", "Nothing matches")
@@ -148,13 +148,14 @@ def test_transfers_between_own_wallets_stand_apart_and_count_only_in_the_overall
            signature(6, pay(80), intent={"from": "To"}))
     show(browser, books)
     assert browser.texts(".totals .amount") == ["150 SOL"] and browser.text(".internal .lead") == "7 SOL on Solana"
-    assert browser.text(".overall").endswith("audit show --payments counts: 157 SOL on Solana")
+    assert browser.text(".overall").endswith("audit show --payments reports: 157 SOL on Solana")
     assert sorted(browser.texts(".internal .first")) == ["Deposit", "hot", "hot"]
     choose(browser, "type", "Outgoing payments")
     assert not browser.texts(".internal") and not browser.texts(".overall")
     gateway.refusals["/wallets/address"] = 409, "older_rules"
     show(browser, books)
-    assert browser.text("#view .notice", "may count as payments") and browser.texts(".totals .amount") == ["153 SOL"]
+    assert browser.text("#view .notice", "may be counted as payments")
+    assert browser.texts(".totals .amount") == ["153 SOL"]
 
 
 def test_the_csv_menu_closes_with_escape_and_offers_decimal_commas(browser, books, folder):
@@ -211,7 +212,7 @@ def test_a_transaction_belongs_to_the_month_of_its_first_signature(browser, book
     show(browser, books)
     browser.open(f"{books.console.origin}/#payments=2026-01")
     assert browser.text(".month h2") == "January 2026" and browser.texts(".totals .amount") == ["7 SOL"]
-    browser.click("[aria-label='Earlier month']")
+    browser.click("[aria-label='Previous month']")
     assert browser.text(".month h2", "December 2025") and browser.texts(".totals .amount") == ["5 SOL"]
 
 
@@ -227,12 +228,12 @@ def test_each_receiver_has_a_row_and_doubts_are_marked(browser, books, gateway):
         ("4", "SOL on EVM chain 5", "To", "May be cancelled")]
 
 
-@pytest.mark.parametrize("words", ["has entries that could not be read", "is too long"])
+@pytest.mark.parametrize("words", ["Some entries in the log from", "is too long"])
 def test_a_month_that_was_not_read_whole_says_so(browser, books, gateway, folder, words):
     page = {"next": books.period["logs"][0]["cursors"][0]} if words == "is too long" else {"gaps": True}
     report(gateway, *(signature(number, pay(1)) for number in range(60)), **page)
     show(browser, books)
-    assert browser.text(".gaps", words) and browser.text(".totals", "Incomplete totals of the month60 SOL")
+    assert browser.text(".gaps", words) and browser.text(".totals", "Incomplete totals for the month60 SOL")
     assert len(browser.texts(".payments .first")) == 50
     browser.click(".more")
     name, rows = download(browser, folder)
@@ -242,7 +243,7 @@ def test_a_month_that_was_not_read_whole_says_so(browser, books, gateway, folder
 def test_a_peer_that_does_not_answer_is_named(browser, books, gateway):
     gateway.changes["/audit/period"] = lambda answer: {"logs": [*answer["logs"], {"peer": "two", "cursors": []}]}
     show(browser, books)
-    assert browser.text(".gaps", "The log of the instance two could not be read") and browser.texts(".payments .first")
+    assert browser.text(".gaps", "The log from the instance two couldn’t be read") and browser.texts(".payments .first")
 
 
 @pytest.mark.parametrize("junk", ["__proto__", 1e300, {"constructor": [], "toString": 1}])
@@ -270,7 +271,7 @@ def test_wallets_have_the_addresses_that_the_tool_proves_and_their_rules(browser
     assert browser.texts(".named h2") == [wallet["name"] for wallet in proven]
     assert browser.texts(".accounts code") == [text for wallet in proven for text in wallet["addresses"].values()]
     assert browser.texts(".accounts .muted") == ["Ethereum, Base", "Solana", "Ethereum"]
-    assert browser.texts(".used") == ["Rules coins dollars sol", "No rule uses it.", "Rule coins"]
+    assert browser.texts(".used") == ["Rules coins dollars sol", "Not used by any rule.", "Rule coins"]
     assert ["Imported key" in card for card in browser.texts(".named")] == [False, False, True]
     assert "renclave wallet list" in browser.text(".proof", "reported by the gateway")
 
@@ -278,7 +279,7 @@ def test_wallets_have_the_addresses_that_the_tool_proves_and_their_rules(browser
 def test_a_wallet_is_shown_without_an_address_that_the_gateway_refuses(browser, books, gateway):
     gateway.refusals["/wallets/address"] = 409, "older_rules"
     show(browser, books, "wallets")
-    assert browser.text(".named", "did not give this address") and not browser.texts(".accounts code")
+    assert browser.text(".named", "didn’t return this address") and not browser.texts(".accounts code")
 
 
 def test_without_rules_the_page_does_not_say_that_no_wallet_has_a_name(browser, books, gateway):
@@ -310,4 +311,4 @@ def test_the_month_has_the_payments_of_a_lost_log_from_its_copy_and_names_the_ga
     lose_disk(holder)
     holder.start()
     holder.wait()
-    assert "exists only as a copy, which ends at" in month() and "Incomplete totals" in month()
+    assert re.search("Only a copy remains of a log from .+, and it ends at", month()) and "Incomplete totals" in month()

@@ -90,7 +90,7 @@ def test_recipients_have_their_whole_address_and_their_rules(browser, company):
     show(browser, company, "rules")
     browser.click("a[href='#recipients']")
     assert browser.text(".recipient") == NORTHWIND and browser.text("#view .first", "Northwind")
-    assert len(browser.texts(".used .badge")) == 1 and browser.text("#view .notice", "beyond this list")
+    assert len(browser.texts(".used .badge")) == 1 and browser.text("#view .notice", "may allow unlisted recipients")
 
 
 def test_a_long_list_of_recipients_is_searched_and_its_names_stay_text(browser, company, gateway):

@@ -119,7 +119,7 @@ def test_a_change_of_a_long_list_shows_only_the_receivers_that_go_or_come(own_of
     shown = load(office.members, office.instance, BY_KEY | {"max_value": "1 ETH"}, COINS | {"to": many[1:]},
                  budgets=[DAILY], approvers=[each.entry for each in office.people])
     assert f"- to: {many[0]}, the same 5 others" in shown and f"+ to: {many[6]}, the same 5 others" in shown
-    assert "The rules get ANOTHER ORDER" in shown
+    assert "The rules are in a DIFFERENT ORDER" in shown
 
 
 def test_beside_budgets_approvals_loosen_nothing(own_office):
@@ -165,7 +165,7 @@ def test_a_flexible_request_names_the_holder_and_is_asked_again_after_a_handover
 
 @pytest.mark.parametrize(("rules", "total"), [
     ((TOKENS | {"budgets": ["daily", "dollars"]}, COINS, BY_KEY),
-     'at most 10 ETH in any 24h ("daily"), plus 10 USD in any 24h ("dollars")'),
+     'at most 10 ETH per 24h ("daily"), plus 10 USD per 24h ("dollars")'),
     ((COINS | {"max_value": "1 ETH"}, UNBOUNDED), "no limit"),
     ((BY_KEY, UNBOUNDED | {"approvals": 2, "approvers": ["fay", "dora"]}), None)])
 def test_exposure_says_what_a_stolen_console_could_cost(office, rules, total):
@@ -183,11 +183,11 @@ def test_members_see_both_and_are_warned_only_without_budgets(office):
         return " ".join((result.stdout + result.stderr).split())
 
     bounded = checked(COINS, BY_KEY)
-    assert "with 1 approval and within 10 ETH in any 24h" in bounded and "Warning" not in bounded
+    assert "with 1 approval and within 10 ETH per 24h" in bounded and "Warning" not in bounded
     assert "without an approval by key" in checked(COINS | {"also": ["large_access_lists"]})
     assert "by passkeys alone" in checked(UNBOUNDED)
     assert '"unbounded" is unreachable' in checked(COINS, UNBOUNDED | {"max_fee": "1 ETH"})
-    assert "does not read: any call data, unread" in checked(COINS | {"allows": ["unread"]})
+    assert "doesn't read: any call data, unread" in checked(COINS | {"allows": ["unread"]})
 
 
 def test_a_lower_budget_is_marked_if_a_rule_without_approvals_then_decides_sooner(own_office):
@@ -197,7 +197,7 @@ def test_a_lower_budget_is_marked_if_a_rule_without_approvals_then_decides_soone
     set_rules(office, *rules, budgets=[DAILY, little])
     shown = load(office.members, office.instance, *rules, budgets=[DAILY | {"limit": "0.1 ETH"}, little],
                  approvers=[each.entry for each in office.people])
-    assert 'PERMITS MORE  The rule "small" reads the same' in shown
+    assert 'PERMITS MORE  The rule "small" is unchanged, but now applies to more requests' in shown
 
 
 def test_an_approved_order_of_the_signer_waits_for_a_short_budget(trial, instance, members, folder, stack):

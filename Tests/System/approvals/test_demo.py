@@ -15,12 +15,14 @@ from terminal import converse
 
 STEPS = [
     ["$ renclave-enclave-dev &", "$ renclave-host ", "$ renclave ceremony start ", "The key is loaded"],
-    ["$ renclave rules new ", "payouts may pay up to 20000 USDC in any 24h", "The new rules are active"],
+    ["$ renclave rules new ", "payouts may pay up to 20000 USDC per 24h", "The new rules are active"],
     ["--transaction invoice.json", '1200 USDC to 0x5290…9EE7 ("Northwind")', "Signed."],
-    ["--transaction theft.json", "has 18800 USDC left, and this needs 500000 USDC", "Error: ", 'Rejected as "alice"'],
-    ["--transaction large.json", "has 18800 USDC left, and this needs 125000 USDC", 'Approved as "alice"', "Signed."],
+    ["--transaction theft.json", "has 18800 USDC left, but this request needs 500000 USDC",
+     "Waiting for approval: ", 'Rejected as "alice"'],
+    ["--transaction large.json", "has 18800 USDC left, but this request needs 125000 USDC",
+     'Approved as "alice"', "Signed."],
     ["$ renclave freeze --as carol", "Frozen", "9000 USDC", "Error: The enclave is frozen"],
-    ["$ renclave audit verify ", "in an unbroken order", "Signatures      2", "the folder is removed"],
+    ["$ renclave audit verify ", "form an unbroken sequence", "Signatures      2", "removed its directory"],
 ]
 
 
@@ -79,7 +81,7 @@ def test_without_a_terminal_it_runs_through_and_fits_the_readme(folder):
         shown, errors = demo.communicate(timeout=LONG_PATIENCE)
         assert (demo.returncode, errors) == (0, ""), shown
     large = steps_of(shown)[4]
-    assert 'Approved as "bob"' in large and "You have approved" not in large
+    assert 'Approved as "bob"' in large and "You approved the payment" not in large
     assert len(shown.splitlines()) <= 72 and max(map(len, shown.splitlines())) <= 100 and "\x1b" not in shown
 
 
@@ -129,13 +131,13 @@ def test_a_visitor_approves_in_the_console_with_a_passkey(folder, browser):
     large = at_terminal(folder, [
         (r"Open (http\S+)\n", create_passkey),
         (r'(?s)inbox approve (\w+) --as alice.*choose "Approve"', approve)])[4]
-    assert "rules add approver 'Fay Doe'" in large and "You have approved it in the console" in large
+    assert "rules add approver 'Fay Doe'" in large and "You approved the payment in the console" in large
     assert large.count("Approved as") == 1
     browser.poll()
     assert "You approved125,000 USDC to Northwind" in browser.text(".stopped", "renclave demo")
-    assert "No answer" not in browser.text("main") and not browser.find("#freeze").is_displayed()
+    assert "No response" not in browser.text("main") and not browser.find("#freeze").is_displayed()
 
 
 def test_a_visitor_without_a_passkey_goes_on_with_enter(folder):
-    large = at_terminal(folder, [("go on without", lambda _: ""), ("Press Enter to approve", lambda _: "")])[4]
-    assert 'Approved as "bob"' in large and "You have approved" not in large
+    large = at_terminal(folder, [("continue without", lambda _: ""), ("Press Enter to approve", lambda _: "")])[4]
+    assert 'Approved as "bob"' in large and "You approved the payment" not in large

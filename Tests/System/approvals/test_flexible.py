@@ -68,8 +68,8 @@ def test_a_payment_is_mined_after_another_took_its_nonce(chains):
         chain.send(first)
     again = wallet.refuses("approval_required", "/sign", **large())
     assert again["request"] != waiting and first["transaction_id"] in again["error"]
-    assert "signed before" in chains.inbox[again["request"]]["warning"]
-    assert "signed before" in chains.inbox[chains.ask(large() | {"note": "once more"})]["warning"]
+    assert "was already signed" in chains.inbox[again["request"]]["warning"]
+    assert "was already signed" in chains.inbox[chains.ask(large() | {"note": "once more"})]["warning"]
     assert chain.eth.get_balance(Treasury.ANN) == 5 * 10**18
 
 
@@ -200,7 +200,7 @@ def test_a_restarted_enclave_takes_no_approval_of_its_earlier_run(own_office):
     assert office.inbox.call("/rules", rules)[0] == 200
     later = with_fields(request, nonce=1)
     again = office.ask(later)
-    assert again != waiting and "signed before" in office.inbox[again]["warning"]
+    assert again != waiting and "was already signed" in office.inbox[again]["warning"]
     # A hostile host shows the old approvals for the new run's text.
     assert office.inbox.call("/inbox/copy", office.inbox[again] | {"approvals": approvals})[0] == 200
     assert office.ask(later) == again
@@ -257,4 +257,4 @@ def test_a_request_that_a_budget_has_paid_waits_no_longer_and_its_approvals_are_
     office.load_budget("1.5 ETH")
     signed = office.wallet.call("/sign", **request)
     assert office.inbox[waiting]["transaction_id"] == signed["transaction_id"]
-    assert "signed before" in office.inbox[office.ask(with_fields(request, nonce=2))]["warning"]
+    assert "was already signed" in office.inbox[office.ask(with_fields(request, nonce=2))]["warning"]

@@ -24,7 +24,7 @@ def test_the_caller_only_asks_again(office):
     assert paid.startswith("1.0") and paid.endswith("to 0x" + "11" * 20)
     office.inbox.approve(waiting, office.dora)
     again = office.wallet.refuses("approval_required", "/sign", **request)
-    assert again["request"] == waiting and "it has 1" in again["error"]
+    assert again["request"] == waiting and "Needs 2 approvals (1 so far)" in again["error"]
     assert office.inbox.approve(waiting, office.fay)["state"] == "approved"
     signed = office.wallet.call("/sign", **request)
     assert Account.recover_transaction(signed["signed_transaction"]) == signed["address"]
@@ -58,10 +58,10 @@ def test_without_flexible_an_approval_covers_the_exact_bytes(office, change):
 
 
 @pytest.mark.parametrize(("flaw", "words"), [
-    ({"origin": "https://console.example.evil.example"}, "another page"),
-    ({"origin": "http://console.example"}, "another page"), ({"site": "example"}, "another site"),
+    ({"origin": "https://console.example.evil.example"}, "a page other than"),
+    ({"origin": "http://console.example"}, "a page other than"), ({"site": "example"}, "a site other than"),
     ({"flags": PRESENT}, "without verifying"), ({"flags": VERIFIED}, "without verifying"),
-    ({"type": "webauthn.create"}, "webauthn.get"), ({"challenge": "AAAA"}, "another text"),
+    ({"type": "webauthn.create"}, "webauthn.get"), ({"challenge": "AAAA"}, "a different message"),
     ({"crossOrigin": True}, "frame"), ({"crossOrigin": "false"}, "frame"), ({"topOrigin": ORIGIN}, "frame")])
 def test_a_flawed_assertion_does_not_count(office, flaw, words):
     waiting = office.ask(office.payment())
@@ -135,7 +135,7 @@ def test_by_default_only_the_keys_of_members_count(own_office):
     office.load(rule | {"approvals": 1}, people=[alice, office.dora])
     waiting = office.ask(office.payment())
     assert office.inbox.try_to_approve(waiting, office.dora)[1]["reason"] == "unknown_member"
-    assert "No passkey counts" in office.inbox.try_to_approve(waiting, alice)[1]["error"]
+    assert "Passkey approvals don't count" in office.inbox.try_to_approve(waiting, alice)[1]["error"]
     office.load(rule | {"approvals": 1, "passkeys": 1}, people=[alice, office.dora])
     request = office.payment()
     office.inbox.approve(office.ask(request), alice)
@@ -194,7 +194,7 @@ def test_rules_with_unsound_approvers_are_refused(office, change, words):
 def test_the_key_of_a_member_under_another_name_is_refused(office):
     twin = {"name": "alice2", "public_key": office.trial.public_key("alice")}
     document = office.members.document(Office.RULE, approvers=[twin]) | {"version": 99}
-    assert "the key of the member alice" in refusal_of(document, office)
+    assert "the same key as the member alice" in refusal_of(document, office)
 
 
 def test_only_the_pages_of_passkeys_may_call_and_only_the_consoles_routes(office):

@@ -34,7 +34,7 @@ def test_a_rejected_payment_that_a_budget_signs_is_recorded_and_a_retry_has_the_
     assert (entry["state"], entry.get("transaction_id"), entry["rejection"]["name"]) == ("signed", signed, "dora")
     for note in {}, {"note": "again"}:
         again = office.ask(with_nonce(request, 1) | note)
-        assert f"signed before, as {signed}" in office.inbox[again]["warning"]
+        assert f"was already signed as {signed}" in office.inbox[again]["warning"]
     refused = office.trial.run(office.instance.url, f"renclave inbox approve {again} --as alice --yes", 1)
     assert "--despite-warning" in refused.stderr
 
@@ -45,7 +45,7 @@ def test_a_retry_of_a_payment_that_a_budget_signed_at_once_has_the_warning(own_o
     request = office.payment(flexible=True)
     signed = office.wallet.call("/sign", **request)["transaction_id"]
     retry = with_nonce(request, 1)
-    assert f"signed before, as {signed}" in office.inbox[office.ask(retry)]["warning"]
+    assert f"was already signed as {signed}" in office.inbox[office.ask(retry)]["warning"]
     assert "warning" not in office.inbox[office.ask(retry | {"flexible": retry["flexible"] | {"id": "another"}})]
 
 
@@ -62,9 +62,9 @@ def test_the_first_entry_for_a_payment_names_the_second_until_that_is_rejected(o
 def test_a_second_entry_for_one_payment_names_the_first(office):
     request = office.payment(flexible=True)
     first = office.ask(request)
-    assert f"already waits as the request {first}" in office.inbox[office.ask(with_higher_fee(request))]["warning"]
+    assert f"already waiting as request {first}" in office.inbox[office.ask(with_higher_fee(request))]["warning"]
     office.inbox.approve(first, office.dora, office.erik)
-    assert f"approved before, as the request {first}" in office.inbox[office.ask(request | {"note": "b"})]["warning"]
+    assert f"already approved as request {first}" in office.inbox[office.ask(request | {"note": "b"})]["warning"]
     rejected = office.payment(flexible=True)
     office.inbox.reject(office.ask(rejected), office.dora, "the fee is too low")
     assert "warning" not in office.inbox[office.ask(with_higher_fee(rejected))]
@@ -201,7 +201,7 @@ def test_a_damaged_file_is_logged_and_restored_from_its_copy(own_office):
     assert [*start_after(without_last_line, "inbox", "inbox.copy")] == [*before][:1]
     office.instance.stop("gateway")
     log = (folder / "first.log").read_text()
-    assert (log.count("restored from the other"), log.count("no copy is whole")) == (len(damages), 1)
+    assert (log.count("restoring it from the other"), log.count("no intact copy")) == (len(damages), 1)
 
 
 def test_an_inbox_of_version_9_still_opens(trial):

@@ -18,7 +18,7 @@ def causes(fleet):
 
 def needs(fleet, cause, reason, command, hint=None):
     event = fleet.events.wait("members.needed", cause=cause)
-    assert "members are needed" in event["text"] and (hint or command) in event["text"]
+    assert "Members need to take action" in event["text"] and (hint or command) in event["text"]
     assert event["data"]["command"] == command
     assert command in fleet.members.caller(fleet.instances[-1]).refuses(reason, "/sign", **ether(1, 0))["hint"]
 
@@ -86,9 +86,9 @@ def test_the_end_of_the_rules_and_of_their_grant_are_told(trial, stack):
 def test_the_tool_and_an_event_warn_of_rules_in_their_last_two_weeks(trial, stack):
     fleet = BudgetFleet(trial, stack, 1)
     instance, = fleet.instances
-    assert "The rules end within" not in load(fleet.members, instance, PAYOUTS, valid_until=after(days=15))
+    assert "The rules expire within" not in load(fleet.members, instance, PAYOUTS, valid_until=after(days=15))
     for span, words in ({"days": 13.5}, "within 14 days"), ({"hours": 16}, "within a day"):
-        warning = f"The rules end {words}"
+        warning = f"The rules expire {words}"
         shown = load(fleet.members, instance, PAYOUTS, valid_until=after(**span))
         assert warning in shown and " && ".join(RENEWAL) in shown
         for command in "status", "rules show":

@@ -129,10 +129,10 @@ def test_a_link_leads_to_a_first_passkey_whose_approval_counts(phone, own_office
     code, shown = desk.ask("fay --may-freeze", "yes")
     assert code == 0 and words in shown.split(QUESTION)[0] and origin in shown
     approved = desk.run(f"{APPROVE}; renclave rules load rules.json")
-    assert approved.count(f'Compare with "fay", in person or by phone: {words}') >= 1
+    assert approved.count(f'Confirm these words with "fay", in person or by phone: {words}') >= 1
 
     phone.wait("it is in force", lambda: phone.poll() or phone.texts("[data-state=inForce]"))
-    assert phone.text(".rights", "Approve under “large”Yours is one of 2 approvals.Freeze") and fits(phone)
+    assert phone.text(".rights", "Approve under “large”Requires 2 approvals in total.Freeze") and fits(phone)
     assert not phone.texts("#entry")
     request = office.payment()
     waiting = office.ask(request)
@@ -143,7 +143,7 @@ def test_a_link_leads_to_a_first_passkey_whose_approval_counts(phone, own_office
     office.wallet.call("/sign", **request)
 
     phone.open(f"{origin}/#invite=fay&token=rt1_revoked")
-    phone.text("h2", "Your passkey is in force")
+    phone.text("h2", "Your passkey is active")
     desk.run(f"renclave rules remove approver fay; {APPROVE}; renclave rules load rules.json")
     phone.wait("it is removed", lambda: phone.poll() or phone.texts("[data-state=removed]"))
 
@@ -157,11 +157,12 @@ def test_a_gateway_that_swaps_any_part_of_the_entry_gets_other_words(phone, site
         for part, value in PasskeyHolder("hana").entry["passkey"].items():
             swapped = entry | {"passkey": entry["passkey"] | {part: value}}
             gateway.changes["/passkeys"] = lambda _, swapped=swapped: {"passkeys": [swapped]}
-            assert "No passkey of \"hana\" at the gateway has these words" in desk.add(entry, code=1, url=gateway.url)
+            assert "don't match any passkey for \"hana\" at the gateway" in desk.add(entry, code=1, url=gateway.url)
         code, shown = desk.ask("hana", "no", gateway.url)
         assert code == 1 and words not in shown and words_of(swapped) in shown and "approvers" not in desk.read()
         gateway.changes["/passkeys"] = lambda _: {"passkeys": [entry | {"name": "ivan"}]}
-        assert "has these words" in desk.run(f"renclave rules add approver ivan --words '{words}'", 1, gateway.url)
+        said = desk.run(f"renclave rules add approver ivan --words '{words}'", 1, gateway.url)
+        assert "don't match any passkey" in said
     assert words in desk.add(entry)
 
 
@@ -191,7 +192,7 @@ def test_a_device_with_only_rs256_is_told_so_and_leaves_nothing(phone, site, off
             : Promise.reject(new DOMException("", "NotAllowedError"));
         };""")
     phone.click("#create")
-    assert "PIN" not in phone.text("[role=alert]", "RS256, but only ES256 counts")
+    assert "PIN" not in phone.text("[role=alert]", "an RS256 passkey, but only ES256 is accepted")
     assert office.inbox.call("/passkeys")[1] == {"passkeys": []}
 
 
@@ -212,7 +213,7 @@ def test_without_an_answer_the_page_says_so_and_its_entry_is_sent_by_hand(phone,
     desk.office.instance.restart("gateway", CONSOLE_URL="https://console.example")
     phone.open(site.link)
     phone.click("#create")
-    phone.text("[role=alert]", "cannot tell whether members have it")
+    phone.text("[role=alert]", "Can’t check whether the members have received it")
     desk.trial.write("hana.json", phone.text("details[open] #entry"))
     assert shown_words(phone) in desk.run("renclave rules add approver hana hana.json --passkeys 1")
 
@@ -244,20 +245,20 @@ def test_a_bad_invitation_makes_no_token(office, arguments, words):
 def test_only_words_choose_among_passkeys_with_one_name_or_replace_the_question(desk):
     first, second = PasskeyHolder("jo").entry, PasskeyHolder("jo").entry
     desk.leave(first, first, second | {"passkey": second["passkey"] | {"public_key": "04" * 65}})
-    assert "there is no terminal" in desk.run("renclave rules add approver jo", 2)
+    assert "without a terminal" in desk.run("renclave rules add approver jo", 2)
     desk.leave(second)
     assert "2 new passkeys" in desk.run("renclave rules add approver jo", 1)
     desk.add(first, "--may-freeze")
     assert desk.read()["approvers"] == [first | {"may_freeze": True}]
-    assert "already says that" in desk.add(first)
-    assert "ANOTHER PASSKEY" in (shown := desk.add(second, "--no-may-freeze")) and words_of(second) in shown
+    assert "already contains this change" in desk.add(first)
+    assert "DIFFERENT PASSKEY" in (shown := desk.add(second, "--no-may-freeze")) and words_of(second) in shown
     assert desk.read()["approvers"] == [second] and words_of(second) in desk.run("renclave rules check rules.json")
 
 
 def test_a_member_gets_a_passkey_only_on_request_and_with_the_fingerprint_of_their_key(desk):
     entry = PasskeyHolder("bob").entry
     desk.leave(entry)
-    assert "already says that" in desk.run("renclave rules add approver bob")
+    assert "already contains this change" in desk.run("renclave rules add approver bob")
     assert "has no passkey" in desk.run("renclave rules add approver bob --may-freeze", 1)
     assert desk.ask("bob --new-passkey", "yes")[0] == 0
     member = hashlib.sha256(bytes.fromhex(desk.trial.public_key("bob"))).hexdigest()

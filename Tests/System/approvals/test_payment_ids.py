@@ -31,7 +31,7 @@ def test_equal_payments_with_other_ids_wait_apart_and_each_screen_and_entry_has_
     (result,) = office.wallet.call("/sign/batch", requests=[request])["results"]
     assert result["status"] == 200
     assert [each["kind"] for each in entries(office.instance) if each.get("payment_id") == ODD] == ["wait", "signature"]
-    assert f"payment id: {quoted}" in office.trial.run("", "renclave audit show first.jsonl").stdout
+    assert f"payment ID: {quoted}" in office.trial.run("", "renclave audit show first.jsonl").stdout
 
 
 @pytest.mark.parametrize("identifier", ["", "é" * 64 + "a"], ids=["empty", "129 bytes"])

@@ -92,7 +92,7 @@ def test_a_payment_of_a_token_is_approved_on_one_screen(browser, desk):
     assert shown(browser, desk, request) == "125,000 USDC to Northwind, on Base"
     assert [browser.text(part) for part in (".sum", ".receiver", ".address", ".wallet", ".because")] == [
         "125,000 USDC", "to Northwind, on Base", NORTHWIND, "Treasury",
-        "Over the limit in the rule “suppliers”. This moves 125,000 USDC; the limit is 10,000 USDC."]
+        'The amount exceeds the 10,000 USDC limit of the rule "suppliers". This request moves 125,000 USDC.']
     assert all(map(browser.is_on_screen, [".sum", ".receiver", ".address", ".because", ".note", ".approve"]))
     seen = browser.find("main").text
     assert "at most 0.00013 ETH" in seen and not any(noise in seen for noise in ("125000", "wei", "transfer(", USDC))
@@ -105,7 +105,7 @@ def test_a_payment_of_a_token_is_approved_on_one_screen(browser, desk):
     assert not browser.texts("#view .primary")
     desk.office.inbox.approve(waiting, desk.office.dora)
     browser.click("#refresh")
-    browser.text(".progress", "unless a budget is short")
+    browser.text(".progress", "unless that exceeds a budget")
     assert browser.texts(".actions .primary") == ["Back to the inbox"] and browser.texts(".reject")
     desk.office.wallet.call("/sign", **request)
     browser.click("#refresh")
@@ -153,7 +153,8 @@ def test_amount_receiver_cause_warning_and_button_fit_a_small_phone(browser, des
     request = dollars(9000, STRANGER) | {"note": "New supplier", "payment_id": "INV-2210"}
     with browser.phone(height=664):
         assert shown(browser, desk, request) == "9,000 USDC to 0x4444…4444, on Base"
-        assert browser.text(".alarm", "Unnamed recipient") and browser.text(".because", "Recipient not listed")
+        assert browser.text(".alarm", "Unnamed recipient")
+        assert browser.text(".because", "This recipient isn't on the allowlist")
         assert browser.text(".address") == STRANGER
         assert all(map(browser.is_on_screen, [".sum", ".address", ".because", ".alarm", ".approve", "#freeze"]))
 
@@ -163,7 +164,7 @@ def test_a_receiver_that_ends_like_a_named_one_is_marked_in_the_signed_text(brow
     request = dollars(9001, twin)
     with browser.phone(height=664):
         assert shown(browser, desk, request).startswith("9,001 USDC to 0x4444…")
-        assert browser.text(".alarm", 'ends like "Northwind", but is ANOTHER address')
+        assert browser.text(".alarm", 'has the same ending as "Northwind", but is a DIFFERENT address')
         assert all(map(browser.is_on_screen, [".sum", ".address", ".alarm", ".approve"]))
     summary = desk.office.inbox.text(desk.office.ask(request))["summary"]
     assert [line["label"] for line in summary[-2:]] == ["Unnamed", "LOOK-ALIKE"]
@@ -182,7 +183,7 @@ def test_a_small_payment_is_not_the_face_of_something_else(browser, desk):
             (solana(small, small), "0.002 SOL in 2 payments, on Solana", "Total"),
             (solana(small, Instruction(Pubkey(bytes([6] * 32)), b"", [])), "Sign a transaction, on Solana", "UNREAD"),
             (dollars(1, value=str(5 * 10**18)), "Sign a transaction, on Base", "with 5 ETH"),
-            (dollars(7, selector="095ea7b3"), "Let Northwind take 7 USDC, on Base", "approve(address,uint256)")]:
+            (dollars(7, selector="095ea7b3"), "Allow Northwind to spend 7 USDC, on Base", "approve(address,uint256)")]:
         assert shown(browser, desk, request) == headline
         assert words in browser.find(".decision").text
 
@@ -235,7 +236,7 @@ def test_a_proposal_shows_its_changes_its_approvals_and_the_command(browser, des
 
 
 @pytest.mark.parametrize(("texts", "words"), [
-    ([], "Nothing changes"), (['The rule "large" is new', "+ chain: solana", "9 more lines"], "At least 1 change")])
+    ([], "No changes"), (['The rule "large" is new', "+ chain: solana", "9 more lines"], "At least 1 change")])
 def test_during_a_freeze_a_proposal_says_that_it_ends_it(browser, desk, gateway, texts, words):
     gateway.changes["/overview"] = lambda answer: answer | {"instances": [{"frozen": True}]}
     gateway.changes["/proposals"] = lambda _: {"proposals": [
@@ -248,7 +249,8 @@ def test_during_a_freeze_a_proposal_says_that_it_ends_it(browser, desk, gateway,
 
 
 @pytest.mark.parametrize(("approvers", "words"), [
-    ([{"name": "fay"}], "let no approver freeze"), ([{"name": "dora", "may_freeze": True}], "The rules let dora")])
+    ([{"name": "fay"}], "No approver is allowed to freeze"),
+    ([{"name": "dora", "may_freeze": True}], "The rules allow dora")])
 def test_without_a_passkey_that_may_freeze_the_page_says_who_can(browser, desk, gateway, approvers, words):
     gateway.changes["/rules"] = lambda _: {"document": json.dumps({"approvers": approvers})}
     browser.open(desk.url)
@@ -261,7 +263,7 @@ def test_a_freeze_for_another_quorum_key_is_not_confirmed(browser, desk, gateway
     browser.open(desk.url)
     browser.click("#freeze")
     browser.click(".freeze .danger")
-    assert "renclave freeze" in browser.text("[role=alert]", "No freeze is confirmed")
+    assert "renclave freeze" in browser.text("[role=alert]", "The freeze wasn’t confirmed")
     desk.office.wallet.call("/sign", **dollars(1))
 
 

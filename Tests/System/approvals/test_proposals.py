@@ -68,19 +68,19 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         carol.run(None, "rules", "renew", "--days", 200)
         shown = board.at_terminal(carol, "rules", "propose", "--note", "for the invoices of May <!channel> http://a.b",
                                   answers=[(CONFIRM, "yes")])
-        assert "You renew the limits" in shown and "It has 1 of 2 approvals" in shown
+        assert "You're renewing the limits" in shown and "It has 1 of 2 approvals" in shown
         proposal = hashlib.sha256((carol.home / "rules.json").read_bytes()).hexdigest()[:32]
 
     with subtests.test("members are told"):
-        notice = chat.told("carol proposes new rules")
+        notice = chat.told("carol has proposed new rules")
         assert notice["click"] == f"https://console.example/#proposal={proposal}"
         assert "·channel· http···a·b" in notice["message"] and f"inbox approve {proposal}" in notice["message"]
-        chat.told("carol has approved the rules that carol proposes")
+        chat.told("carol has approved the rules proposed by carol")
         assert f"{proposal}  waiting" in bob.run(board.gateway, "inbox").stdout
 
     with subtests.test("the change can be read without a decision"):
         shown = bob.run(board.gateway, "inbox", "show", proposal[:8]).stdout
-        assert "Changes against the active rules" in shown and NORTHWIND in shown and "Rule 1 " not in shown
+        assert "Changes from the active rules" in shown and NORTHWIND in shown and "Rule 1 " not in shown
         assert "1 of 2: carol" in shown and shown.split()[-1] == "waiting"
         assert "Quorum key" in bob.run(board.gateway, "inbox", "show", proposal, "--whole").stdout
         shown = bob.run(board.gateway, "inbox", "show", proposal, "--json").stdout
@@ -91,10 +91,10 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         shown = board.at_terminal(bob, "inbox", "approve", proposal[:8], answers=[(CONFIRM, "yes")])
         screen = shown.split(CONFIRM)[0]
         print(shown)
-        assert "Changes against the active rules" in screen and NORTHWIND in screen and "permit MORE" in screen
+        assert "Changes from the active rules" in screen and NORTHWIND in screen and "permit MORE" in screen
         assert "Rule 1 " not in screen and len(screen.splitlines()) < 24
         assert "The new rules are active" in shown
-        chat.told("The rules that carol proposed are active, approved by")
+        chat.told("The rules proposed by carol are now active. Approved by")
 
     renewed = board.call("/budgets")[1]["grant"]
     assert renewed["id"] == grant["id"] and renewed["valid_until_ms"] > grant["valid_until_ms"]
@@ -135,9 +135,9 @@ class CompanyOfFour(CompanyWithHomes):
 
 def test_a_further_member_completes_the_grant_of_a_loaded_proposal(folder, stack):
     board = Board(CompanyOfFour(folder, stack)).open()
-    assert "3 of them must run renclave inbox approve" in board.first_screen and board.pay(FIRST) != "signed"
+    assert "3 members must run renclave inbox approve" in board.first_screen and board.pay(FIRST) != "signed"
     shown = board.approve(board.company.carol, *board.listed())
-    assert "still need the grant" in shown and "Rule 1 " in shown and board.pay(FIRST) == "signed"
+    assert "still need a grant" in shown and "Rule 1 " in shown and board.pay(FIRST) == "signed"
 
 
 def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board, hostile, subtests):
@@ -153,8 +153,8 @@ def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board
 
     with subtests.test("another document under the id"):
         report(document=true["document"].replace(NORTHWIND, SOUTH))
-        assert "another document than the one with the id" in board.approve(bob, proposal, at=hostile, code=1)
-        assert "The gateway lies" in bob.run(hostile, "inbox").stdout
+        assert "don't match the proposal ID" in board.approve(bob, proposal, at=hostile, code=1)
+        assert "Do not trust this gateway" in bob.run(hostile, "inbox").stdout
 
     with subtests.test("a hidden proposal"):
         hostile.changes = {"/proposals": lambda _: {"proposals": []}}
@@ -163,7 +163,7 @@ def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board
     with subtests.test("a proposal that later rules have replaced"):
         first = next(iter(board.listed().values()))
         hostile.changes = {"/proposals": lambda _: {"proposals": [first | {"state": "waiting"}]}}
-        assert "takes only 3 or higher" in board.approve(carol, first["proposal"], at=hostile, code=1)
+        assert "only accepts version 3 or higher" in board.approve(carol, first["proposal"], at=hostile, code=1)
         assert not any(path == "/proposals/approve" for path, _ in hostile.bodies)
 
     with subtests.test("false changes and approvals"):
@@ -177,14 +177,16 @@ def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board
         shutil.rmtree(next(carol.home.glob(".local/state/renclave/rules-*")))
         hostile.changes = {"/rules": lambda _: old_rules}
         shown = board.approve(carol, proposal, at=hostile, code=1)
-        assert "Changes against" not in shown and "Rule 1 " in shown
+        assert "Changes from" not in shown and "Rule 1 " in shown
 
     with subtests.test("a load that fails is finished by the same command"):
         board.approve(alice, proposal)
         hostile.changes, hostile.refusals = {}, {"/rules": (503, "busy")}
-        assert f"any member runs: renclave inbox approve {proposal}" in board.approve(bob, proposal, at=hostile, code=1)
+        shown = board.approve(bob, proposal, at=hostile, code=1)
+        assert f"any member can run: renclave inbox approve {proposal}" in shown
         hostile.refusals = {"/rules": (200, "busy")}
-        assert "no enclave has signed that it is active" in board.approve(bob, proposal, at=hostile, code=1)
+        shown = board.approve(bob, proposal, at=hostile, code=1)
+        assert "no enclave has returned signed proof that it is active" in shown
         assert "The new rules are active" in board.approve(bob, proposal)
 
 
@@ -227,10 +229,10 @@ def test_rival_and_dropped_proposals_leave_no_one_stuck(board):
     south = board.call("/proposals", {"document": (bob.home / "rules.json").read_text(), "proposed_by": "bob",
                                       "changes": [], "approvals_needed": 2})[1]["proposal"]
     board.approve(bob, south)
-    assert "renclave rules propose does that" in board.approve(alice, south, code=1)
+    assert "renclave rules propose does this for you" in board.approve(alice, south, code=1)
 
     dropped = carol.run(board.gateway, "inbox", "reject", north, "--reason", "wrong address", "--yes")
-    assert "takes no approval back" in dropped.stderr
+    assert "doesn't revoke its approvals" in dropped.stderr
     assert "rules get again.json --proposal" in board.approve(carol, north, code=1)
     carol.run(board.gateway, "rules", "get", "again.json", "--proposal", north)
     again = board.propose(carol, "again.json", "--approve")
@@ -247,7 +249,7 @@ def test_an_approval_keeps_older_rules_out_only_if_its_proposal_was_loaded(board
     with subtests.test("a proposal that waits"):
         restart(gateway)
         assert "--skip-proposals" in alice.run(gateway, "unlock", FILE, code=1).stderr
-        board.at_terminal(alice, "unlock", FILE, answers=[("may return? " + CONFIRM, "yes"), (CONFIRM, "no")])
+        board.at_terminal(alice, "unlock", FILE, answers=[("may be restored? " + CONFIRM, "yes"), (CONFIRM, "no")])
         bob.run(gateway, "unlock", FILE)
         assert board.version() == 1
 
@@ -255,7 +257,7 @@ def test_an_approval_keeps_older_rules_out_only_if_its_proposal_was_loaded(board
         board.approve(bob, proposal)
         restart(gateway)
         hostile.changes = {"/proposals": lambda _: {"proposals": []}}
-        assert "No share was given" in alice.run(hostile, "unlock", FILE, code=1).stderr
+        assert "Your share wasn't sent" in alice.run(hostile, "unlock", FILE, code=1).stderr
 
     with subtests.test("a loaded one that neither member has seen in force"):
         board.company.unlock(gateway, alice, carol)
@@ -277,7 +279,7 @@ def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
     with subtests.test("members approve again"):
         assert "add --lift-freeze" in board.approve(alice, proposal, code=1)
         shown = board.at_terminal(alice, "inbox", "approve", proposal, answers=[("END THE FREEZE, and", "yes")])
-        assert "FROZEN by carol since" in shown and "1 of 2 members have agreed to resume" in shown
+        assert "FROZEN by carol since" in shown and "1 of 2 required members have agreed to resume" in shown
         assert board.pay(FIRST) == "frozen"
         board.approve(bob, proposal, "--lift-freeze")
         assert board.pay(NORTHWIND) == "signed"

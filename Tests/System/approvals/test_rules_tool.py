@@ -30,10 +30,10 @@ def test_approvers_who_do_not_fit_the_members_are_refused(authors, subtests):
     twin = {"name": "dora", "public_key": json.loads(authors.run(
         "", "renclave key show --json $(find keys -name bob.pub | head -1)").stdout)["public_key"]}
     for rule, approvers, words in [
-            (RULE, [DORA], 'names the approver "fay"'), (RULE, [twin, FAY], "the key of the member bob"),
-            (RULE, [DORA, FAY | {"member": "00" * 32}], "no member has that name"),
-            (LARGE, [FAY | {"name": "bob", "member": "00" * 32}], "has the name of a member"),
-            (LARGE | {"approvals": 4}, [DORA], "there are 3 members")]:
+            (RULE, [DORA], 'lists the approver "fay"'), (RULE, [twin, FAY], "the same key as the member bob"),
+            (RULE, [DORA, FAY | {"member": "00" * 32}], "no member with that name"),
+            (LARGE, [FAY | {"name": "bob", "member": "00" * 32}], "has the same name as a member"),
+            (LARGE | {"approvals": 4}, [DORA], "there are only 3 members")]:
         for command in "check", "approve --as alice --yes":
             with subtests.test(words):
                 assert words in run(authors, command, rule, approvers, 1)
@@ -59,8 +59,8 @@ def test_the_hint_has_the_text_that_gives_a_member_a_passkey(authors):
 
 @pytest.mark.parametrize(("change", "warnings"), [
     ({}, []), ({"approvals": 4, "approvers": ["alice", "bob", "dora", "fay"]}, []),
-    ({"approvers": ["alice", "fay"]}, ['No rule names "dora"']),
-    ({"approvals": 3, "passkeys": 0}, ['passkey of "fay" counts nowhere', "never get more than 2"])])
+    ({"approvers": ["alice", "fay"]}, ['No rule lists "dora"']),
+    ({"approvals": 3, "passkeys": 0}, ['No rule accepts the passkey of "fay"', "never get more than 2"])])
 def test_approvers_who_count_less_than_it_seems_get_a_warning(authors, change, warnings):
     lines = run(authors, "check", RULE | change, [DORA, FAY]).splitlines()
     assert len(lines) == len(warnings) and all(words in line for words, line in zip(warnings, lines))
@@ -68,9 +68,9 @@ def test_approvers_who_count_less_than_it_seems_get_a_warning(authors, change, w
 
 @pytest.mark.parametrize(("change", "approvers", "words", "permits_more"), [
     ({}, [DORA, ERIK, FAY, KeyHolder("gus").entry], '"gus" is new', True),
-    ({}, [KeyHolder("dora").entry, ERIK, FAY], "ANOTHER KEY", True),
-    ({}, [DORA, ERIK, PasskeyHolder("fay").entry], "ANOTHER PASSKEY", True),
-    ({}, [DORA, ERIK, FAY | {"passkey": FAY["passkey"] | {"origin": "https://b.example"}}], "ANOTHER ORIGIN", True),
+    ({}, [KeyHolder("dora").entry, ERIK, FAY], "DIFFERENT KEY", True),
+    ({}, [DORA, ERIK, PasskeyHolder("fay").entry], "DIFFERENT PASSKEY", True),
+    ({}, [DORA, ERIK, FAY | {"passkey": FAY["passkey"] | {"origin": "https://b.example"}}], "DIFFERENT ORIGIN", True),
     ({}, [DORA, FAY], '"erik" is removed', False),
     ({"approvers": ["alice", "dora", "erik", "fay"]}, None, '"large" changes', True),
     ({"approvers": None}, None, '"large" changes', True), ({"passkeys": 2}, None, '"large" changes', True),

@@ -172,17 +172,17 @@ def check_the_inbox(desk, case):
     listed, = (block for block in desk.run("inbox").stdout.split("\n\n") if block.startswith(case.id))
     shown = desk.run(f"inbox approve {case.id} --as alice --yes").stderr
     assert is_whole(shown, [*case.contents, case.request["note"]])
-    assert "left out here; renclave inbox show" in listed
+    assert "not shown here; see renclave inbox show" in listed
 
 
 def check_the_log(desk, browser, case):
     shown = desk.run("audit show first.jsonl --caller payouts").stdout
     entry = re.split(r"\n(?! )", shown.partition("\n\nTotals")[0].strip())[-1]
     assert is_whole(entry, [case.request["note"]])
-    assert "CUT: the log keeps no texts or data; the caller's request has them" in entry
+    assert "CUT: the log omits this entry's text and data; see the caller's request" in entry
     browser.view("payments")
     note = re.sub(r"\[U\+(\w+)\]", lambda escape: chr(int(escape[1], 16)), browser.text(".payments .opened"))
-    assert case.request["note"] in note and browser.text("#view", "The log keeps no texts or data")
+    assert case.request["note"] in note and browser.text("#view", "The log doesn’t store text or data")
 
 
 @pytest.mark.random
@@ -209,6 +209,6 @@ def test_the_inbox_shows_data_up_to_its_limit_and_leaves_more_to_files(desk):
     data = random.Random(0).randbytes(12_000)
     check_the_inbox(desk, waiting_case(desk, payment(data=f"0x{data[:10_000].hex()}") | {"note": "a"}, [data[:10_000]]))
     case = waiting_case(desk, payment(data=f"0x{data.hex()}"), [data])
-    assert case.id is None and "too long for the inbox" in case.answer["error"]
+    assert case.id is None and "too large for the inbox" in case.answer["error"]
     check_the_tool(desk, case)
     desk.wallet.call("/sign", **case.request | desk.members.approvals(case.answer))

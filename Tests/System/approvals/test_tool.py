@@ -22,7 +22,7 @@ from solders.system_program import transfer
 from terminal import run_at_terminal
 
 WALLET = "--type hot --data 1 --caller payouts.pem"
-HEADINGS = "Request", "Payment", "Details, ", "What it does", "WARNING from the gateway", "Error: "
+HEADINGS = "Request", "Payment", "Details (", "What it does", "WARNING from the gateway", "Error: "
 
 
 class Desk(Office):
@@ -103,7 +103,22 @@ def test_a_large_payment_takes_one_command_of_each_person(desk):
         assert Account.recover_transaction(caller.communicate(timeout=PATIENCE)[0].strip()) and caller.returncode == 0
     assert request not in desk.run("inbox").stdout and f"{request}  signed" in desk.run("inbox --all").stdout
     assert desk.inbox[request] in json.loads(desk.run("inbox --all --json").stdout)["requests"]
-    assert "already signed" in desk.run(f"inbox approve {request} --as alice --yes", 1).stderr
+    assert "has already been signed" in desk.run(f"inbox approve {request} --as alice --yes", 1).stderr
+
+
+def test_a_request_that_waits_is_not_reported_as_an_error(desk):
+    said = desk.run(desk.signing(), 1).stderr
+    assert "Waiting for approval: Needs 2 approvals (0 so far)." in said and "Error:" not in said
+
+
+def test_a_person_who_has_already_approved_is_told_so_and_asked_nothing(desk):
+    request = desk.ask(desk.payment())
+    desk.run(f"inbox approve {request} --as alice --yes")
+    desk.gateway.bodies.clear()
+    code, shown = run_at_terminal(["renclave", "inbox", "approve", request, "--as", "alice"],
+                                  desk.trial.environment(desk.gateway.url), desk.trial.folder)
+    assert code == 0 and f'You have already approved request {request} as "alice".' in shown, shown
+    assert "to confirm" not in shown and not desk.has_sent_a_decision()
 
 
 def test_a_payment_leads_with_amount_and_recipient_and_has_its_hashes_only_on_request(desk):
@@ -141,7 +156,7 @@ def test_a_rejection_ends_the_wait_with_who_and_why(desk):
     reason = "this is not the invoice that we have agreed on with the vendor last week"
     with desk.waiting(desk.signing()) as (caller, request, _):
         desk.run(f"inbox reject {request} --key hana.secret --reason '{reason}' --yes")
-        assert f'"hana" has rejected this: "{reason}"' in caller.communicate(timeout=PATIENCE)[1]
+        assert f'"hana" rejected this request: "{reason}"' in caller.communicate(timeout=PATIENCE)[1]
         assert caller.returncode == 1
     desk.run(f"inbox reject {request} --as bob --reason $'a\\nb' --yes", 2)
 
@@ -156,8 +171,9 @@ def test_a_request_is_shown_whole_without_a_decision_also_after_it_is_decided(de
     assert shown.stdout.partition("State, ")[0] in decided
     shown = desk.run(f"inbox show {request}")
     assert 'by alice: "unknown"' in shown.stdout and shown.stdout.split()[-1] == "rejected" and not shown.stderr
-    assert "has no request" in desk.run(f"inbox show {'0' * 32}", code=1).stderr
-    for lie, words in ({"keeps_id": True, "rule": "small"}, "another text"), ({"quorum_key": "00" * 32}, "another quo"):
+    assert "is not in the inbox" in desk.run(f"inbox show {'0' * 32}", code=1).stderr
+    for lie, words in [({"keeps_id": True, "rule": "small"}, "doesn't match the request ID"),
+                       ({"quorum_key": "00" * 32}, "a different quorum key")]:
         ran = desk.run(f"inbox show {desk.lie(request, **lie)} --json", code=1)
         assert words in ran.stderr and not ran.stdout
 
@@ -171,7 +187,7 @@ def test_a_flexible_payment_is_signed_with_another_nonce_and_only_once(desk):
     desk.run(command)
     desk.trial.write("payment.json", transaction | {"nonce": 8})
     again = named_in(desk.run(command, 1).stderr)
-    assert again != request and "signed before" in desk.run("inbox").stdout
+    assert again != request and "was already signed" in desk.run("inbox").stdout
     assert "--despite-warning" in desk.run(f"inbox approve {again} --as alice --yes", 1).stderr
     assert not desk.has_sent_a_decision()
     desk.run(f"inbox approve {again} --as alice --yes --despite-warning")
@@ -179,7 +195,7 @@ def test_a_flexible_payment_is_signed_with_another_nonce_and_only_once(desk):
 
 def test_the_first_digits_of_an_id_need_a_person(desk):
     request = desk.ask(desk.payment())
-    assert "whole id" in desk.run(f"inbox approve {request[:8]} --as alice --yes", 2).stderr
+    assert "full ID" in desk.run(f"inbox approve {request[:8]} --as alice --yes", 2).stderr
     for answer, code, count in ("no", 1, 0), ("yes", 0, 1):
         ended, shown = run_at_terminal(["renclave", "inbox", "approve", request[:8], "--as", "hana"],
                                        desk.trial.environment(desk.gateway.url), desk.trial.folder,
@@ -188,8 +204,9 @@ def test_the_first_digits_of_an_id_need_a_person(desk):
 
 
 @pytest.mark.parametrize(("who", "words"), [
-    ("", "Add --as"), ("--as nora", "--key FILE"), ("--as bob", 'give "bob" no say'),
-    ("--as dora --key hana.secret", 'the key of "hana"'), ("--as alice --key hana.secret", "none of the members")])
+    ("", "Add --as"), ("--as nora", "--key FILE"), ("--as bob", "don't allow \"bob\" to approve"),
+    ("--as dora --key hana.secret", 'This key belongs to "hana"'),
+    ("--as alice --key hana.secret", "doesn't belong to any member")])
 def test_an_error_about_the_person_names_the_way_out(desk, who, words):
     assert words in desk.run(f"inbox approve {desk.ask(desk.payment())} {who} --yes", 1).stderr
 
@@ -215,8 +232,9 @@ def test_an_export_waits_for_a_member_who_knows_the_recipient(desk):
 
 
 @pytest.mark.parametrize(("lie", "words"), [
-    ({"keeps_id": True, "caller": "other"}, "another text"), ({"quorum_key": "00" * 32}, "another quorum key"),
-    ({"valid_until_ms": 1}, "was over"), ({"valid_until_ms": 2**46}, "more than 7 days")])
+    ({"keeps_id": True, "caller": "other"}, "doesn't match the ID"),
+    ({"quorum_key": "00" * 32}, "a different quorum key"),
+    ({"valid_until_ms": 1}, "deadline for approvals passed"), ({"valid_until_ms": 2**46}, "more than 7 days")])
 def test_nothing_is_signed_for_an_entry_that_fails_a_check(desk, lie, words):
     shown = desk.lie(desk.ask(desk.payment()), **lie)
     assert words in desk.run(f"inbox approve {shown} --as alice --yes", 1).stderr and not desk.has_sent_a_decision()
@@ -262,7 +280,7 @@ def test_the_wait_outlasts_a_gateway_that_is_busy_or_away(desk, monkeypatch):
 
 
 def test_the_wait_has_a_limit(desk):
-    assert "not decided within 0 s" in desk.run(desk.signing("--wait --timeout 0"), 1).stderr
+    assert "No decision after 0 s" in desk.run(desk.signing("--wait --timeout 0"), 1).stderr
 
 
 @pytest.mark.parametrize("options", ["--timeout 5", "--wait --approvals a", "--flexible a", "--max-fee 1",

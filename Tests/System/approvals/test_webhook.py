@@ -75,10 +75,10 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
     assert event["data"] == {"request": waiting, "caller": "payouts", "rule": "large", "flexible_id": "invoice-1",
                              "payment_id": "@all"}
     assert re.fullmatch(r"Payment: [\d.]+ .* to 0x1{40}", event["text"].splitlines()[0]), event["text"]
-    assert 'payment id, unchecked: "·all"' in event["text"]
+    assert 'payment ID (unverified): "·all"' in event["text"]
     assert f"renclave inbox approve {waiting}" in event["text"] and "to 0x" + "11" * 20 in event["text"]
     assert not re.search(r"[<>@#*`\[\]|/\u202e]|\.\w*[a-z]", event["text"]), event["text"]
-    assert event["text"].splitlines()[-2].startswith("The caller's note, unchecked:")
+    assert event["text"].splitlines()[-2].startswith("Caller's note (unverified):")
     office.inbox.approve(waiting, office.dora, office.fay, office.erik)
     assert "Approved by dora, fay." in receiver.take("approval.approved")["text"]
     signed = office.wallet.call("/sign", **request)
@@ -112,7 +112,8 @@ def test_the_event_of_a_wait_names_the_short_budget(office, receiver):
     waiting = office.ask(payment(str(2 * 10**18), gasPrice=0))
     event = receiver.take("approval.waiting")
     assert event["data"]["because"] == office.inbox[waiting]["because"]
-    assert 'Why it waits: The budget "daily" has 1 ETH left, and this needs 2 ETH.' in event["text"]
+    assert ('Why it needs approval: The budget "daily" has 1 ETH left, but this request needs 2 ETH.'
+            in event["text"])
 
 
 def test_an_event_is_repeated_with_its_id_and_the_log_does_not_have_the_url(office, receiver):
@@ -122,7 +123,7 @@ def test_an_event_is_repeated_with_its_id_and_the_log_does_not_have_the_url(offi
     receiver.take("approval.waiting")
     assert len(receiver.attempts) >= 2 and len(set(receiver.attempts)) == 1
     log = (office.trial.folder / "first.log").read_text()
-    assert "the status 500" in log and "secret-path" not in log
+    assert "HTTP status 500" in log and "secret-path" not in log
 
 
 def test_a_request_that_still_waits_is_told_again_after_a_restart_with_the_same_id(office, receiver):
@@ -163,7 +164,7 @@ def test_a_receiver_that_hangs_delays_no_signature_and_the_queue_is_bounded(offi
     ({"WEBHOOK_URL": "http://127.0.0.1:9/secret-path/sendMessage", "WEBHOOK_FORMAT": "telegram"}, "chat_id=ID"),
     ({"WEBHOOK_URL": "http://127.0.0.1:9/?secret-path", "WEBHOOK_FORMAT": "ntfy"}, "the name of a topic"),
     ({"CONSOLE_URL": "http://localhost/#secret-path"}, "CONSOLE_URL must be"),
-    ({"WEBHOOK_URL": "http://127.0.0.1:9", "WEBHOOK_SECRET_FILE": "/dev/null"}, "WEBHOOK_SECRET_FILE must hold")])
+    ({"WEBHOOK_URL": "http://127.0.0.1:9", "WEBHOOK_SECRET_FILE": "/dev/null"}, "WEBHOOK_SECRET_FILE must contain")])
 def test_a_bad_setting_stops_the_gateway_and_is_not_repeated(trial, settings, words):
     instance = trial.new_instance("first", **settings)
     ran = subprocess.run(instance.commands["gateway"], env=ENVIRONMENT | instance.settings, capture_output=True,

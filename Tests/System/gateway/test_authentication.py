@@ -77,7 +77,7 @@ def test_a_call_is_open_to_exactly_the_roles_in_the_table(shared, call):
 def test_a_member_is_told_to_sign_as_a_caller_only_where_that_helps(shared):
     said = shared.run(shared.instance.url, "RENCLAVE_TOKEN_FILE=member.token renclave wallet sign --type hot "
                             "--data 1 --chain ethereum --message hello --yes", code=1).stderr
-    assert "wrong_role" in said and "add --caller" in said
+    assert "wrong_role" in said and "pass --caller" in said
     refusal = ask(shared.instance.port, "POST", "/rules", "[", {"Authorization": bearer(shared, "monitor")})[2]
     assert b"wrong_role" in refusal and b"--caller" not in refusal
 

@@ -58,7 +58,7 @@ def test_members_need_no_variable_from_the_invitation_to_a_verified_address(fold
     alice.run("approve", FILE, "--words", words)
     shutil.copy(alice.home / FILE, bob.home)
     bob.run("approve", FILE, "--words", "abandon " * 7 + "zoo", code=None)
-    assert "Name your quorum file" in bob.run(*address, code=2).stderr
+    assert "Specify your quorum file" in bob.run(*address, code=2).stderr
     bob.run("approve", FILE, "--words", words)
     for person in bob, alice:
         person.run("unlock", FILE)
@@ -74,7 +74,7 @@ def test_each_gateway_of_a_fleet_has_its_own_certificate_and_token(user, folder,
     user.run("status", one["url"], two["url"])
     user.run("profile", "remove", "treasury", "--url", one["url"])
     assert json.loads(user.run("status", "--json").stdout)["url"] == two["url"]
-    assert "last gateway" in user.run("profile", "remove", "treasury", "--url", two["url"], code=2).stderr
+    assert "only gateway" in user.run("profile", "remove", "treasury", "--url", two["url"], code=2).stderr
     user.take(two | {"certificate": one["certificate"]})
     for url in one["url"], two["url"]:
         assert "encrypted connection failed" in user.run("status", url, code=1).stderr
@@ -106,11 +106,11 @@ def test_with_several_profiles_nothing_is_sent_until_one_is_chosen(user, listene
     assert "RENCLAVE_PROFILE=staging" in user.take(invitation(two.url, "second"), "staging").stderr
     assert '"staging", "treasury"' in user.run("freeze", code=2).stderr
     user.run("status", code=2)
-    assert "no profile" in user.run("status", code=2, RENCLAVE_PROFILE="tresury").stderr
+    assert "don't have a profile named" in user.run("status", code=2, RENCLAVE_PROFILE="tresury").stderr
     user.run("status", code=1, RENCLAVE_PROFILE="staging")
     user.run("status", "--url", one.url, code=1)
     user.take(invitation(one.url, "third"), "staging")
-    assert "Several of your profiles" in user.run("status", "--url", one.url, code=1).stderr
+    assert "More than one of your profiles" in user.run("status", "--url", one.url, code=1).stderr
     assert (one.tokens, two.tokens) == (["first"], ["second"])
 
 
@@ -118,9 +118,9 @@ def test_the_quorum_file_counts_only_for_its_gateways_and_with_its_key(user, lis
     shutil.copy(homes / "alice" / FILE, user.home)
     user.take(invitation(listeners[0].url), "treasury", "--quorum", FILE)
     for command in ["freeze"], ["wallet", "address", "--type", "a", "--data", "1", "--chain", "ethereum"]:
-        assert "Name your quorum file" in user.run(*command, "--url", listeners[1].url, code=2).stderr
+        assert "Specify your quorum file" in user.run(*command, "--url", listeners[1].url, code=2).stderr
     shutil.copy(ceremony.folder / "trial.quorum", user.home / FILE)
-    assert "replaced by that of another key" in user.run("freeze", code=1).stderr
+    assert "replaced with a file for a different quorum key" in user.run("freeze", code=1).stderr
     (user.home / FILE).unlink()
     assert "profile add treasury --quorum" in user.run("freeze", code=1).stderr
     assert listeners[0].tokens == listeners[1].tokens == []
@@ -174,11 +174,12 @@ def test_an_invitation_is_read_as_an_editor_on_windows_saves_it(user):
 
 
 @pytest.mark.parametrize(("change", "cause"), [
-    ({"renclave_invitation": 2}, "later version"), ({"renclave_invitation": None}, "another kind of file"),
-    ({"url": "http://signer.example"}, "must begin with https://"), ({"url": "https://a:rt1_@b"}, "no user name"),
-    ({"token": "rt1_\r\nHost: a"}, "one word"), ({"token": None}, '"token" is missing'),
-    ({"certificate": ""}, "not in PEM"), ({"name": "../alice"}, "letters, digits"),
-    ({"quorum_file": "/theirs.quorum"}, "other fields"), (None, "cut, changed or not JSON")])
+    ({"renclave_invitation": 2}, "newer version"), ({"renclave_invitation": None}, "wrong kind of file"),
+    ({"url": "http://signer.example"}, "must begin with https://"),
+    ({"url": "https://a:rt1_@b"}, "can't contain a user name"),
+    ({"token": "rt1_\r\nHost: a"}, "with no spaces"), ({"token": None}, '"token" is missing'),
+    ({"certificate": ""}, "isn't in PEM format"), ({"name": "../alice"}, "letters, digits"),
+    ({"quorum_file": "/theirs.quorum"}, "an unknown field"), (None, "truncated, modified or not valid JSON")])
 def test_a_bad_invitation_names_its_flaw_and_leaves_nothing(user, change, cause):
     text = json.dumps(json.loads(SAMPLE) | change) if change else SAMPLE[:-9]
     said = user.run("join", "treasury", "--no-passphrase", "--invitation", "-", given=text, code=1).stderr

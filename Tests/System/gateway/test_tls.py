@@ -18,7 +18,7 @@ OTHER_KEYS = {"ed": "ed25519", "p521": "P-521"}
 LISTENS = "renclave-host listening"
 # The peer has no quorum key: an instance that learns this has spoken with it.
 SPOKEN = "it holds no quorum key"
-REFUSED = "TLS failed: it does not accept this gateway's certificate"
+REFUSED = "TLS failed: it rejected this gateway's certificate"
 POST = b"POST /generate-seed HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: "
 LONG = b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n"
 
@@ -74,7 +74,8 @@ def test_the_tool_and_a_peer_use_their_certificates(trial, secured, members, fil
 
 def test_a_new_certificate_needs_no_restart(trial, secured):
     trial.run("", "cp two.crt tls.crt")
-    wait_until("it is noticed", lambda: "is not the key" in (trial.folder / "first.log").read_text(), 0.05)
+    wait_until("it is noticed",
+               lambda: "does not match the first certificate" in (trial.folder / "first.log").read_text(), 0.05)
     assert answers(trial, secured)
     trial.run("", "cp two.key tls.key")
     wait_until("the new certificate is served", lambda: answers(trial, secured, "two"), 0.05)
@@ -130,7 +131,7 @@ def peer(certified, trust):
 
 @pytest.mark.parametrize(("own", "as_server", "words"), [
     *((name, "public", SPOKEN) for name in KEYS),
-    *((name, None, "need a key of RSA, P-256 or P-384") for name in OTHER_KEYS),
+    *((name, None, "must use an RSA, P-256 or P-384 key") for name in OTHER_KEYS),
     (None, "public", REFUSED), (None, None, REFUSED), ("stranger", None, REFUSED)])
 def test_a_gateway_shows_its_peers_a_certificate_or_says_why_it_cannot(certified, trust, peer, own, as_server, words):
     settings = trust | (tls_files(certified, "PEER", own) if own else {})
@@ -139,12 +140,12 @@ def test_a_gateway_shows_its_peers_a_certificate_or_says_why_it_cannot(certified
 
 
 def test_a_gateway_says_that_it_does_not_know_a_peers_authority(certified, peer):
-    expect_log(certified, "untrusted", "has no authority in PEER_CA_FILE", PEERS=peer,
+    expect_log(certified, "untrusted", "was not issued by a CA in PEER_CA_FILE", PEERS=peer,
                PEER_CA_FILE=f"{certified.folder}/stranger.crt")
 
 
 @pytest.mark.parametrize(("name", "words"), [
-    *((name, SPOKEN) for name in KEYS), ("other", "does not have the name or address in PEERS")])
+    *((name, SPOKEN) for name in KEYS), ("other", "does not match the name or address in PEERS")])
 def test_a_peer_may_have_each_documented_key_type_but_no_other_name(certified, trust, name, words):
     with saying(certified, f"{name}-server", LISTENS, **tls_files(certified, "TLS", name)) as server:
         expect_log(certified, f"{name}-client", words, PEERS=f"https://127.0.0.1:{server.port}", **trust)
@@ -152,12 +153,12 @@ def test_a_peer_may_have_each_documented_key_type_but_no_other_name(certified, t
 
 def test_a_gateway_says_that_a_peer_does_not_speak_tls(certified, trust):
     with certified.new_instance("plain").running() as plain:
-        expect_log(certified, "not-tls", "it does not speak TLS", PEERS=plain.url.replace("http", "https"), **trust)
+        expect_log(certified, "not-tls", "it does not use TLS", PEERS=plain.url.replace("http", "https"), **trust)
 
 
 @pytest.mark.parametrize(("settings", "words"), [
     ("PEER_CERT_FILE=p256.crt", "PEER_KEY_FILE is not set"),
-    ("PEER_CERT_FILE=p256.crt PEER_KEY_FILE=p384.key", "is not the key of the first certificate in PEER_CERT_FILE")])
+    ("PEER_CERT_FILE=p256.crt PEER_KEY_FILE=p384.key", "does not match the first certificate in PEER_CERT_FILE")])
 def test_a_gateway_does_not_start_without_the_key_of_its_certificate(certified, settings, words):
     assert words in certified.run("", f"{settings} HOST_PORT={free_port()} timeout {PATIENCE} renclave-host", 2).stderr
 

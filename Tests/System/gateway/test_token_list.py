@@ -35,7 +35,7 @@ def test_it_reads_the_file_as_the_gateway_does_and_repeats_no_misplaced_token(op
     file.write_text(f"\ufeff{line} # {token}\r\n\r\n{token}\ncarol member {token}\n{line.replace('bob', 'twin')}\n")
     ran = listed(operator, code=1)
     assert ran.stdout == "NAME  ROLE\nbob   member\n"
-    assert "Line 3 is invalid, and gives no access. Invalid lines: 3." in ran.stderr
+    assert "Line 3 of the token file is invalid and grants no access. Invalid lines: 3." in ran.stderr
     assert token not in ran.stderr + listed(operator, file=token, code=1).stderr
     again = operator.run(None, "token", "create", "bob", "--role", "member", "--file", "tokens", code=1)
     assert "already has a token" in again.stderr
@@ -43,4 +43,5 @@ def test_it_reads_the_file_as_the_gateway_does_and_repeats_no_misplaced_token(op
 
 def test_a_file_without_tokens_is_no_error(operator):
     (operator.home / "tokens").write_text("# none yet\n")
-    assert "lists no token" in listed(operator).stderr and listed(operator, "--json").stdout == '{"tokens":[]}\n'
+    assert "doesn't contain any tokens" in listed(operator).stderr
+    assert listed(operator, "--json").stdout == '{"tokens":[]}\n'

@@ -25,7 +25,8 @@ def test_the_page_leads_from_a_keystore_to_a_mined_payment_under_a_daily_limit(t
     shown = trial.run(instance.url, f"NODE={base.url}\n{commands}").stdout
     _, paid = base.mined()
     assert (paid.sender, paid.to, paid.signed.chain_id) == (ETHEREUM.address.lower(), USDC.lower(), BASE)
-    assert f'"invoice-4711" is mined, as transaction {paid.hash}' in shown and "17500 USDC left" in shown, shown
+    assert f'"invoice-4711" was mined in transaction {paid.hash}' in shown, shown
+    assert "17,500 USDC left" in shown, shown
     assert shown.count(ETHEREUM.address) >= 2, "the import and the list show the address"
     with base.lock:
         assert int.from_bytes(base.chain.call(USDC, call_data("balanceOf(address)", NORTHWIND)).output) == 2500 * DOLLAR

@@ -108,7 +108,7 @@ def test_an_evm_chain_goes_by_its_own_name_and_signs_no_other_chains_transaction
     assert wallet["address"] in shared.run(url, f"renclave wallet address {wallet['file']} --chain base").stdout
     file = importer.write({"chainId": 1, "nonce": 0, "gas": 21000, "gasPrice": 1, "to": wallet["address"]})
     command = f"renclave wallet sign {wallet['file']} --chain base --transaction {file} --yes"
-    assert "This is for Ethereum, but --chain names Base" in shared.run(url, command, 1).stderr
+    assert "This request is for Ethereum, but --chain is Base" in shared.run(url, command, 1).stderr
 
 
 def test_zeros_in_front_are_part_of_a_key(importer):
@@ -162,23 +162,24 @@ BITCOIN = bip32.HDKey.from_seed(SECRET)
 BAD_KEYS = [
     ("00" * 32, "ethereum", "out of range"), (f"{SECPK1_N:x}", "tron", "out of range"),
     (HEX[1:], "ethereum", "64 hexadecimal digits"), (HEX + "00", "ethereum", "64 hexadecimal digits"),
-    (HEX[:-1] + "g", "ethereum", "not in a known format"), ("# no key\n", "ethereum", "has no key"),
+    (HEX[:-1] + "g", "ethereum", "not in a supported format"),
+    ("# no key\n", "ethereum", "doesn't contain a key"),
     (f"{HEX}\n{HEX}\n", "ethereum", "several values"), (f"PORT=80\nKEY={HEX}\n", "ethereum", "several values"),
     (f"KEY={HEX}\nOTHER={'11' * 32}", "ethereum", "several values"),
-    (f"My keystore:\n```\n{json.dumps(SCRYPT, indent=1)}\n```", "ethereum", "other text beside the key"),
+    (f"My keystore:\n```\n{json.dumps(SCRYPT, indent=1)}\n```", "ethereum", "other text besides the key"),
     (HEX.encode("utf-16"), "ethereum", "UTF-16"), (SECRET, "ethereum", "not UTF-8"),
-    (str([*SECRET, *bytes(Keypair.from_seed(bytes(32)).pubkey())]), "solana", "halves disagree"),
+    (str([*SECRET, *bytes(Keypair.from_seed(bytes(32)).pubkey())]), "solana", "doesn't match its secret key"),
     (str([*SECRET, 1]), "solana", "64 numbers"), (str([256, *bytes(SOLANA)[1:]]), "solana", "64 numbers"),
-    (SOLANA.to_json()[:-9], "solana", "cut or damaged"),
+    (SOLANA.to_json()[:-9], "solana", "truncated or damaged"),
     (json.dumps([{"private_key": HEX}] * 2), "tron", "several values"), (f"01{HEX}", "tron", "64 hexadecimal"),
     (BASE58, "ethereum", "--chain solana"), (SOLANA.to_json(), "tron", "--chain solana"),
     *((address, chain, "an address") for chain, address in ADDRESSES.items()),
-    (ec.PrivateKey(SECRET).wif(), "ethereum", "Bitcoin key"), (BITCOIN.to_base58(), "ethereum", "Sweep it"),
-    (ec.PrivateKey(SECRET, compressed=False).wif(), "tron", "Sweep it"),
-    (ec.PrivateKey(SECRET).wif(), "bitcoin", "Sweep it"), (BITCOIN.to_public().to_base58(), "tron", "public key"),
+    (ec.PrivateKey(SECRET).wif(), "ethereum", "Bitcoin key"), (BITCOIN.to_base58(), "ethereum", "Move the funds"),
+    (ec.PrivateKey(SECRET, compressed=False).wif(), "tron", "Move the funds"),
+    (ec.PrivateKey(SECRET).wif(), "bitcoin", "Move the funds"), (BITCOIN.to_public().to_base58(), "tron", "public key"),
     (PHRASE, "ethereum", "a seed phrase, not a key"), (f'MNEMONIC="{PHRASE}"', "solana", "a seed phrase, not a key"),
     ("".join(f"{n}. {word}\n" for n, word in enumerate(PHRASE.split(), 1)), "tron", "a seed phrase, not a key"),
-    ({"wallet": "rk1_tron_AAAA"}, "tron", "needs no import")]
+    ({"wallet": "rk1_tron_AAAA"}, "tron", "don't need to import")]
 
 
 @pytest.mark.parametrize(("content", "chain", "words"), BAD_KEYS, ids=itertools.count())
@@ -188,20 +189,21 @@ def test_a_bad_key_gets_its_own_message(offline, content, chain, words):
 
 @pytest.mark.parametrize(("keystore", "words"), [
     (changed(SCRYPT, n=2**21, r=8), "more than 1 GiB of memory"), (changed(SCRYPT, n=2**63, r=2**63), "of memory"),
-    (changed(SCRYPT, n=2**18, r=8, p=9), "too much time"), (changed(SCRYPT, n=2, r=1, p=2**23), "too much time"),
-    (changed(PBKDF2, c=10_000_001), "too much time"), (changed(SCRYPT, n=1000), '"n" is missing or invalid'),
+    (changed(SCRYPT, n=2**18, r=8, p=9), "too long to decrypt"),
+    (changed(SCRYPT, n=2, r=1, p=2**23), "too long to decrypt"),
+    (changed(PBKDF2, c=10_000_001), "too long to decrypt"), (changed(SCRYPT, n=1000), '"n" is missing or invalid'),
     (changed(SCRYPT, r=0), '"r"'), (changed(SCRYPT, dklen=16), '"dklen"'), (changed(SCRYPT, mac="00"), '"mac"'),
     (changed(SCRYPT, ciphertext="00" * 80), '"ciphertext"'), (changed(SCRYPT, cipher="aes-128-cbc"), "aes-128-ctr"),
-    (changed(PBKDF2, prf="hmac-sha1"), "does not use"), (SCRYPT | {"version": 4}, "not of version 3"),
-    (json.dumps(SCRYPT)[:-20], "cut or damaged")], ids=itertools.count())
+    (changed(PBKDF2, prf="hmac-sha1"), "must use aes-128-ctr"), (SCRYPT | {"version": 4}, "Only version 3"),
+    (json.dumps(SCRYPT)[:-20], "truncated or damaged")], ids=itertools.count())
 def test_a_keystore_is_checked_before_its_password_is_needed(offline, keystore, words):
     assert words in offline.refusal(keystore)
 
 
 @pytest.mark.parametrize(("keystore", "password", "words"), [
     (SCRYPT, "open up ", "password is wrong"), (PBKDF2, "", "password is wrong"),
-    (SCRYPT | {"address": "11" * 20}, "open up", "not the address of its key"),
-    (changed(SCRYPT, cipherparams={"iv": "11" * 16}), "open up", "not the address of its key"),
+    (SCRYPT | {"address": "11" * 20}, "open up", "doesn't match its key"),
+    (changed(SCRYPT, cipherparams={"iv": "11" * 16}), "open up", "doesn't match its key"),
     (encrypted(b"\xff" * 32), "open up", "out of range")], ids=itertools.count())
 def test_a_keystore_that_does_not_give_its_key_gets_its_own_message(offline, keystore, password, words):
     refusal = offline.refusal(keystore, password=password)
@@ -213,8 +215,10 @@ def test_options_that_do_not_fit_a_key_are_refused(offline):
     assert "--password-file" in offline.refusal(SCRYPT, code=2)
     assert "every EVM chain" in offline.refusal(HEX, "gnosis", code=2)
     assert "--chain solana" in offline.refusal(HEX, options="--secret-seed", code=2)
-    for options, words in (("--passphrase-file none", "no passphrase"), ("--language czech", "for a phrase"),
-                           ("--phrase-file none", "for a phrase"), ("--insecure-development", "verified enclave")):
+    for options, words in (("--passphrase-file none", "can't have a passphrase"),
+                           ("--language czech", "only to a seed phrase"),
+                           ("--phrase-file none", "only to a seed phrase"),
+                           ("--insecure-development", "verified enclave")):
         assert words in offline.refusal(HEX, options=options, code=2)
     for options in f"--key-file {HEX} --chain tron", "--chain tron", "--key-file none":
         assert HEX not in offline.trial.run(offline.url, f"renclave wallet import a.wallet {options}", 2).stderr
@@ -224,7 +228,7 @@ def test_a_key_that_is_given_as_a_phrase_is_told_of_the_option_for_keys(shared, 
     command, environment = "renclave wallet import no.wallet", shared.environment(shared.instance.url)
     said = [shared.run(shared.instance.url, f"{command} --phrase-file {importer.write(content)}", 1).stderr
             for content in (HEX, f"KEY=0x{HEX}", SCRYPT, BASE58, SOLANA.to_json(), ec.PrivateKey(SECRET).wif())]
-    said.append(run_at_terminal(command.split(), environment, shared.folder, [("empty one): ", BASE58)])[1])
+    said.append(run_at_terminal(command.split(), environment, shared.folder, [("empty line): ", BASE58)])[1])
     for text in said:
         assert "--key-file" in text and not [each for each in traces() if each in text.encode()], text
 
@@ -237,4 +241,5 @@ def test_nothing_is_saved_that_a_gateway_has_changed(shared, importer, subtests)
                              ("/derive-address", {"proof": None})):
             with subtests.test(path, fields=[*fields]):
                 gateway.changes = {path: lambda answer, fields=fields: answer | fields}
-                assert "not proven" in Importer(shared, gateway.url).refusal(HEX)
+                refusal = Importer(shared, gateway.url).refusal(HEX)
+                assert "Can't verify that the response came from the enclave" in refusal

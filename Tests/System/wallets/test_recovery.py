@@ -34,9 +34,9 @@ def test_a_sealed_wallet_is_recovered_without_an_enclave(development, run, langu
     for file in f"{language}.wallet", "bare":
         ran = development[0].run("", f"renclave recover trial.quorum {file} {KEYS}")
         assert ran.stdout.strip() == phrase and "passphrase" not in ran.stderr
-    assert "another wallet" in run(f"renclave recover trial.quorum bare --language czech {KEYS}", 1).stderr
+    assert "a different wallet" in run(f"renclave recover trial.quorum bare --language czech {KEYS}", 1).stderr
     run("sed -i 's/.$//' bare")
-    assert "was changed or cut" in run(f"renclave recover trial.quorum bare {KEYS}", 1).stderr
+    assert "modified or truncated" in run(f"renclave recover trial.quorum bare {KEYS}", 1).stderr
 
 
 def test_a_derived_phrase_is_recovered_in_any_language(development, run):
@@ -52,7 +52,7 @@ def test_a_wrong_or_missing_passphrase_gives_no_address_signature_or_phrase(deve
         run(f"renclave wallet {command} hidden.wallet --passphrase-file right")
         for option in "", "--passphrase-file wrong":
             ran = run(f"renclave wallet {command} hidden.wallet {option}", 1)
-            assert "another wallet" in ran.stderr and not ran.stdout
+            assert "doesn't match its wallet_id" in ran.stderr and not ran.stdout
         run(f"renclave wallet {command} hidden.wallet --passphrase-file wrong --wallet-id any")
     file = json.loads(run("cat hidden.wallet").stdout)
     wallet = Wallet(development[1], wallet=file["wallet"], wallet_id=file["wallet_id"])
@@ -74,7 +74,7 @@ def test_every_path_that_cannot_be_signed_for_has_a_warning(development, run, co
     ran = run(f"renclave wallet {command} --type a --data 1 --chain {chain} --path {path} --json")
     route, count = ("/derive-account", {}) if command == "account" else ("/derive-address", {"count": 2})
     answer = Wallet(development[1], seed_type="a", seed_data="1").call(route, chain=chain, path=path, **count)
-    assert ["cannot sign" in each for each in (ran.stderr, ran.stdout, answer.get("hint", ""))] == [warns] * 3
+    assert ["can't sign" in each for each in (ran.stderr, ran.stdout, answer.get("hint", ""))] == [warns] * 3
 
 
 def test_the_enclave_says_whether_a_phrase_needed_the_key(development):

@@ -144,7 +144,7 @@ def test_a_member_without_a_callers_key_lists_the_wallets(company):
         SPARE | {"kind": "derived", "addresses": {}}]
     words = " ".join(company.tool("wallet list").stdout.split())
     assert f"hot sealed wallet id {company.hot['wallet_id']} ethereum {hot['ethereum']} solana {hot['solana']}" in words
-    assert "old IMPORTED key for ethereum" in words and "128 bits no rule signs with it" in words
+    assert "old IMPORTED key for ethereum" in words and "128 bits not used by any rule" in words
     on_tron = json.loads(company.tool("wallet list --chain tron --json").stdout)["wallets"]
     assert [list(each["addresses"]) for each in on_tron] == [["tron"], ["tron"], [], [], ["tron"]]
     assert company.tool("wallet address hot --chain solana").stdout == hot["solana"] + "\n"
@@ -166,14 +166,14 @@ def test_a_gateway_cannot_change_or_replay_an_address(company, gateway):
         gateway.changes["/wallets/address"] = change
         for command in "wallet address hot --chain ethereum", "wallet list":
             ran = company.tool(command, 1, gateway.url)
-            assert not ran.stdout and "not proven" in ran.stderr
+            assert not ran.stdout and "Can't verify that the response came from the enclave" in ran.stderr
 
 
 def test_a_gateway_cannot_choose_the_rules_that_give_a_name(company, gateway):
     earlier = company.load([company.other | {"name": "hot"}, *company.wallets[1:]])
     company.load(company.wallets)
     unapproved = earlier | {"document": earlier["document"].replace('"version": ', '"version": 9')}
-    for held, words in (earlier, "have replaced it"), (unapproved, "lack the approvals"):
+    for held, words in (earlier, "have replaced it"), (unapproved, "haven't been approved by the members"):
         gateway.changes["/rules"] = lambda _, held=held: held
         for command in "wallet list", "wallet sign hot --chain ethereum --message hello --yes --caller payouts.pem":
             assert words in company.tool(command, 1, gateway.url).stderr
@@ -188,7 +188,7 @@ def test_a_file_wins_over_a_name_and_a_mistyped_one_is_not_sent(company, gateway
 
     assert (shown("hot"), shown("old")) == (address(company, wallet=company.other["wallet"]), OLD.address)
     errors = company.tool("wallet address hto --chain ethereum", 1, gateway.url).stderr
-    assert "no such wallet file" in errors and "The rules name hot, fees, old, sol, spare." in errors
+    assert "no such wallet file" in errors and "The wallets in the rules are: hot, fees, old, sol, spare." in errors
     assert "hto" not in errors + repr(gateway.bodies)
     gateway.bodies.clear()
     assert "No such file" in company.tool("wallet address hot.walet --chain ethereum", 1, gateway.url).stderr
@@ -209,14 +209,14 @@ def test_an_imported_key_signs_without_a_chain_and_shows_no_path(company, wallet
 
 @pytest.mark.parametrize(("command", "code", "words"), [
     ("wallet address old --chain tron", 1, "imported for ethereum"),
-    ("wallet address old.wallet --path m/44h/60h/0h/0/0", 1, "has no paths"),
-    ("wallet address old --count 2", 1, "only one address"),
-    ("wallet account old", 1, "no extended public key"),
-    ("bitcoin-signer old enumerate", 1, "no extended public key"),
-    ("wallet address old.wallet --passphrase-file phrase", 2, "imported key has no passphrase"),
-    ("wallet address hot --chain tron --passphrase-file phrase", 2, "with a name has no passphrase"),
+    ("wallet address old.wallet --path m/44h/60h/0h/0/0", 1, "has no derivation paths"),
+    ("wallet address old --count 2", 1, "only a single address"),
+    ("wallet account old", 1, "no account or extended public key"),
+    ("bitcoin-signer old enumerate", 1, "no account or extended public key"),
+    ("wallet address old.wallet --passphrase-file phrase", 2, "imported key can't have a passphrase"),
+    ("wallet address hot --chain tron --passphrase-file phrase", 2, "named wallet can't have a passphrase"),
     ("wallet address hot", 2, "--chain"),
-    (f"wallet address hot --chain tron --wallet-id {'00' * 32}", 1, "another wallet"),
+    (f"wallet address hot --chain tron --wallet-id {'00' * 32}", 1, "doesn't match its wallet_id"),
 ])
 def test_what_a_wallet_does_not_have_is_refused(company, command, code, words):
     company.write("phrase", "secret")
@@ -240,7 +240,7 @@ def test_approvers_and_the_books_see_the_name_and_the_mark(company):
     waiting = company.api.refuses("approval_required", "/sign", **large)
     company.write("wanted.json", waiting)
     for screen in company.tool("inbox").stdout, company.tool("approve-operation wanted.json --as alice --yes").stderr:
-        assert "Wallet old Imported old copies" in " ".join(screen.split()) and "m/44" not in screen
+        assert "Wallet old Imported anyone with the original key" in " ".join(screen.split()) and "m/44" not in screen
     Inbox(company.instance).approve(waiting["request"], DORA)
     company.api.call("/sign", **large)
     company.api.call("/sign", wallet_name="hot", **payment())

@@ -122,7 +122,7 @@ def test_a_bad_request_for_an_address_gets_its_reason_and_its_field(wallet, subt
 
 
 def test_an_address_with_another_chains_coin_type_has_a_warning(wallet):
-    assert "cannot sign" in wallet.call("/derive-address", chain="bitcoin", path="m/84h/1h/0h/0/0")["hint"]
+    assert "can't sign" in wallet.call("/derive-address", chain="bitcoin", path="m/84h/1h/0h/0/0")["hint"]
 
 
 def test_calls_that_mean_nothing_are_refused(wallet):
@@ -230,7 +230,8 @@ def test_the_tool_shows_and_saves_nothing_that_a_gateway_has_changed(shared, sub
             ("account old.wallet --chain bitcoin", {"path": "m/1"}, {}), ("export old.wallet", other, {})):
         with subtests.test(command), lying_gateway(instance, request, answer) as url:
             ran = trial.run(url, f"renclave wallet {command}", 1)
-            assert "not proven" in ran.stderr and not ran.stdout and not (trial.folder / "lie.wallet").exists(), ran
+            assert "Can't verify that the response came from the enclave" in ran.stderr, ran
+            assert not ran.stdout and not (trial.folder / "lie.wallet").exists(), ran
 
 
 def memory_of(process):
