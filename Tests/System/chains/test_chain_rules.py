@@ -35,7 +35,7 @@ def test_coins_are_paid_within_the_limit_and_only_to_named_addresses(office, cha
     office.use("named")
     account, most = ACCOUNTS[chain], coins(chain, 100)
     office.sign(chain, account.payment(ANN[chain], most))
-    assert "fails: max_value" in office.refuses(chain, account.payment(ANN[chain], most + 1))["error"]
+    assert '"max_value" field' in office.refuses(chain, account.payment(ANN[chain], most + 1))["error"]
     assert THIEF[chain] in office.refuses(chain, account.payment(THIEF[chain], 1))["error"]
     office.refuses(chain, account.unread())
     office.refuses(chain, account.handover(ANN[chain]))
@@ -46,7 +46,7 @@ def test_only_the_named_token_is_paid_and_within_its_limit(office, chain):
     office.use("named")
     account, (token, decimals, other) = ACCOUNTS[chain], TOKENS[chain]
     office.sign(chain, account.payment(ANN[chain], 50 * 10**decimals, token))
-    assert "fails: max_amount" in office.refuses(chain, account.payment(ANN[chain], 51 * 10**decimals, token))["error"]
+    assert '"max_amount" field' in office.refuses(chain, account.payment(ANN[chain], 51 * 10**decimals, token))["error"]
     office.refuses(chain, account.payment(ANN[chain], 1, other))
     office.refuses(chain, account.payment(THIEF[chain], 1, token))
 
@@ -106,7 +106,7 @@ def test_send_max_counts_in_full_also_in_a_partial_payment(office):
 
     for flags in 0, 0x20000:
         office.sign("xrp", payment("50", flags))
-        assert "fails: max_amount" in office.refuses("xrp", payment("50.00000000000001", flags))["error"]
+        assert '"max_amount" field' in office.refuses("xrp", payment("50.00000000000001", flags))["error"]
     office.refuses("xrp", payment("1", 0, f"USD.{ACCOUNTS['xrp'].address}"))
 
 
@@ -197,7 +197,7 @@ def test_a_rule_for_aptos_permits_every_chain_unless_it_names_some(office):
     office.sign("aptos", test)
     office.load_rules(limits("aptos", name="main", chain_ids=[1]))
     office.sign("aptos", main)
-    assert "not for the chain 2" in office.refuses("aptos", test)["error"]
+    assert "Chain 2 isn't on the allowlist" in office.refuses("aptos", test)["error"]
 
 
 @pytest.mark.parametrize("chain", ACCOUNTS)

@@ -44,8 +44,9 @@ def tool(office, command, **documents):
 @pytest.mark.parametrize("chain", CHAINS)
 def test_no_rule_without_the_field_matches_another_account(office, chain):
     office.load_rules(rule(chain), {"name": "all", "chain": chain, "allows": ["delegate", "unread"], "approvals": 2})
-    assert f"fails: from. It is for the key's own account, and this spends from {COLD[chain]}" in office.refuses(
-        chain, payment(chain, COLD[chain]))["error"]
+    error = office.refuses(chain, payment(chain, COLD[chain]))["error"]
+    assert f"only covers the key's own account. This request spends from {COLD[chain]}" in error
+    assert '"from" field' in error
     run = office.wallet.call("/sign", chain=chain, transaction=payment(chain, COLD[chain]), dry_run=True)
     assert (run["decision"], run["intent"]["from"]) == ("not_permitted", COLD[chain])
     office.sign(chain, payment(chain, ACCOUNTS[chain].address))
@@ -56,9 +57,9 @@ def test_a_rule_is_for_the_accounts_that_it_names_and_the_log_tells_which_paid(o
     office.load_rules(rule(chain, "Cold"), addresses=[{"name": "Cold", "chain": chain, "address": COLD[chain]}])
     assert office.sign(chain, payment(chain, COLD[chain]))["address"] == ACCOUNTS[chain].address
     assert entries(office.instance)[-1]["intent"]["from"] == COLD[chain]
-    assert "fails: max_value" in office.refuses(chain, payment(chain, COLD[chain], coins(chain, 101)))["error"]
+    assert '"max_value" field' in office.refuses(chain, payment(chain, COLD[chain], coins(chain, 101)))["error"]
     for owner in THIEF[chain], ACCOUNTS[chain].address:
-        assert "fails: from" in office.refuses(chain, payment(chain, owner))["error"]
+        assert '"from" field' in office.refuses(chain, payment(chain, owner))["error"]
 
 
 def test_tron_needs_an_active_permission(office):
@@ -75,7 +76,7 @@ def test_without_rules_a_key_signs_only_for_its_own_account(wallet, chain):
 def test_approvers_see_the_account_and_the_key(office):
     office.load_rules(rule("xrp", COLD["xrp"], approvals=2), **NAMES)
     words = office.refuses("xrp", payment("xrp", COLD["xrp"]), "approval_required")["operation"]["words"]
-    assert {f"From: {COLD['xrp']}", f"Signed by: {ACCOUNTS['xrp'].address}, for ANOTHER account"} <= {*words}
+    assert {f"From: {COLD['xrp']}", f"Signed by: {ACCOUNTS['xrp'].address}, on behalf of ANOTHER account"} <= {*words}
     office.sign_approved("xrp", payment("xrp", COLD["xrp"]))
 
 

@@ -248,7 +248,7 @@ def bad_encodings():
         "an unknown field of the body": (COSMOS.document(parts, body_bytes=body + b"\x48\1"), bad, "unknown"),
         "an unknown field of auth_info": (COSMOS.document(parts, auth_info_bytes=signers + b"\x48\1"), bad, "unknown"),
         "an unknown field of a message": (message(send.value + b"\x20\1"), bad, "unknown"),
-        "a truth value of 2": (COSMOS.document(parts, body_bytes=body + b"\x20\2"), bad, "unordered", "shortest"),
+        "a truth value of 2": (COSMOS.document(parts, body_bytes=body + b"\x20\2"), bad, "unordered", "non-canonical"),
         "two account numbers": (to_base64(content + last_field), bad, "account_number", "twice"),
         "two memos": (COSMOS.document(parts, body_bytes=body + body[-4:]), bad, "memo", "twice"),
         "two senders": (message(sender + send.value), bad, "from_address", "twice"),
@@ -256,10 +256,11 @@ def bad_encodings():
         "the memo first": (COSMOS.document(parts, body_bytes=body[-4:] + body[:-4]), bad, "order"),
         "the sender last": (message(send.value[47:] + sender), bad, "from_address", "order"),
         "an overlong number": (to_base64(replaced(content, last_field, b"\x20\xe7\xa4\0")), bad, "account_number",
-                               "shortest"),
-        "an overlong length": (COSMOS.document(parts, body_bytes=body[:-3] + b"\x82\0hi"), bad, "memo", "shortest"),
+                               "non-canonical"),
+        "an overlong length": (COSMOS.document(parts, body_bytes=body[:-3] + b"\x82\0hi"), bad, "memo",
+                               "non-canonical"),
         "a byte after the end": (to_base64(content + b"\0"), "trailing_bytes"),
-        "a missing byte": (to_base64(content[:-1]), bad, "ends too early"),
+        "a missing byte": (to_base64(content[:-1]), bad, "is truncated"),
         "no base64": ("?!", "bad_encoding"),
         "a signed transaction": (COSMOS.answer(good)["signed_transaction"], "already_signed")}
 

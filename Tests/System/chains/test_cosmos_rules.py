@@ -52,7 +52,7 @@ def said(office, command, rule, code=0):
 
 def test_a_chain_with_its_own_addresses_must_be_named(office):
     office.load_rules(ANYWHERE, **NAMES)
-    assert "fails: chain_ids" in objection(office, payment())
+    assert '"chain_ids" field' in objection(office, payment())
     office.load_rules(OPEN, **NAMES)
     assert office.sign("cosmos", payment())["address"] == NOBLE.address
     office.load_rules({"name": "all", "chain": "cosmos", "allows": ["unread"], "approvals": 2})
@@ -65,9 +65,9 @@ def test_beside_receivers_a_fee_in_a_token_needs_max_fee_and_counts_as_tokens(of
     office.load_rules(WITH_FEE, **NAMES)
     office.sign("cosmos", payment(amount=24_980_000))
     office.sign("cosmos", payment(EXCHANGE, memo="7"))
-    assert "fails: max_amount" in objection(office, payment(amount=24_980_001))
+    assert '"max_amount" field' in objection(office, payment(amount=24_980_001))
     for fee in "20001uusdc", "1uatom", "1uatom,20000uusdc":
-        assert "fails: max_fee" in objection(office, payment(fee=fee))
+        assert '"max_fee" field' in objection(office, payment(fee=fee))
     for transaction in payment(fee="1ueure"), payment(THIEF), payment(EXCHANGE):
         office.refuses("cosmos", transaction)
 
@@ -86,15 +86,15 @@ def test_the_refusal_of_an_ibc_transfer_that_forwards_names_its_memo(office):
 
 def test_an_ibc_transfer_needs_its_channel_and_keeps_to_receivers_and_limits(office):
     office.load_rules(WITH_FEE, **NAMES)
-    assert "fails: channels" in objection(office, transfer())
+    assert '"channels" field' in objection(office, transfer())
     office.load_rules(WITH_CHANNEL, **NAMES)
     office.sign("cosmos", transfer())
     assert entries(office.instance)[-1]["intent"]["actions"][0]["channel"] == "channel-1"
-    assert "fails: channels" in objection(office, transfer(source_channel="channel-2"))
-    assert "fails: to" in objection(office, transfer(THIEF))
-    assert "fails: max_amount" in objection(office, transfer(amount=25 * 10**6))
-    assert "fails: memo" in objection(office, transfer(memo="hello"))
-    assert "cannot read" in objection(office, transfer(memo='{"forward":{}}'))
+    assert '"channels" field' in objection(office, transfer(source_channel="channel-2"))
+    assert '"to" field' in objection(office, transfer(THIEF))
+    assert '"max_amount" field' in objection(office, transfer(amount=25 * 10**6))
+    assert '"memo" field' in objection(office, transfer(memo="hello"))
+    assert "can't read" in objection(office, transfer(memo='{"forward":{}}'))
     for memo in {"note": "7"}, {"memo": "7"}:
         office.refuses("cosmos", transfer(FAR_EXCHANGE, **memo))
 
@@ -119,8 +119,8 @@ def test_the_exposure_includes_the_fee(office):
 
 
 @pytest.mark.parametrize(("rule", "words"), [
-    (OPEN | {"channels": ["141"]}, "is not a channel"), (OPEN | {"max_fee": "1 EURE"}, "cannot move"),
-    (ANYWHERE | {"to": [FAR]}, "begins with cosmos"),
+    (OPEN | {"channels": ["141"]}, "must be a channel ID"), (OPEN | {"max_fee": "1 EURE"}, "cannot move"),
+    (ANYWHERE | {"to": [FAR]}, "starts with cosmos"),
     ({"name": "pay", "chain": "stellar", "approvals": 1, "channels": ["channel-1"]}, "does not apply")])
 def test_a_field_that_would_mislead_is_refused(office, rule, words):
     assert words in said(office, "check next.json", rule, 1)

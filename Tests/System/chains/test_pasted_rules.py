@@ -52,9 +52,9 @@ def test_an_x_address_demands_its_tag(office, to, tag):
 
 
 def test_an_x_address_is_refused_where_its_tag_or_its_network_would_be_lost(office):
-    assert "main network" in complaint(office, limits("xrp", to=[tagged(7, is_test=True)]))
+    assert "mainnet X-address" in complaint(office, limits("xrp", to=[tagged(7, is_test=True)]))
     assert "with a memo" in complaint(office, limits("xrp", **{"from": [tagged(7)]}))
-    assert "is not the tag" in complaint(office, limits("xrp"), addresses=[
+    assert "doesn't match the tag" in complaint(office, limits("xrp"), addresses=[
         {"name": "Exchange", "chain": "xrp", "address": tagged(7), "memo": "8"}])
 
 
@@ -76,7 +76,7 @@ def test_a_token_without_a_method_permits_only_its_transfer(office, token):
 
 @pytest.mark.parametrize("amount", ["5", "5 TRX"])
 def test_a_limit_for_tokens_must_name_its_token(office, amount):
-    assert "symbol of a token" in complaint(office, {"chain": "tron", "max_amount": amount, "max_fee": "20 TRX"})
+    assert "include a token symbol" in complaint(office, {"chain": "tron", "max_amount": amount, "max_fee": "20 TRX"})
 
 
 def test_the_tool_adds_and_removes_receivers_in_the_forms_that_rules_take(office):

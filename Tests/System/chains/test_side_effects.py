@@ -34,7 +34,7 @@ def test_a_payment_on_stellar_cannot_make_the_sequence_jump(office):
     office.use("named")
     office.sign("stellar", payment(8, 7))
     for sequence, lowest in (2**63 - 1, 0), (9, 7), (0, -1):
-        assert "locks the account for good" in office.refuses("stellar", payment(sequence, lowest))["error"]
+        assert "locks the account permanently" in office.refuses("stellar", payment(sequence, lowest))["error"]
     office.use("unread")
     office.sign_approved("stellar", payment(9, 7))
 
@@ -58,7 +58,8 @@ def hand_overs_with_unread_parts():
     yield "sui", sui.transaction(sui_account.move_call(program, "0x2::address_alias::enable"))
 
 
-@pytest.mark.parametrize("rules,says", [("delegate", "under unread"), ("unread", "needs delegate"), ("both", "approv")])
+@pytest.mark.parametrize("rules,says", [
+    ("delegate", "under a rule that has unread"), ("unread", "requires delegate"), ("both", "approv")])
 def test_a_hand_over_with_unread_parts_needs_both_words(office, rules, says):
     office.use(rules)
     for chain, transaction in hand_overs_with_unread_parts():

@@ -225,7 +225,7 @@ def bad_transactions():
         "a negative amount": (to_base64(content[:-16] + b"\xff" * 8 + bytes(8)), bad, "operations[0]"),
         "four billion operations": (changed(operation, operation[:4] + b"\xff" * 4 + operation[8:]), bad),
         "bytes after the end": (to_base64(content + bytes(4)), "trailing_bytes"),
-        "a missing byte": (to_base64(content[:-1]), bad, "ends too early"),
+        "a missing byte": (to_base64(content[:-1]), bad, "is truncated"),
         "no base64": ("?!", "bad_encoding"),
         "another owner": (foreign.to_xdr(), "foreign_key"),
         "another payer of a fee bump": (foreign_bump.to_xdr(), "foreign_key"),

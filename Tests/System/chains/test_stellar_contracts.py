@@ -148,12 +148,12 @@ def bad_transactions():
     two = STELLAR.builder().append_payment_op(FRIEND, XLM, "5").append_operation(call().transaction.operations[0])
     return {
         "an unknown value": (replaced(content, b"\x0e\0\0\0\5hello", b"\x63\0\0\0\5hello"), "unknown", "operations[0]"),
-        "a truth value of 2": (replaced(content, truth, truth[:-1] + b"\2"), "truth value"),
+        "a truth value of 2": (replaced(content, truth, truth[:-1] + b"\2"), "boolean value"),
         "padding that is not zero": (replaced(content, b"hello\0\0\0", b"hello\0\0\1"), "padding"),
         "four billion arguments": (replaced(content, b"swap\0\0\0\2", b"swap" + b"\xff" * 4), "too early"),
-        "an unknown extension": (content[:-5] + b"\2" + bytes(4), "unknown", "the resources"),
-        "a payment beside a contract": (base64.b64decode(two.build().to_xdr()), "beside other operations"),
-        "a fee bump in a fee bump": (bump[:48] + bump + bytes(8), "type of envelope", "the inner transaction"),
+        "an unknown extension": (content[:-5] + b"\2" + bytes(4), "unknown", "resource extension"),
+        "a payment beside a contract": (base64.b64decode(two.build().to_xdr()), "with other operations"),
+        "a fee bump in a fee bump": (bump[:48] + bump + bytes(8), "envelope type", "the inner transaction"),
         "an unknown extension of a fee bump": (bump[:-5] + b"\1" + bytes(4), "unknown extension"),
         "21 inner signatures": (bump[:-84] + b"\0\0\0\x15" + bump[-80:-8] * 21 + bytes(8), "longer than 20")}
 

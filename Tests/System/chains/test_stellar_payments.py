@@ -146,8 +146,8 @@ def test_receivers_and_limits_hold(office):
         assets=[{"symbol": "USDC", "chain": "stellar", "contract": USDC}])
     for build in to_contract, by_channel:
         office.sign("stellar", build(10**7).to_xdr())
-        assert "fails: max_amount" in office.refuses("stellar", build(10**7 + 1).to_xdr())["error"]
-    assert "fails: max_fee" in office.refuses("stellar", by_channel(fee=10**7 + 1).to_xdr())["error"]
+        assert '"max_amount" field' in office.refuses("stellar", build(10**7 + 1).to_xdr())["error"]
+    assert '"max_fee" field' in office.refuses("stellar", by_channel(fee=10**7 + 1).to_xdr())["error"]
     for same_bytes in (to_contract(contract=sdk.StrKey.encode_contract(sdk.StrKey.decode_ed25519_public_key(FRIEND))),
                        by_channel(to=sdk.StrKey.encode_ed25519_public_key(b"\5" * 32))):
-        assert "fails: to" in office.refuses("stellar", same_bytes.to_xdr())["error"]
+        assert '"to" field' in office.refuses("stellar", same_bytes.to_xdr())["error"]

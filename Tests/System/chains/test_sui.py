@@ -183,7 +183,7 @@ def bad_transactions():
         "an overlong version": (to_base64(b"\x80\0" + content[1:]), bad, "shortest"),
         "four billion inputs": (to_base64(b"\0\0\xff\xff\xff\xff\x0f" + content[3:]), bad),
         "a byte after the end": (to_base64(content + b"\0"), "trailing_bytes"),
-        "a missing byte": (to_base64(content[:-1]), bad, "ends too early"),
+        "a missing byte": (to_base64(content[:-1]), bad, "is truncated"),
         "no base64": ("?!", "bad_encoding"),
         "another owner": (SUI.transaction(pay(Builder(), FRIEND, 5), sender=FRIEND), "foreign_key")}, {
         "an amount of 9 bytes": changed(amount, b"\0\x09" + amount[2:] + b"\1"),

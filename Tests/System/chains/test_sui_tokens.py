@@ -196,7 +196,7 @@ def test_a_coin_object_without_a_type_needs_unread(office):
     for transaction in from_object(ANN, 5), gasless(ANN, 5):
         office.sign_approved("sui", transaction)
     words = office.wallet.call("/sign", chain="sui", transaction=from_object(ANN, 5), dry_run=True)["words"]
-    assert words[-2].endswith(f"{ANN}, from a coin object of ANY type, which can be SUI")
+    assert words[-2].endswith(f"{ANN}, from a coin object of ANY type, including SUI")
 
 
 def test_a_budget_counts_a_token(office):

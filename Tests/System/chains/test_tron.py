@@ -163,9 +163,9 @@ def bad_transactions():
 
     locked = TRON.contract("DelegateResourceContract", balance=5, receiver_address=FRIEND, lock=True)
     return {
-        "a truth value of 2": (changed(locked, b"\x28\1", b"\x28\2"), bad, "lock", "shortest"),
+        "a truth value of 2": (changed(locked, b"\x28\1", b"\x28\2"), bad, "lock", "non-canonical"),
         "an unknown type of permission": (changed(TRON.permissions(FRIEND), b"\x08\2\x10\2", b"\x08\3\x10\2"), bad,
-                                          "type of permission"),
+                                          "permission type"),
         "an unknown field of a permission": (changed(TRON.permissions(FRIEND), b"owner\x20", b"owner\x40"), bad,
                                              "Permission"),
         "an unknown field": (good + "f80101", bad, "unknown"),
@@ -178,8 +178,8 @@ def bad_transactions():
         "no contract": (TRON.transaction(), bad, "contract"),
         "the first field last": (good[8:] + good[:8], bad, "ref_block_bytes", "order"),
         "the amount first": (inside(lambda value: value[-2:] + value[:-2]), bad, "order"),
-        "an overlong amount": (inside(lambda value: value[:-1] + b"\x85\0"), bad, "amount", "shortest"),
-        "an overlong length": (replaced(good, "0a021234", "0a82001234"), bad, "shortest"),
+        "an overlong amount": (inside(lambda value: value[:-1] + b"\x85\0"), bad, "amount", "non-canonical"),
+        "an overlong length": (replaced(good, "0a021234", "0a82001234"), bad, "non-canonical"),
         "an overlong tag": (replaced(good, "0a021234", "8a00021234"), bad, "shortest"),
         "a zero that is written": (good + "900100", bad, "fee_limit"),
         "a negative amount": (TRON.transaction(transfer_with(amount=-5)), bad, "amount"),
@@ -187,7 +187,7 @@ def bad_transactions():
                                   "to_address"),
         "a type that is not the parameter's": (TRON.transaction(mislabelled), bad, "type"),
         "a byte after the end": (good + "00", "trailing_bytes"),
-        "a missing byte": (good[:-2], bad, "ends too early"),
+        "a missing byte": (good[:-2], bad, "is truncated"),
         "no hexadecimal digits": ("xyz", "bad_encoding"),
         "another owner": (TRON.transaction(transfer_with(owner_address=FRIEND)), "foreign_key"),
         "another owner of an unread contract": (TRON.transaction(TRON.contract(

@@ -33,9 +33,9 @@ def test_a_budget_is_open_if_a_higher_fee_leads_past_the_rule_with_approvals(tri
         guard, SUBJECTS | {"budgets": ["ether"]}, assets=[coin("ETH", 1)], budgets=[ETHER]))
     found = json.loads(trial.run("", "renclave rules exposure rules.json --json").stdout)["callers"][0]
     request, = found["requests"]
-    assert found["total"] == 'at most 10 ETH in any 24h ("ether")' and request["most"] == str(10**19)
+    assert found["total"] == 'at most 10 ETH per 24h ("ether")' and request["most"] == str(10**19)
     assert wallet.call("/sign", **request["request"])["signature"]
-    assert "in short On ethereum 1, payouts may pay coins to ANYONE, within 10 ETH in any 24h." in said(
+    assert "in short On Ethereum, payouts may pay coins to ANYONE, within 10 ETH per 24h." in said(
         trial, "show", url=instance.url)
 
 
@@ -47,7 +47,7 @@ def test_a_method_of_a_safe_and_staking_are_listed_as_not_counted(trial, instanc
     staking = SMALL | {"name": "staking", "chain": "tron", "also": ["staking"], "max_value": "0", "max_fee": "2 TRX"}
     wallet = load(members, instance, members.document(withdraw, staking))
     shown = said(trial, "exposure rules.json")
-    assert "not counted all else that the contract does in withdraw(address,uint256,address)" in shown
+    assert "not counted anything else that the contract does in withdraw(address,uint256,address)" in shown
     assert "not counted staking, which can lock any amount" in shown
     found = json.loads(trial.run("", "renclave rules exposure rules.json --json").stdout)["callers"][0]
     assert found["total"] == "no limit" and wallet.call("/sign", **found["requests"][0]["request"])["signature"]
@@ -64,4 +64,4 @@ def test_a_change_of_a_budgets_assets_is_marked_on_the_chains_of_its_rules(trial
     for assets, budget in ([coin("POL", 1)], "pol"), ([coin("ETH", 1), token | {"chain_id": 10}], "dollars"):
         trial.write("next.json", document | {"assets": assets + others, "version": 2})
         shown = said(trial, "approve next.json --as carol", 2, instance.url)
-        assert f'PERMITS MORE The budget "{budget}" counts OTHER ASSETS' in shown
+        assert f'PERMITS MORE The budget "{budget}" now covers DIFFERENT ASSETS' in shown

@@ -12,7 +12,7 @@ import pytest
 from calls import SMALL, payment
 from instances import ROOT, find_executables, wait_until
 
-UNCOVERED = "is covered by no signature"
+UNCOVERED = "is not covered by a signature"
 
 
 def without_hash(line):
@@ -86,11 +86,12 @@ def test_only_what_a_signature_covers_is_shown(log, change, words, shown):
 
 def test_a_log_that_ends_within_a_batch_says_so(log):
     log.write(log.lines[:log.first + 3])
-    assert f"ends before the last entry of its batch. The same holds up to line {log.first + 3}." in log.flaw()
+    assert ("ends before the last entry of its batch. "
+            f"This also applies to the following lines, through line {log.first + 3}.") in log.flaw()
     assert log.shown(1) == []
 
 
-@pytest.mark.parametrize(("count", "words"), [(1, "the file ends before"), (1200, "more lines lack one")])
+@pytest.mark.parametrize(("count", "words"), [(1, "the file ends before"), (1200, "more unsigned lines in a row")])
 def test_forged_entries_at_the_end_are_not_shown(log, count, words):
     log.write([*log.lines, *forged_after(log.lines[-1], count)])
     assert words in log.flaw() and log.shown(1) == [0, 1, 2, 3, 4]
@@ -100,18 +101,18 @@ def test_a_false_signature_is_found_far_from_the_start_of_a_file(log):
     """There, all cores verify the signatures before the chain is checked."""
     log.write([*log.lines[:-1], *["x" * 60_000] * 20, log.lines[-1][:-130] + "11" * 64 + '"}', log.lines[-1]])
     shown = log.trial.run("", "renclave audit show copy", 1).stdout
-    assert f"Line {len(log.lines) + 20} of copy was changed" in shown
+    assert f"Line {len(log.lines) + 20} of copy has been modified" in shown
     assert shown.split("FLAW")[-1].count(log.paid[-1]) == shown.count(log.paid[-1]) == 1
 
 
 def test_a_start_without_its_signature_proves_nothing(log):
     log.write([log.lines[0][:log.lines[0].index(',"signature":"')] + "}", *log.lines[1:]])
-    assert "Line 1 of copy begins a run, but has no signature" in log.flaw() and log.shown(1) == []
+    assert "Line 1 of copy starts a run but has no signature" in log.flaw() and log.shown(1) == []
 
 
 def test_an_entry_without_a_signature_is_no_receipt(log):
     log.trial.write("unsigned.json", log.lines[log.first])
-    assert "not a receipt" in log.trial.run("", "renclave audit verify first.jsonl --receipt unsigned.json", 1).stderr
+    assert "isn't a receipt" in log.trial.run("", "renclave audit verify first.jsonl --receipt unsigned.json", 1).stderr
 
 
 def test_follow_waits_for_the_rest_of_a_batch(log):

@@ -90,7 +90,7 @@ def test_what_is_signed_again_counts_once_also_in_a_later_period(share, developm
     wait_until("the next period begins", lambda: time.time() > later)
     wallet.call("/sign", **payment(ETHER))
     shown = show(time.strftime("--since %Y-%m-%dT%H:%M:%SZ", time.gmtime(later)))
-    assert "signed before" in shown and "Totals" not in shown
+    assert "already signed earlier" in shown and "Totals" not in shown
 
 
 def test_the_same_id_on_a_test_network_hides_no_payment_and_a_new_name_adds_none(share, development_ceremony):

@@ -174,9 +174,10 @@ def logs(share, ceremony, development_ceremony):
 
 
 @pytest.mark.parametrize(("change", "words"), [
-    ("sed '3s/time_ms.:1/time_ms\":2/'", "Line 3 of copy was changed"), ("sed 3d", "removed"), ("sed 3p", "repeats"),
-    ("sed '3{h;d};4G'", "moved"), ("head -c -5", "cut off"), ("head -n 5", "does not have the entry"),
-    ("cat foreign.jsonl", "not from an enclave")])
+    ("sed '3s/time_ms.:1/time_ms\":2/'", "Line 3 of copy has been modified"), ("sed 3d", "removed"),
+    ("sed 3p", "duplicates"), ("sed '3{h;d};4G'", "moved"), ("head -c -5", "is truncated"),
+    ("head -n 5", "is missing or doesn't match the receipt"),
+    ("cat foreign.jsonl", "not from one of this quorum's enclaves")])
 def test_verify_names_what_was_changed(logs, change, words):
     assert words in logs.run("", f"{change} first.jsonl >copy; renclave audit verify copy --receipt answer.json",
                              1).stderr

@@ -19,7 +19,7 @@ def test_a_second_gateway_gets_no_entries_and_no_signatures(trial, instance, mem
         for _ in range(5):
             members.caller(second).refuses("audit_unavailable", "/sign", **payment())
             members.caller(instance).call("/sign", **payment())
-    assert "another gateway writes" in (trial.folder / "second.log").read_text()
+    assert "another gateway is writing" in (trial.folder / "second.log").read_text()
     assert not entries(second)
     trial.run(instance.url, "renclave audit verify first.jsonl --head")
 
@@ -33,13 +33,13 @@ def test_a_file_that_would_get_a_gap_is_not_continued(trial, instance, members):
     instance.settings["AUDIT_FILE"] = first
     instance.restart("gateway")
     members.caller(instance).refuses("audit_unavailable", "/sign", **payment())
-    wait_until("the log says why", lambda: "lacks entries" in (trial.folder / "first.log").read_text())
+    wait_until("the log says why", lambda: "is missing entries" in (trial.folder / "first.log").read_text())
     trial.run("", "renclave audit verify first.jsonl other.jsonl")
 
 
 @pytest.mark.parametrize(("change", "words"), [
-    ("sed '3s/time_ms.:1/time_ms\":2/'", "Line 3 of copy was changed"), ("sed 3d", "Line 3 of copy does not follow"),
-    ("sed 3p", "Line 4 of copy repeats")])
+    ("sed '3s/time_ms.:1/time_ms\":2/'", "Line 3 of copy has been modified"),
+    ("sed 3d", "Line 3 of copy does not follow"), ("sed 3p", "Line 4 of copy duplicates")])
 def test_show_marks_a_flaw_and_goes_on(trial, instance, members, change, words):
     members.load(instance, SMALL)
     members.caller(instance).call("/sign", **payment())
@@ -98,6 +98,6 @@ def test_a_run_without_its_start_is_one_flaw_and_the_next_run_is_shown(trial, in
             wait_until("it shows the last payment", lambda: identifier in shown.read_text(), 0.05)
         finally:
             follower.terminate()
-    assert shown.read_text().count("Name the earlier files") == 1
+    assert shown.read_text().count("earlier log files first") == 1
     for text in shown.read_text(), trial.run("", "renclave audit show copy", 1).stdout:
-        assert (text.count("FLAW"), text.count("whose start is missing"), text.count("moved")) == (flaws, 1, 0)
+        assert (text.count("FLAW"), text.count("whose first entry is missing"), text.count("moved")) == (flaws, 1, 0)

@@ -11,7 +11,7 @@ from calls import SMALL, entries, payment
 from instances import wait_until
 from people import restart
 
-NOTICE = "PERIOD ONLY: the rest of the log is not verified"
+NOTICE = "PERIOD ONLY: the rest of the log wasn't verified"
 
 
 def text_of(milliseconds):
@@ -115,7 +115,7 @@ def test_the_notice_stays_out_of_what_programs_read(log, form):
 
 
 def test_it_needs_a_period(log):
-    assert "--period-only needs --since or --until" in log.show(None, None, code=2).stderr
+    assert "--period-only requires --since or --until" in log.show(None, None, code=2).stderr
 
 
 @pytest.mark.parametrize(("step", "change"), [("b", CHANGED), ("b", removed()), ("j", CHANGED)])
@@ -126,19 +126,19 @@ def test_a_change_outside_the_period_is_not_found(log, step, change):
 
 
 @pytest.mark.parametrize(("step", "change", "words"), [
-    pytest.param("e", CHANGED, "was changed", id="changed"),
-    pytest.param("e", doubled, "repeats an earlier entry", id="doubled"),
-    pytest.param("e", replaced("{", ""), "was changed", id="no entry"),
+    pytest.param("e", CHANGED, "has been modified", id="changed"),
+    pytest.param("e", doubled, "duplicates an earlier entry", id="doubled"),
+    pytest.param("e", replaced("{", ""), "has been modified", id="no entry"),
     pytest.param("d", removed(), "does not follow", id="first removed"),
     pytest.param("e", removed(), "does not follow", id="middle removed"),
     pytest.param("f", removed(), "does not follow", id="last removed"),
     pytest.param("d", removed(3), "does not follow", id="all removed"),
-    pytest.param("d", EARLIER, "was changed", id="first dated before the period"),
-    pytest.param("e", EARLIER, "was changed", id="middle dated before the period"),
-    pytest.param("f", LATER, "was changed", id="last dated after the period"),
+    pytest.param("d", EARLIER, "has been modified", id="first dated before the period"),
+    pytest.param("e", EARLIER, "has been modified", id="middle dated before the period"),
+    pytest.param("f", LATER, "has been modified", id="last dated after the period"),
     pytest.param("batch", removed(5), "does not follow", id="removed with the entries before"),
-    pytest.param("d", cut, "whose start is missing|does not follow", id="file cut before the period"),
-    pytest.param("e", cut, "whose start is missing|does not follow", id="file cut in the period")])
+    pytest.param("d", cut, "whose first entry is missing|does not follow", id="file cut before the period"),
+    pytest.param("e", cut, "whose first entry is missing|does not follow", id="file cut in the period")])
 def test_a_change_in_the_period_is_a_flaw(log, step, change, words):
     log.write(step, change)
     shown = log.show("d", "new run", code=1).stdout
@@ -147,26 +147,26 @@ def test_a_change_in_the_period_is_a_flaw(log, step, change, words):
 
 def test_a_flaw_names_the_line_of_the_file(log):
     log.write("j", CHANGED)
-    assert f"FLAW: Line {log.place('j')[1] + 1} of new was changed" in log.show("j", None, code=1).stdout
+    assert f"FLAW: Line {log.place('j')[1] + 1} of new has been modified" in log.show("j", None, code=1).stdout
 
 
 def test_a_last_line_that_is_cut_off_is_a_flaw(log):
     log.write()
     log.trial.run("", "truncate --size -10 new")
     shown = log.show("k", None, code=1)
-    assert "is cut off" in shown.stdout and log.steps_in(shown) == ["k"]
+    assert "is truncated" in shown.stdout and log.steps_in(shown) == ["k"]
 
 
 def test_a_period_without_the_start_of_its_run_is_not_shown(log):
     log.write("a", lambda lines, _index: lines[1:])
     shown = log.show("d", "f", code=1)
-    assert "whose start is missing" in shown.stdout and not log.steps_in(shown)
+    assert "whose first entry is missing" in shown.stdout and not log.steps_in(shown)
 
 
 def test_an_earlier_file_is_needed_only_if_the_period_may_begin_in_it(log):
     log.write()
     assert log.steps_in(log.show("j", None, files="new")) == ["j", "k", "l"]
-    assert "Name the earlier files" in log.show("h", None, code=1, files="new").stderr
+    assert "earlier log files first" in log.show("h", None, code=1, files="new").stderr
 
 
 def test_a_period_may_end_within_a_batch(log):

@@ -31,7 +31,7 @@ def test_it_shows_each_request_and_prints_the_results_in_order(ruled, run):
     ran = run(requests)
     assert ran.stdout.splitlines() == [alone(ruled, each) for each in requests]
     assert ran.stderr.count("0x" + "11" * 20) == 3 and "rent" in ran.stderr
-    assert ran.stderr.count("of the wallet that it names") == 1
+    assert ran.stderr.count("of the wallet that it specifies") == 1
 
 
 @pytest.mark.parametrize(("count", "write"), [
@@ -60,19 +60,19 @@ def test_a_refused_request_keeps_its_place_and_fails_the_command(ruled, run):
     ran = run(requests, code=1)
     assert ran.stdout.splitlines() == ["refused: not_permitted", "refused: unknown_field", alone(ruled, payment()),
                                        "refused: wrong_type", "refused: approval_required", "dry run: sign"]
-    assert 'did you mean "message"?' in ran.stderr and "Refused: 4 of 6" in ran.stderr
+    assert 'did you mean "message"?' in ran.stderr and "Not signed: 4 of 6" in ran.stderr
     results = json.loads(run(requests, "--yes --json", 1).stdout)["results"]
     assert [each["status"] for each in results] == [403, 400, 200, 400, 403, 200]
-    assert f"It waits in the inbox as {results[4]['request']}" in ran.stderr
+    assert f"It's waiting in the inbox as {results[4]['request']}" in ran.stderr
 
 
 @pytest.mark.parametrize(("requests", "options", "code", "words"), [
     ("[{", "--yes", 1, "not valid JSON"), ("", "--yes", 1, "not valid JSON"), (7, "--yes", 1, "a JSON list"),
-    ([], "--yes", 1, "is empty"), ([payment()] * 257, "--yes", 1, "at most 256"), ([{}], "--yes", 1, "is not sent"),
+    ([], "--yes", 1, "is empty"), ([payment()] * 257, "--yes", 1, "at most 256"), ([{}], "--yes", 1, "won't be sent"),
     ({"requests": []}, "--yes", 1, "is empty"), ({"requests": payment()}, "--yes", 1, "must be a JSON list"),
     ({"requests": [payment()], "dry_run": True}, "--yes", 1, "dry_run"),
-    ({"requests": [payment()], "seed_type": "hot", "seed_data": "2"}, "--yes", 1, "does not agree"),
-    ({"requests": [payment()], "passphrase": "other"}, "--yes", 1, "does not agree"),
+    ({"requests": [payment()], "seed_type": "hot", "seed_data": "2"}, "--yes", 1, "doesn't match the wallet"),
+    ({"requests": [payment()], "passphrase": "other"}, "--yes", 1, "doesn't match the wallet"),
     (f"{json.dumps(payment())}\n\n{{oops}}\n", "--yes", 1, "line 3"), ("{}\n" * 257, "--yes", 1, "at most 256"),
     ([payment()], "", 2, "--yes")], ids=lambda value: str(value)[-20:])
 def test_a_bad_file_or_no_confirmation_signs_nothing(ruled, run, requests, options, code, words):
@@ -83,12 +83,13 @@ def test_a_bad_file_or_no_confirmation_signs_nothing(ruled, run, requests, optio
 def test_a_gateway_without_batches_is_named(ruled, run):
     with HostileGateway(ruled.instance).running() as gateway:
         gateway.refusals["/sign/batch"] = 404, "not_found"
-        assert "does not sign batches" in run([payment()], code=1, url=gateway.url).stderr
+        assert "doesn't support batch signing" in run([payment()], code=1, url=gateway.url).stderr
 
 
 @pytest.mark.parametrize(("change", "words"), [
-    (lambda results: results[::-1], "not proven"), (lambda results: results[1:], "unexpected answer"),
-    (lambda results: results * 2, "unexpected answer")], ids=["swapped", "fewer", "more"])
+    (lambda results: results[::-1], "Can't verify that the response came from the enclave"),
+    (lambda results: results[1:], "unexpected response"),
+    (lambda results: results * 2, "unexpected response")], ids=["swapped", "fewer", "more"])
 def test_results_that_do_not_fit_their_requests_are_not_printed(ruled, run, change, words):
     with HostileGateway(ruled.instance).running() as gateway:
         gateway.changes["/sign/batch"] = lambda answer: {"results": change(answer["results"])}

@@ -56,8 +56,9 @@ def test_a_budget_counts_payments_and_fees_and_a_replacement_only_for_what_it_ad
     assert [[charge["amount"] for charge in entry["charged"]] for entry in entries(instance) if "charged" in entry] == [
         ["6"], [], ["2"]]
     for command in "budget show", "status":
-        assert re.search(r"2 ETH left of 10 ETH in any 24h\s+8 ETH returns at .*\s+Grant +held by the run",
-                         trial.run(instance.url, f"renclave {command}").stdout)
+        assert re.search(
+            r"2 ETH left of 10 ETH per 24h\s+8 ETH becomes available again at .*\s+Grant +held by the run",
+            trial.run(instance.url, f"renclave {command}").stdout)
     metrics = ask(instance.port, "GET", "/metrics")[2].decode()
     assert re.search(r"^renclave_budget_left{.*} 2(\.0)?$", metrics,
                      re.MULTILINE) and "renclave_grant_held 1" in metrics
@@ -112,7 +113,7 @@ def test_a_bitcoin_transaction_with_the_same_lowest_input_is_a_replacement(folde
 
 def test_after_a_short_budget_only_members_can_decide_and_that_counts_nothing(instance, members):
     outside = SUBJECTS | {"name": "outside", "max_value": str(100 * ETHER), "max_fee": "1"}
-    assert '"outside" reaches a wallet with budgets' in load(members, instance, PAYOUTS, outside, LARGE)
+    assert '"outside" can use a budgeted wallet' in load(members, instance, PAYOUTS, outside, LARGE)
     wallet = members.caller(instance)
     wanted = wallet.refuses("approval_required", "/sign", **ether(11, 0))
     wallet.call("/sign", **ether(11, 0), **members.approvals(wanted))
@@ -125,27 +126,27 @@ def test_counts_outlive_new_rules_which_renew_the_grant(trial, instance, members
     said = load(members, instance, PAYOUTS, budgets=[DAILY | {"limit": "12 ETH"}], names="bob carol")
     assert 'PERMITS MORE  The budget "daily" changes' in said and "until 2100-01-01" in said
     assert left(instance) == ["8 ETH"]
-    assert "STARTS FROM ZERO" in load(members, instance, PAYOUTS, budgets=[DAILY | {"window": "2d"}])
+    assert "counted from zero" in load(members, instance, PAYOUTS, budgets=[DAILY | {"window": "2d"}])
     assert left(instance) == ["10 ETH"]
     shown = json.loads(trial.run("", "renclave rules exposure rules.json --json").stdout)["callers"][0]
-    assert shown["total"] == 'at most 10 ETH in any 2d ("daily")' and shown["requests"][0]["most"] == str(10 * ETHER)
+    assert shown["total"] == 'at most 10 ETH per 2d ("daily")' and shown["requests"][0]["most"] == str(10 * ETHER)
     members.caller(instance).call("/sign", **shown["requests"][0]["request"] | {"seed_data": "2"})
     assert left(instance) == ["0 ETH"]
 
 
 @pytest.mark.parametrize(("rule", "budget", "words"), [
-    (PAYOUTS, DAILY | {"limit": "1 XYZ"}, "which no asset has"),
-    (PAYOUTS, DAILY | {"window": "9s"}, 'from "10s" to "31d"'),
-    (PAYOUTS, DAILY | {"window": "32d"}, 'from "10s" to "31d"'),
-    (PAYOUTS | {"budgets": ["weekly"]}, DAILY, "is not in the list"),
-    (PAYOUTS | {"chain_ids": [1, 56]}, DAILY, "no budget for the coin on the chain 56"),
+    (PAYOUTS, DAILY | {"limit": "1 XYZ"}, "doesn't match any asset"),
+    (PAYOUTS, DAILY | {"window": "9s"}, 'between "10s" and "31d"'),
+    (PAYOUTS, DAILY | {"window": "32d"}, 'between "10s" and "31d"'),
+    (PAYOUTS | {"budgets": ["weekly"]}, DAILY, 'is not in the "budgets" list'),
+    (PAYOUTS | {"chain_ids": [1, 56]}, DAILY, "no budget for the coin on chain 56"),
     (PAYOUTS | {"chain_ids": None}, DAILY, 'needs "chain_ids"'),
     (TOKENS | {"budgets": ["daily"]}, DAILY, "no budget for the token"),
     (TOKENS | {"max_fee": None}, DOLLARS, 'needs "max_fee"'),
-    (TOKENS | {"method": "pay(uint256)", "arguments": {"0": "any"}}, DOLLARS, "would count nothing"),
-    (PAYOUTS | {"allows": ["transaction", "message"]}, DAILY, "does not read: message"),
-    (PAYOUTS | {"contract": TOKEN, "method": "*"}, DAILY, "does not read: any call data"),
-    (PAYOUTS | {"approvals": 2, "allows": ["delegate"]}, DAILY, "does not read: delegate")])
+    (TOKENS | {"method": "pay(uint256)", "arguments": {"0": "any"}}, DOLLARS, "would never be used"),
+    (PAYOUTS | {"allows": ["transaction", "message"]}, DAILY, "doesn't read: message"),
+    (PAYOUTS | {"contract": TOKEN, "method": "*"}, DAILY, "doesn't read: any call data"),
+    (PAYOUTS | {"approvals": 2, "allows": ["delegate"]}, DAILY, "doesn't read: delegate")])
 def test_a_budget_that_could_not_hold_is_an_error(ruled, rule, budget, words):
     write(ruled.members, rule, budgets=[budget])
     assert words in ruled.run("", "renclave rules check rules.json", code=1).stderr
@@ -172,7 +173,7 @@ def test_spent_counts_a_batch_only_with_its_signature(trial, instance, members):
     crash(instance)
     unlock(trial, instance)
     grant = "renclave budget grant --yes --machines-gone --spent"
-    assert "covered by no signature" in trial.run(instance.url, f"{grant} cut --as alice", code=1).stderr
+    assert "not covered by a signature" in trial.run(instance.url, f"{grant} cut --as alice", code=1).stderr
     for name in "alice", "bob":
         trial.run(instance.url, f"{grant} first.jsonl --as {name}")
     assert left(instance) == ["3 ETH"]
@@ -183,7 +184,7 @@ def test_after_a_crash_members_say_what_is_spent(trial, instance, members):
     wallet = members.caller(instance)
     wallet.call("/sign", **ether(4, 0))
     crash(instance)
-    assert "gives no grant" in unlock(trial, instance)
+    assert "doesn't approve a grant" in unlock(trial, instance)
     wallet.refuses("no_grant", "/sign", **ether(1, 1))
     assert "--machines-gone" in trial.run(instance.url, "renclave budget grant --as alice --yes", code=1).stderr
     grant = "renclave budget grant --yes --machines-gone --spent first.jsonl"
@@ -193,7 +194,7 @@ def test_after_a_crash_members_say_what_is_spent(trial, instance, members):
     assert "is held" in trial.run(instance.url, "renclave budget grant --as alice --yes --add bob.line").stdout
     assert left(instance) == ["6 ETH"]
     crash(instance)
-    assert "every budget in full" in unlock(trial, instance, "--machines-gone", names="carol bob")
+    assert "the full amount of every budget" in unlock(trial, instance, "--machines-gone", names="carol bob")
     wallet.refuses("over_budget", "/sign", **ether(1, 1))
     crash(instance)
     trial.run(instance.url, f"AUDIT_FILE=first.jsonl {ROOT}/scripts/trial-key.sh $(which renclave) .")
@@ -227,7 +228,7 @@ def test_a_freeze_holds_for_rules_that_are_not_loaded_yet(trial, instance, membe
     write(members, LARGE, budgets=[])
     trial.run(instance.url, "renclave rules approve rules.json --as alice --yes")
     crash(instance)
-    assert "not loaded" in unlock(trial, instance)
+    assert "weren't loaded" in unlock(trial, instance)
     trial.run(instance.url, "renclave freeze --as carol --yes")
     assert "Load the rules first" in trial.run(instance.url, "renclave unfreeze --as bob --yes", code=1).stderr
     assert information(instance)["rules"]["frozen"]
@@ -290,4 +291,4 @@ def test_files_of_version_5_open(folder):
     approve = "renclave rules approve rules.json --key alice.secret --yes"
     assert "has frozen version 1" in old.run("http://127.0.0.1:9", approve, code=1).stderr
     old.write("rules.json", json.loads((old.folder / "rules.json").read_text()) | {"version": 2})
-    assert "You renew the grant" in old.run("http://127.0.0.1:9", approve).stderr
+    assert "You're renewing the grant" in old.run("http://127.0.0.1:9", approve).stderr

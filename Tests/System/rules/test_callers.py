@@ -79,7 +79,8 @@ def test_a_known_caller_gets_only_what_the_rules_permit(instance, members, reaso
 
 def test_a_refusal_names_its_cause_and_counts_for_the_callers_rate(instance, members):
     slow = members.caller(instance, "slow")
-    assert "no rule for ethereum" in slow.refuses("not_permitted", "/sign", **payment())["error"]
+    error = slow.refuses("not_permitted", "/sign", **payment())["error"]
+    assert "No rule permits this caller to sign on ethereum" in error
     slow.refuses("rate_limited", "/sign", **payment())
 
 

@@ -39,7 +39,7 @@ def test_a_cancellation_has_nothing_else_and_stays_within_the_fee_and_the_chains
                    {"type": 1, "accessList": LARGE_LIST}):
         wallet.refuses("not_permitted", "/sign", **cancellation(wallet, **change))
     dear = wallet.refuses("not_permitted", "/sign", **cancellation(wallet, gasPrice=3))
-    assert "fails: max_fee" in dear["error"] and "hint" not in dear
+    assert '"max_fee" field' in dear["error"] and "hint" not in dear
     for dry_run in True, False:
         wallet.refuses("foreign_key", "/sign", dry_run=dry_run, **payment(0, **{"to": other, "from": other}))
 
@@ -57,9 +57,9 @@ def test_its_fee_counts_against_the_budget_like_that_of_a_replacement(instance, 
 def test_a_rule_with_approvals_demands_them_and_approvers_read_that_it_cancels(ruled):
     ruled.members.load(ruled.instance, DOLLARS | CANCEL | {"approvals": 2}, assets=ASSETS)
     waiting = ruled.wallet.refuses("approval_required", "/sign", **cancellation(ruled.wallet, nonce=7))
-    assert "Cancel: a waiting transaction of the wallet: the one with the nonce 7" in waiting["operation"]["words"]
+    assert "Cancel: the wallet's pending transaction with nonce 7" in waiting["operation"]["words"]
     listed = " ".join(ruled.run(ruled.instance.url, "renclave inbox list").stdout.split())
-    assert "Cancel a waiting transaction of the wallet: the one with the nonce 7 Fee" in listed
+    assert "Cancel the wallet's pending transaction with nonce 7 Fee" in listed
 
 
 def test_exposure_tells_the_fee_of_a_cancellation_that_an_earlier_rule_does_not_take(ruled):

@@ -22,15 +22,15 @@ def test_a_deposit_is_signed_up_to_its_limit(treasury):
     treasury.load(FEE | {"name": "wrap", "contract": "Vault", "method": "deposit()", "max_value": "1.5 ETH"})
     assert treasury.run(chain.call(chain.vault, "deposit", value=ETHER))["coin"] > ETHER
     assert treasury.refusal(transaction=chain.call(chain.vault, "deposit", value=2 * ETHER)) == (
-        'No rule permits this. The nearest rule "wrap" fails: max_value. This pays 2 ETH (2000000000000000000 wei); '
-        "the limit is 1.5 ETH (1500000000000000000 wei).")
-    assert "fails: method" in treasury.refusal(transaction=chain.transaction(chain.vault.address, value=1))
+        'The amount exceeds the 1.5 ETH limit of the rule "wrap". This request pays 2 ETH (2000000000000000000 wei). '
+        'See the rule\'s "max_value" field. No other rule permits this request.')
+    assert '"method" field' in treasury.refusal(transaction=chain.transaction(chain.vault.address, value=1))
 
 
 def test_a_method_moves_no_coins_unless_the_rule_says_so(treasury):
     chain = treasury.chain
     treasury.load(FEE | {"contract": "Vault", "method": "deposit()"})
-    assert "fails: max_value" in treasury.refusal(transaction=chain.call(chain.vault, "deposit", value=1))
+    assert '"max_value" field' in treasury.refusal(transaction=chain.call(chain.vault, "deposit", value=1))
 
 
 def test_arguments_in_a_tuple_are_judged_and_what_they_spend_is_in_the_intent(treasury):
@@ -42,10 +42,10 @@ def test_arguments_in_a_tuple_are_judged_and_what_they_spend_is_in_the_intent(tr
     treasury.load(APPROVE, SUPPLY)
     treasury.run(chain.call(chain.token, "approve", chain.vault.address, 9000 * DOLLAR))
     assert treasury.run(supply())[chain.token.address] == 250 * DOLLAR
-    assert "order.amount is 5000.000001 USD, but the limit is 5000 USD" in \
+    assert "order.amount. The value is 5000.000001 USD, but the limit is 5000 USD" in \
         treasury.refusal(transaction=supply(5000 * DOLLAR + 1))
-    assert "order.asset is" in treasury.refusal(transaction=supply(asset=treasury.THIEF))
-    assert "not the account that pays" in treasury.refusal(transaction=supply(receiver=treasury.THIEF))
+    assert "this value for order.asset." in treasury.refusal(transaction=supply(asset=treasury.THIEF))
+    assert "but the paying account is" in treasury.refusal(transaction=supply(receiver=treasury.THIEF))
 
 
 def test_each_element_of_an_array_is_judged_and_their_sum_is_limited(treasury):
@@ -60,9 +60,10 @@ def test_each_element_of_an_array_is_judged_and_their_sum_is_limited(treasury):
             "to": {"in": ["Ann"]}, "amount": {"min": "1 USD", "max": "10 USD", "spends": "USD"}}}}})
     treasury.run(chain.call(chain.token, "approve", chain.vault.address, 9000 * DOLLAR))
     assert treasury.run(pay(10, 10, 5))[chain.token.address] == 25 * DOLLAR
-    assert "This moves 26 USD; the limit is 25 USD" in treasury.refusal(transaction=pay(10, 10, 6))
-    assert "payments[1].amount is 11 USD" in treasury.refusal(transaction=pay(1, 11))
-    assert "must be at least 1 USD" in treasury.refusal(transaction=pay(0))
+    too_much = treasury.refusal(transaction=pay(10, 10, 6))
+    assert "exceeds the 25 USD limit" in too_much and "This request moves 26 USD" in too_much
+    assert "payments[1].amount. The value is 11 USD" in treasury.refusal(transaction=pay(1, 11))
+    assert "but the minimum is 1 USD" in treasury.refusal(transaction=pay(0))
     assert "payments[0].to" in treasury.refusal(transaction=pay(1, to=treasury.THIEF))
 
 
@@ -75,7 +76,8 @@ def test_call_data_that_is_not_exact_matches_no_method(treasury, place, byte):
     data = bytearray.fromhex(call["data"][2:])
     treasury.sign(transaction=call)
     data[place] = byte
-    assert "no exact encoding" in treasury.refusal(transaction=call | {"data": "0x" + data.hex()})
+    assert "requires call data that is an exact encoding" in treasury.refusal(
+        transaction=call | {"data": "0x" + data.hex()})
 
 
 def test_bytes_after_the_arguments_need_memo(treasury):
@@ -84,7 +86,7 @@ def test_bytes_after_the_arguments_need_memo(treasury):
     call = chain.call(chain.token, "transfer", treasury.ANN, DOLLAR)
     call["data"] += b"order 7".hex()
     treasury.load(rule)
-    assert "fails: memo" in treasury.refusal(transaction=call)
+    assert '"memo" field' in treasury.refusal(transaction=call)
     treasury.load(rule | {"memo": True})
     assert treasury.run(call)[chain.token.address] == DOLLAR
 
@@ -93,7 +95,8 @@ def test_members_approve_any_call_and_a_deployment_and_are_warned(treasury):
     chain = treasury.chain
     treasury.load(SUPPLY, ANYTHING)
     deployment = chain.transaction(None, compiled("vault")["bytecode"])
-    assert "WARNING UNREAD: the code of a new contract" in treasury.screen(transaction=deployment)
+    assert "WARNING UNREAD: the enclave can't tell what the new contract's code does" in treasury.screen(
+        transaction=deployment)
     treasury.run(deployment, approved=True)
     assert chain.eth.get_code(treasury.receipt.contractAddress)
     deposit = chain.call(chain.vault, "deposit", value=ETHER)
@@ -110,7 +113,7 @@ def test_members_see_symbols_names_and_arguments_from_their_own_rules(treasury):
         chain.vault, "supply", (chain.token.address, 250_000 * DOLLAR), treasury.ANN, "big"))
     assert f'Pay 250000 USD to {chain.vault.address} ("Vault")' in screen
     assert f'argument onBehalfOf {treasury.ANN} ("Ann")' in screen
-    assert "WARNING only the arguments are read" in screen and r"for \u{1B}[2Jbob" in screen
+    assert "WARNING the enclave can read the arguments, but not" in screen and r"for \u{1B}[2Jbob" in screen
     other = chain.call(chain.vault, "supply", (treasury.THIEF, 250_000 * DOLLAR), chain.owner, "another asset")
     assert "Pay" not in treasury.screen(transaction=other)
 
@@ -118,11 +121,11 @@ def test_members_see_symbols_names_and_arguments_from_their_own_rules(treasury):
 def test_a_deployment_needs_its_word_and_no_approvals(treasury):
     deployment = treasury.chain.transaction(None, compiled("vault")["bytecode"])
     treasury.load(FEE | {"max_value": "1 ETH"})
-    assert "It does not allow deploy" in treasury.refusal(transaction=deployment)
+    assert "doesn't allow this kind of operation (deploy)" in treasury.refusal(transaction=deployment)
     treasury.load(FEE | {"allows": ["transaction", "deploy"], "to": ["Ann"], "max_value": "1 ETH"})
-    assert "fails: to" in treasury.refusal(transaction=deployment | {"value": 1})
+    assert '"to" field' in treasury.refusal(transaction=deployment | {"value": 1})
     treasury.load(FEE | {"allows": ["deploy"]})
-    assert "fails: max_value" in treasury.refusal(transaction=deployment | {"value": 1})
+    assert '"max_value" field' in treasury.refusal(transaction=deployment | {"value": 1})
     treasury.run(deployment)
 
 
@@ -132,7 +135,7 @@ def test_blobs_need_their_word_and_count_in_the_fee(treasury):
     blobs = chain.transaction(treasury.ANN, type=3, maxFeePerBlobGas=10**9,
                               blobVersionedHashes=["0x01" + "ab" * 31] * 2)
     treasury.load(rule)
-    assert "It does not permit blobs" in treasury.refusal(transaction=blobs)
+    assert "doesn't permit these transaction features: blobs" in treasury.refusal(transaction=blobs)
     treasury.load(rule | {"also": ["blobs"]})
     intent, signed = treasury.sign(transaction=blobs)
     assert int(intent["fee"]["amount"]) == 500_000 * 2 * 10**9 + 2 * 131_072 * 10**9
@@ -144,19 +147,19 @@ def test_blobs_need_their_word_and_count_in_the_fee(treasury):
     before = chain.eth.get_balance(chain.owner)
     assert machine.state.apply_transaction(machine.get_transaction_builder().decode(ours)).is_success
     assert 0 < before - machine.state.get_balance(bytes.fromhex(chain.owner[2:])) <= int(intent["fee"]["amount"])
-    assert "fails: max_fee" in treasury.refusal(transaction=blobs | {"maxFeePerBlobGas": 10**11})
+    assert '"max_fee" field' in treasury.refusal(transaction=blobs | {"maxFeePerBlobGas": 10**11})
 
 
 def test_an_authorization_needs_delegate_and_a_transaction_of_type_4_carries_it(treasury):
     chain = treasury.chain
     authorization = {"chainId": chain.id, "address": chain.vault.address, "nonce": 1}
     treasury.load(ANYTHING)
-    assert "does not allow delegate" in treasury.refusal(authorization=authorization)
+    assert "doesn't allow this kind of operation (delegate)" in treasury.refusal(authorization=authorization)
     treasury.load({"allows": ["delegate"], "to": ["Vault"], "approvals": 2},
                   FEE | {"max_value": "0", "also": ["authorizations"]})
     treasury.wallet.refuses("bad_chain_id", "/sign", chain="ethereum", authorization=authorization | {"chainId": 0})
-    assert "fails: to" in treasury.refusal(authorization=authorization | {"address": treasury.THIEF})
-    assert "WARNING this hands over the account" in treasury.screen(authorization=authorization)
+    assert '"to" field' in treasury.refusal(authorization=authorization | {"address": treasury.THIEF})
+    assert "WARNING this gives away control of the account" in treasury.screen(authorization=authorization)
     signature = bytes.fromhex(treasury.sign(approved=True, authorization=authorization)[1]["signature"])
     signed = authorization | {"r": "0x" + signature[:32].hex(), "s": "0x" + signature[32:64].hex(),
                               "yParity": signature[64]}
@@ -193,7 +196,7 @@ def test_a_large_access_list_needs_its_word_or_approvals(treasury):
     treasury.load(limits)
     treasury.sign(transaction=payment(1, 31))
     for large in payment(1, 32), payment(33, 0):
-        assert "does not permit large_access_lists" in treasury.refusal(transaction=large)
+        assert "doesn't permit these transaction features: large_access_lists" in treasury.refusal(transaction=large)
     treasury.load(limits | {"also": ["large_access_lists"]})
     treasury.sign(transaction=payment(1, 32))
     treasury.load(limits, {"approvals": 2, "also": ["blobs"]})
@@ -202,7 +205,7 @@ def test_a_large_access_list_needs_its_word_or_approvals(treasury):
         "blobVersionedHashes": ["0x" + "01" * 32]}
     for more in {}, {"flexible": {"id": "large", "max_fee": "0.02 ETH"}}, {"transaction": blobs}:
         screen = treasury.screen(**{"transaction": payment(1, 32)} | more)
-        assert "WARNING a rollup adds a fee for the LARGE access list" in screen
+        assert "WARNING rollups charge an extra fee for this LARGE access list" in screen
 
 
 def test_screens_warn_of_methods_that_usually_hand_over_a_contract(treasury, subtests):

@@ -72,11 +72,11 @@ def forecasts(signer, *payments):
 def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
     shown = said(trial, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
-    for words in ("Chain Base (chain 8453)", "Receivers ANYONE", "up to 0.02 ETH in any 24h", "approvals of 2 members",
+    for words in ("Chain Base (chain 8453)", "Recipients ANYONE", "up to 0.02 ETH per 24h", "approvals from 2 members",
                   "renclave rules propose rules.json"):
         assert words in shown
-    assert exposure(trial)["total"] == ('at most 0.02 ETH in any 24h ("daily ETH"), '
-                                        'plus 20000 USDC in any 24h ("daily USDC")')
+    assert exposure(trial)["total"] == ('at most 0.02 ETH per 24h ("daily ETH"), '
+                                        'plus 20000 USDC per 24h ("daily USDC")')
     assert "Warning" not in said(trial, LOAD, url=instance.url).replace("Warning: These rules permit MORE", "")
     own = wallet.call("/derive-address", chain="ethereum")["address"]
     fund(base, own)
@@ -95,7 +95,7 @@ def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, ins
 def test_the_coin_is_mined_up_to_the_limit_with_its_fees_and_only_for_listed_receivers(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
     trial.run(instance.url, f"renclave rules new --chain base --daily 2 --wallet hot.wallet --to Ann={ANN}; {LOAD}")
-    assert exposure(trial)["total"] == 'at most 2 ETH in any 24h ("daily ETH")'
+    assert exposure(trial)["total"] == 'at most 2 ETH per 24h ("daily ETH")'
     base.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 100 * ETHER)
     assert "is mined" in send(trial, instance, base, "1.99 ETH --to Ann --id first")
     assert base.chain.balance(ANN) == 199 * ETHER // 100
@@ -118,7 +118,7 @@ def test_new_recipients_on_solana_and_tron_are_paid_up_to_the_limit(trial, insta
             trial.run(instance.url, f"{pay} 500 {chain.token} --id {chain.name} --yes")
         assert chain.dollars(chain.ann) == 500 * DOLLAR
         assert "Will wait" in said(trial, f"{pay} 1 {chain.token} --id more --dry-run", url=instance.url)
-    assert "would replace them whole" in trial.run(instance.url, "renclave rules new again.json").stderr
+    assert "would replace them completely" in trial.run(instance.url, "renclave rules new again.json").stderr
 
 
 def test_the_page_runs(trial, instance, members):
@@ -140,14 +140,15 @@ def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
                 file = f"{chain}-{token}.json"
                 shown = said(ruled, f"renclave rules new {file} --chain {chain} --token {token} --daily 7; "
                                           f"renclave rules check {file}")
-                shown = shown.replace("Warning: This quorum has rules already", "")
-                assert "Warning" not in shown and "knows no" not in shown and f"{fee} {coin} for one" in shown
+                shown = shown.replace("Warning: This quorum already has rules", "")
+                assert "Warning" not in shown and "doesn't recognize" not in shown
+                assert f"{fee} {coin} per transaction" in shown
                 document = json.loads((ruled.folder / file).read_text())
                 jsonschema.validate(document, SCHEMA)
                 assert document["rules"][0].get("chain_ids", []) == [*map(int, chain_id.split())]
                 found = exposure(ruled, file)
-                assert found["total"].startswith("at most") and f"7 {token} in any 24h" in found["total"]
-                assert token == coin or f"{daily} {coin} in any 24h" in found["total"]
+                assert found["total"].startswith("at most") and f"7 {token} per 24h" in found["total"]
+                assert token == coin or f"{daily} {coin} per 24h" in found["total"]
                 assert chain == "tron" or all(each["request"] for each in found["requests"])
 
 
@@ -156,7 +157,7 @@ def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
     (f"--chain-id 1337 --token EUR --contract {ANN} --decimals 2 --daily-fees 3", "3 ETH")])
 def test_coins_and_other_tokens_get_bounded_rules_too(ruled, options, total):
     ruled.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
-    assert exposure(ruled, "other.json")["total"].startswith(f"at most {total} in any 24h")
+    assert exposure(ruled, "other.json")["total"].startswith(f"at most {total} per 24h")
 
 
 @pytest.mark.parametrize("options,chain_id", [
@@ -169,7 +170,7 @@ def test_a_chain_id_has_the_form_of_its_network(ruled, options, chain_id):
 
 def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
     shown = said(ruled, f"renclave rules new noble.json {NOBLE} --daily 7 {NOBLE_USDC}")
-    assert "included; at most 0.1 USDC for one transaction" in shown
+    assert "included; at most 0.1 USDC per transaction" in shown
     text = (ruled.folder / "noble.json").read_text()
     rule = json.loads(text)["rules"][0]
     assert (rule["chain_ids"], rule["max_fee"], rule["budgets"]) == (["noble-1"], "0.1 USDC", ["daily USDC"])
@@ -180,11 +181,11 @@ def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
     ("--chain-id noble-1", 2, "must be a number for ethereum"),
     (NOBLE, 2, "rules-cosmos.md"), (f"{NOBLE} --daily 7", 2, "rules-cosmos.md"),
     (f"{NOBLE} --daily 7 {NOBLE_USDC} --daily-fees 1", 2, "fees are paid in USDC"),
-    ("--chain base --token USDT --daily 1", 1, 'no token "USDT" on this chain, only USDC'),
-    ("--chain base --token USDC --daily 20,000", 2, "--daily must not have a comma"),
-    ("--chain base --token USDC --daily 0.0000001", 2, "at most 6 digits"),
-    ("--chain base --daily 1 --to Ann=0x12", 2, "--to "), ("--chain base --token USDC", 2, "need --daily"),
-    ("--daily 1", 2, "needs --chain"), ("--chain base --chain-id 1 --daily 1", 2, "only for ethereum"),
+    ("--chain base --token USDT --daily 1", 1, 'recognize the token "USDT" on this chain, only USDC'),
+    ("--chain base --token USDC --daily 20,000", 2, "--daily must not contain a comma"),
+    ("--chain base --token USDC --daily 0.0000001", 2, "at most 6 decimal places"),
+    ("--chain base --daily 1 --to Ann=0x12", 2, "--to "), ("--chain base --token USDC", 2, "require --daily"),
+    ("--daily 1", 2, "requires --chain"), ("--chain base --chain-id 1 --daily 1", 2, "only applies to ethereum"),
     ("--chain base --daily 1 --wallet payouts.pem", 1, "not a sealed wallet")])
 def test_wrong_options_are_named_and_nothing_is_written(ruled, options, code, words):
     assert words in said(ruled, f"renclave rules new never.json --caller never {options}", code)
@@ -216,11 +217,13 @@ def test_without_the_options_for_a_limit_the_first_document_is_as_it_always_was(
 
 
 @pytest.mark.parametrize("change,words", [
-    ({"contract": ANN}, f"Warning: USDC on Base has ANOTHER CONTRACT than its issuer lists: {ANN}, not {USDC}"),
-    ({"symbol": "usdc", "contract": ANN}, "ANOTHER CONTRACT"), ({"decimals": 18}, "OTHER DECIMALS"),
-    ({"symbol": "USD", "decimals": 18}, "OTHER DECIMALS"), ({"symbol": "USDT"}, "has the contract of USDC"),
-    ({"symbol": "ETH"}, "NOT the chain's coin"), ({"contract": None, "decimals": None}, "stands for the chain's coin"),
-    ({"chain_id": 56}, "Note: The tool knows no USDC on BNB Smart Chain")])
+    ({"contract": ANN},
+     f"Warning: USDC on Base has a DIFFERENT CONTRACT than its issuer lists: {ANN} instead of {USDC}"),
+    ({"symbol": "usdc", "contract": ANN}, "DIFFERENT CONTRACT"), ({"decimals": 18}, "DIFFERENT DECIMALS"),
+    ({"symbol": "USD", "decimals": 18}, "DIFFERENT DECIMALS"),
+    ({"symbol": "USDT"}, "uses the contract address of USDC"),
+    ({"symbol": "ETH"}, "NOT the chain's coin"), ({"contract": None, "decimals": None}, "refers to the chain's coin"),
+    ({"chain_id": 56}, "Note: renclave doesn't recognize USDC on BNB Smart Chain")])
 def test_members_are_warned_of_a_known_symbol_with_another_meaning(ruled, change, words):
     asset = {"symbol": "USDC", "chain": "ethereum", "chain_id": BASE, "contract": USDC.lower(), "decimals": 6}
     ruled.write("assets.json", ruled.members.document(assets=[asset | change], version=2))
@@ -231,10 +234,10 @@ def test_members_are_warned_of_a_known_symbol_with_another_meaning(ruled, change
 def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
     trial.run(instance.url, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
-    assert "counts only fees" in said(trial, "renclave rules budget 0.03 ETH")
+    assert "only covers fees" in said(trial, "renclave rules budget 0.03 ETH")
     add = "renclave rules add limit --wallet hot"
     shown = said(trial, f"{add} --chain base --daily 1")
-    assert 'stands before "anything else"' in shown and "ADDS" not in shown
+    assert 'comes before "anything else"' in shown and "ADDS" not in shown
     trial.run("", "cp rules.json twice.json")
     assert 'under "daily payments", and the new limit ADDS' in said(
         trial, f"{add} --chain base --token USDC --daily 1 --file twice.json")
@@ -255,7 +258,8 @@ def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance
 def test_a_signer_with_a_wider_caller_does_not_carry_on_a_payment_that_waits(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
     terms = "--chain base --token USDC --wallet hot.wallet"
-    assert "one --token" in trial.run("", f"renclave rules new {terms} --daily 1 --token ETH", 2).stderr
+    assert "--token and --wallet only once" in trial.run(
+        "", f"renclave rules new {terms} --daily 1 --token ETH", 2).stderr
     trial.run(instance.url, f"renclave rules new {terms} --daily 20000; "
                             f"renclave rules add limit {terms} --daily 100 --caller agent; {LOAD}")
     fund(base, wallet.call("/derive-address", chain="ethereum")["address"])

@@ -73,10 +73,10 @@ def test_a_receiver_joins_the_lists_and_closes_an_open_rule_only_on_demand(desk)
     assert "PERMITS MORE" not in desk.edits(f"add receiver Ann {ANN} --only")
     assert desk.lists("to") == [["Ann"], [BEN, "Ann"], None] and desk.read()["addresses"] == NAMED
     assert "--rule" in desk.leaves(f"add receiver Ben {BEN}")
-    assert "already says that" in desk.leaves(f"add receiver Ann {ANN} --rule small", 0)
-    assert "already stands for" in desk.leaves(f"add receiver Ann {BEN}")
+    assert "already contains this change" in desk.leaves(f"add receiver Ann {ANN} --rule small", 0)
+    assert "already refers to" in desk.leaves(f"add receiver Ann {BEN}")
     assert '"address"' in desk.leaves("add receiver Ben 0x12")
-    assert 'No rule has the name "tiny"' in desk.leaves(f"add receiver Ben {BEN} --rule tiny")
+    assert 'There is no rule named "tiny"' in desk.leaves(f"add receiver Ben {BEN} --rule tiny")
 
 
 def test_a_receiver_does_not_become_a_spender_or_the_code_of_an_account(desk):
@@ -92,20 +92,20 @@ def test_a_receiver_goes_in_every_spelling_and_its_list_never_opens(desk, given)
     assert 'last entry of "to" in "dollars"' in desk.leaves(f"remove receiver {given}")
     assert "PERMITS MORE" not in desk.edits(f"remove receiver {given} --with-rules")
     assert desk.lists("to") == [[BEN]] and desk.read()["addresses"] == []
-    assert "list no receiver" in desk.leaves(f"remove receiver {given}")
+    assert "don't list the recipient" in desk.leaves(f"remove receiver {given}")
 
 
 def test_removing_a_receiver_says_what_can_still_reach_it(desk):
     desk.write(LARGE | {"to": ["Ann", BEN]}, COINS, addresses=NAMED)
     shown = desk.edits("remove receiver Ann")
-    assert "can still be paid" in shown and 'PERMITS MORE The rule "small" reads the same' in shown
+    assert "can still be paid" in shown and 'PERMITS MORE The rule "small" is unchanged, but' in shown
 
 
 def test_removing_a_receiver_warns_of_an_argument_that_still_has_it(desk):
     granting = {name: value for name, value in DOLLARS.items() if name != "max_amount"} | {
         "method": "grant(address who)", "arguments": {"who": {"in": [ANN]}}}
     desk.write(granting, addresses=NAMED)
-    assert 'has it in "dollars"' in desk.edits("remove receiver Ann")
+    assert 'appears in "arguments" or "contract" in "dollars"' in desk.edits("remove receiver Ann")
 
 
 def test_a_budget_goes_unless_it_is_the_last_of_a_rule(desk):
@@ -137,7 +137,8 @@ def test_a_caller_comes_with_its_key_and_goes(desk):
     assert not (desk.trial.folder / "next.pem").exists()
     assert "PERMITS MORE The caller next is new" in desk.edits("add caller next")
     assert desk.lists("callers") == [["payouts", "next"]] * 2 + [["payouts"]]
-    assert "twice" in desk.leaves(f"add caller twin --public-key {desk.read()['callers'][-1]['public_key']}")
+    assert "duplicate name or key" in desk.leaves(
+        f"add caller twin --public-key {desk.read()['callers'][-1]['public_key']}")
     assert "last entry" in desk.leaves("remove caller payouts")
     desk.edits("remove caller payouts --rule small")
     assert desk.lists("callers")[0] == ["next"] and len(desk.read()["callers"]) == 3
@@ -173,7 +174,7 @@ def test_a_wallet_is_named_after_its_file_and_its_removal_ends_the_backup(desk):
     assert "same wallet" in desk.leaves("add wallet cold.wallet --name twin")
     assert "already covered" in desk.edits("add wallet --name fees --type hot --data 7")
     assert desk.lists("wallets") == [["cold"]] * 2 and "named wallets cold, fees" in desk.says("exposure rules.json")
-    assert "was a backup of the wallet cold" in desk.edits(f"remove wallet {sealed['wallet_id']}")
+    assert "no longer contains a backup of the wallet cold" in desk.edits(f"remove wallet {sealed['wallet_id']}")
     assert "can still sign" in desk.edits("remove wallet fees")
     assert desk.lists("wallets") == [None] * 2 and desk.read()["wallets"] == []
     desk.write(by_name(COINS, "one"), wallets=[ONE])
@@ -191,16 +192,16 @@ def test_a_budget_is_added_to_the_rules_that_pay_its_asset_and_then_changed(desk
     assert [each["limit"] for each in desk.read()["budgets"]] == ["150 USD", "1 ETH", "500 USD"]
     assert "--name" in desk.leaves("budget 1 USD")
     assert "comma" in desk.leaves("budget 1,000 ETH")
-    assert "would limit nothing" in desk.leaves("budget 1 BTC")
+    assert "wouldn't limit anything" in desk.leaves("budget 1 BTC")
 
 
 def test_rules_that_have_ended_are_renewed_but_not_into_the_past(desk):
     desk.write(COINS, valid_until="2020-01-01")
-    assert "PERMITS MORE The rules end at" in desk.edits("renew")
+    assert "PERMITS MORE The rules expire at" in desk.edits("renew")
     desk.says("check rules.json")
     desk.edits("renew --until 2099-01-01")
     assert "in the past" in desk.leaves("renew --until 2021-01-01")
-    assert "must be a day" in desk.leaves("renew --until tomorrow")
+    assert "must be a date" in desk.leaves("renew --until tomorrow")
 
 
 def test_all_else_in_the_file_stays_byte_for_byte(desk):
@@ -224,7 +225,7 @@ def test_all_mistakes_are_listed_at_their_places(desk):
         "rules[0].max_value", "rules[1].chain", "rules[2].max_fees", "rules[3].wallets[0]", "rules[4].contract",
         "rules[4].also[0]", "rules[5].name", "rules[5].max_fee", "rules[5].max_value"]
     shown = desk.leaves("renew") + desk.says("approve rules.json --as alice", 1)
-    assert shown.count('hint: did you mean "max_fee"?') == 2 and "demands 9 approvals" in shown
+    assert shown.count('hint: did you mean "max_fee"?') == 2 and "requires 9 approvals" in shown
     assert "entry-" not in shown
 
 
@@ -245,7 +246,7 @@ def test_what_only_follows_from_a_mistake_is_left_out(desk, fields, mistakes):
     desk.write(by_name(DOLLARS, "one") | {"to": ["Ann"], "budgets": ["daily"], "memo": "yes"},
                LARGE | {"approvers": ["dora", "bob"]}, **sound | fields)
     assert desk.mistakes() == [*mistakes, "rules[0].memo"]
-    assert f"have {len(mistakes) + 1} mistakes" in desk.says("check rules.json", 1)
+    assert f"contain {len(mistakes) + 1} errors" in desk.says("check rules.json", 1)
 
 
 def test_a_wallet_by_name_is_within_a_rule_for_its_seed_type(desk):
@@ -265,14 +266,14 @@ def test_swapping_two_names_within_a_rule_permits_more(trial, members):
     swapped = [ONE | {"name": "two"}, TWO | {"name": "one"}]
     trial.write("next.json", members.document(by_name(COINS, "one", "two"), wallets=swapped, version=2))
     shown = trial.run("", "renclave rules approve next.json --as carol", 2).stderr
-    assert 'PERMITS MORE  The name "one" goes to ANOTHER WALLET' in shown
+    assert 'PERMITS MORE  The name "one" now refers to a DIFFERENT WALLET' in shown
 
 
 def test_members_see_that_a_key_is_imported_and_where_it_cannot_sign(desk):
     key = {"name": "old", "wallet": "rk1_tron_" + "A" * 100, "wallet_id": "ab" * 32}
     desk.write(by_name(COINS, "old"), wallets=[key])
     shown = desk.says("approve rules.json --as carol", 2)
-    assert "IMPORTED for tron; old copies of this key obey no rule" in shown
+    assert "IMPORTED for tron; anyone with the original key can bypass these limits" in shown
     assert 'its wallet "old" is an imported key that signs only for tron' in shown
     desk.trial.write("old.wallet", key)
     assert "cannot sign for ethereum" in desk.says("new never.json --chain base --daily 1 --wallet old.wallet", 1)

@@ -89,7 +89,7 @@ def test_a_rule_with_limits_matches_no_typed_data_that_the_enclave_cannot_read(t
     assert "limits" in members.caller(instance).refuses("not_permitted", "/sign", **PERMIT)["error"]
     trial.write("order.json", members.document(typed | {"allows": ["typed_data"], "primary_type": "Order",
                                                         "to": ["0x" + "11" * 20]}))
-    assert "so none matches" in trial.run("", "renclave rules check order.json").stderr
+    assert "so no request will ever match" in trial.run("", "renclave rules check order.json").stderr
     members.load(instance, typed | {"allows": ["typed_data"]})
     members.caller(instance).call("/sign", **PERMIT)
 
@@ -161,7 +161,7 @@ def test_rules_take_a_day_and_any_visible_name_and_changed_line_ends_are_named(t
     trial.write("rules.json", text)
     trial.run("", "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done")
     trial.write("rules.json", text.replace("\n", "\r\n"))
-    assert "line ends" in trial.run(instance.url, "renclave rules load rules.json", 1).stderr
+    assert "line endings" in trial.run(instance.url, "renclave rules load rules.json", 1).stderr
     trial.write("rules.json", text)
     trial.run(instance.url, "renclave rules load rules.json")
     assert information(instance)["rules"]["valid_until_ms"] == 4_117_996_800_000

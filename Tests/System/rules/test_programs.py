@@ -4,6 +4,7 @@
 
 import base64
 import csv
+import re
 import struct
 
 import pytest
@@ -37,7 +38,7 @@ def cluster(ruled):
 
 def test_a_caller_creates_the_nonce_account_with_which_members_approve_a_payment(cluster):
     cluster.load(LIMITS)
-    assert "does not permit accounts" in cluster.refusal(*cluster.create_nonce())
+    assert "doesn't permit these transaction features: accounts" in cluster.refusal(*cluster.create_nonce())
     cluster.load(OWN_ACCOUNTS | {"max_value": "0"}, {"approvals": 2})
     assert cluster.run(*cluster.create_nonce()) == 1_447_680 + 5000
     assert "durable nonce" in cluster.refusal(cluster.pay(5 * SOL))
@@ -53,9 +54,9 @@ def test_members_can_approve_the_first_nonce_account(cluster):
 
 def test_a_nonce_account_of_another_is_a_payment_to_them(cluster):
     cluster.load(OWN_ACCOUNTS)
-    assert f"goes to {THIEF}" in cluster.refusal(*cluster.create_nonce(THIEF))
-    assert "fails: max_value" in cluster.refusal(*cluster.create_nonce(lamports=50 * SOL))
-    assert "no one can tell who controls" in cluster.refusal(cluster.create_nonce()[0])
+    assert re.search(f"This request sends .* to {THIEF}", cluster.refusal(*cluster.create_nonce(THIEF)))
+    assert '"max_value" field' in cluster.refusal(*cluster.create_nonce(lamports=50 * SOL))
+    assert "can't tell who controls" in cluster.refusal(cluster.create_nonce()[0])
 
 
 def test_a_nonce_account_is_closed_only_into_the_wallet_or_within_the_limits(cluster):
@@ -65,7 +66,7 @@ def test_a_nonce_account_is_closed_only_into_the_wallet_or_within_the_limits(clu
 
     cluster.load(OWN_ACCOUNTS)
     cluster.run(*cluster.create_nonce())
-    assert "fails: to" in cluster.refusal(withdraw(THIEF))
+    assert '"to" field' in cluster.refusal(withdraw(THIEF))
     assert cluster.run(withdraw(cluster.payer)) == 5000 - 1_447_680
 
 
@@ -108,11 +109,12 @@ def test_only_listed_programs_pass_unread(cluster):
                                          + bytes(2), table))
     unknown = Instruction(table, b"\3\0\0\0", [writable(own), readable(cluster.payer, True)])
     cluster.load(LIMITS)
-    assert f"cannot read instructions[1], of the program {table}" in cluster.refusal(cluster.pay(1), unknown)
+    refusal = cluster.refusal(cluster.pay(1), unknown)
+    assert f"The program {table}" in refusal and "can't read instructions[1]" in refusal
     cluster.load(LIMITS | {"programs": [str(table)]})
     assert cluster.run(cluster.pay(SOL), unknown) == SOL + 5000
     assert cluster.svm.get_account(own).data[4:12] != b"\xff" * 8
-    assert "fails: programs" in cluster.refusal(Instruction(THIEF, b"", []))
+    assert '"programs" field' in cluster.refusal(Instruction(THIEF, b"", []))
     assert "in instructions[0]" in cluster.refusal(cluster.pay(1, THIEF), unknown)
 
 
@@ -122,7 +124,7 @@ def test_members_approve_any_program_and_a_change_of_authority_needs_delegate(cl
     hand_over = Instruction(TOKEN, b"\6\2\1" + bytes(ANN), [writable(cluster.wrapped), readable(cluster.payer, True)])
     cluster.load(OWN_ACCOUNTS)
     cluster.run(cluster.create_wrapped())
-    assert "needs delegate" in cluster.refusal(hand_over)
+    assert "requires delegate" in cluster.refusal(hand_over)
     cluster.load({"programs": ["*"], "approvals": 2})
     cluster.run(approve, approved=True)
     cluster.load({"allows": ["delegate"], "also": ["accounts"], "approvals": 2})
@@ -135,7 +137,7 @@ def test_a_new_account_that_is_emptied_before_it_is_initialized_is_unread(cluste
     empty = system.withdraw_nonce_account(
         {"nonce_pubkey": ANN, "authorized_pubkey": THIEF, "to_pubkey": THIEF, "lamports": SOL // 2})
     cluster.load(OWN_ACCOUNTS)
-    assert "no one can tell who controls" in cluster.refusal(create, empty, initialize)
+    assert "can't tell who controls" in cluster.refusal(create, empty, initialize)
 
 
 def test_the_wallets_own_address_does_not_become_the_nonce_account_of_another(cluster):
@@ -216,7 +218,7 @@ def test_what_gives_an_account_away_in_the_runtime_is_a_hand_over_in_the_intent(
 def test_no_list_of_programs_and_no_unread_stands_for_delegate(cluster, rule):
     cluster.load(rule)
     for instructions, _, _ in hand_overs(cluster.payer):
-        assert "needs delegate" in cluster.refusal(*instructions)
+        assert "requires delegate" in cluster.refusal(*instructions)
 
 
 def test_delegate_and_a_program_permit_its_unread_hand_over_only_with_transaction(cluster):
@@ -225,7 +227,7 @@ def test_delegate_and_a_program_permit_its_unread_hand_over_only_with_transactio
     rule = {"allows": ["delegate"], "programs": [str(STAKE), str(system.ID)], "approvals": 1}
     for instructions in [advance, *authorize], [advance, *create]:
         cluster.load(rule)
-        assert "does not allow transaction" in cluster.refusal(*instructions)
+        assert "doesn't allow this kind of operation (transaction)" in cluster.refusal(*instructions)
         cluster.load(rule, rule | {"allows": ["delegate", "transaction"], "approvals": 2})
         run = cluster.wallet.call("/sign", dry_run=True, **cluster.request(instructions))
         assert (run["decision"], run["rule"]) == ("approval_required", "rule 1")

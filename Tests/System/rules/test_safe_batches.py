@@ -22,6 +22,7 @@ V150, V141, V130, V130_EIP155 = MultiSend.MULTISEND_CALL_ONLY_ADDRESSES
 ANN, THIEF, BEN = Treasury.ANN, Treasury.THIEF, Web3.to_checksum_address("be" * 20)
 BATCHES = {"also": ["batches"]}
 PAYROLL = BATCHES | {"to": [ANN, BEN], "max_value": "1 ETH", "max_amount": "100 USD"}
+CHANGE_OF_CONTROL = "doesn't permit a change of control"
 HAND_OVER = {"allows": ["delegate"], "approvals": 2}
 
 
@@ -127,19 +128,21 @@ def test_every_call_must_pass_the_rule_and_limits_hold_for_the_sum(safe, subtest
     safe.load(PAYROLL)
     first, vault = safe.dollars(ANN, 60), safe.chain.vault
     assert safe.run(safe.batch(first, safe.dollars(BEN, 40)))[safe.token.address] == 100 * DOLLAR
-    for words, second in {
-            "max_amount. This moves 101 USD": safe.dollars(BEN, 41),
-            "max_amount. This moves 102 USD": safe.dollars(BEN, 42, "approve"),
-            "max_amount. It does not permit the token": entry(THIEF, safe.token.encode_abi("transfer", [ANN, 0])),
-            "max_value. This pays 1.2 ETH": entry(ANN, value=6 * ETHER // 10) * 2,
-            "to. Call 2 of the batch": safe.dollars(THIEF, 1),
-            "memo. Call 2 of the batch": safe.dollars(BEN, 1, memo="07"),
-            "method. Call 2 of the batch": entry(vault.address, vault.encode_abi("deposit")),
-            "delegate. Call 2 of the batch": safe.new_owner(THIEF, at=safe.address),
-            "delegate. Call 3 of the batch": first + entry(safe.address)}.items():
-        with subtests.test(words):
-            assert f"fails: {words}" in safe.refusal(safe.batch(first, second))
-    assert "fails: its limits" in safe.refusal(safe.batch(first, gasPrice=1))
+    for (condition, words), second in {
+            ('"max_amount" field', "This request moves 101 USD"): safe.dollars(BEN, 41),
+            ('"max_amount" field', "This request moves 102 USD"): safe.dollars(BEN, 42, "approve"),
+            ('"max_amount" field', "doesn't cover this token"):
+                entry(THIEF, safe.token.encode_abi("transfer", [ANN, 0])),
+            ('"max_value" field', "This request pays 1.2 ETH"): entry(ANN, value=6 * ETHER // 10) * 2,
+            ('"to" field', "Call 2 of the batch"): safe.dollars(THIEF, 1),
+            ('"memo" field', "Call 2 of the batch"): safe.dollars(BEN, 1, memo="07"),
+            ('"method" field', "Call 2 of the batch"): entry(vault.address, vault.encode_abi("deposit")),
+            (CHANGE_OF_CONTROL, "Call 2 of the batch"): safe.new_owner(THIEF, at=safe.address),
+            (CHANGE_OF_CONTROL, "Call 3 of the batch"): first + entry(safe.address)}.items():
+        with subtests.test(f"{condition}: {words}"):
+            refusal = safe.refusal(safe.batch(first, second))
+            assert condition in refusal and words in refusal
+    assert "can't be enforced, because" in safe.refusal(safe.batch(first, gasPrice=1))
 
 
 def test_what_is_not_exactly_a_batch_is_a_delegate_call(safe, subtests):
@@ -161,7 +164,7 @@ def test_what_is_not_exactly_a_batch_is_a_delegate_call(safe, subtests):
             "another offset": safe.data(V141, exact[:10] + f"{64:064x}{0:064x}" + exact[74:], operation=1)}.items():
         with subtests.test(name):
             run = safe.dry_run(data)
-            assert kinds(run["intent"]) == ["delegate"] and "fails: delegate." in safe.refusal(data)
+            assert kinds(run["intent"]) == ["delegate"] and CHANGE_OF_CONTROL in safe.refusal(data)
     assert kinds(safe.dry_run(safe.batch(pay, operation=0))["intent"]) == ["call"]
     for domain in {"chainId": 324}, {"chainId": 2**64 + BASE}, {}:
         data = safe.batch(pay) | {"domain": domain | {"verifyingContract": safe.address}}
@@ -182,10 +185,10 @@ def test_a_batch_is_read_on_each_chain_that_has_its_version(safe):
 def test_without_the_word_a_batch_is_shown_but_judged_as_a_delegate_call(safe):
     payroll = safe.batch(safe.dollars(ANN, 60), safe.dollars(BEN, 40))
     safe.load({name: value for name, value in PAYROLL.items() if name != "also"})
-    assert re.search(r'fails: delegate.*"also":\["batches"\]', safe.refusal(payroll))
+    assert re.search(CHANGE_OF_CONTROL + r'.*"also":\["batches"\]', safe.refusal(payroll))
     assert kinds(safe.dry_run(payroll)["intent"]) == ["call", "pay"] * 2
     safe.load(HAND_OVER | {"to": [ANN, BEN]})
-    assert "fails: to" in safe.refusal(payroll)
+    assert '"to" field' in safe.refusal(payroll)
     safe.load(HAND_OVER | {"to": [V141], "max_value": "0"})
     assert safe.run(payroll, approved=True)[safe.token.address] == 100 * DOLLAR
 
@@ -207,7 +210,8 @@ def test_a_payroll_and_the_same_batch_with_a_new_owner_look_different(safe):
     for code, target, owner in (V141, safe.address, "0x" + "71" * 20), (V150, NOBODY, "0x" + "72" * 20):
         data = safe.batch(*payments, safe.new_owner(owner, at=target), code=code)
         screen = safe.treasury.screen(typed_data=data)
-        assert "DELEGATE It calls the Safe itself" in screen and "WARNING this hands over the account" in screen
+        assert "DELEGATE It calls the Safe itself" in screen
+        assert "WARNING this gives away control of the account" in screen
         safe.run(data, approved=True)
         assert owner in safe.owners()
     # Before 1.5.0, zero is an address like any other.
@@ -227,9 +231,11 @@ def test_arguments_hold_for_each_call_and_what_they_spend_adds_up(safe):
     safe.load(lend | {"max_amount": "15 USD"}, {"method": "approve(address,uint256)", "max_amount": "15 USD"})
     safe.run(safe.call(safe.token, "approve", vault.address, 15 * DOLLAR))
     assert safe.run(safe.batch(supply(10), supply(5)))[safe.token.address] == 15 * DOLLAR
-    for words, second in (("max_amount. This moves 16 USD", supply(6)), ("arguments. Call 2", supply(1, THIEF)),
-                          ("method. Call 2", entry(vault.address))):
-        assert f"fails: {words}" in safe.refusal(safe.batch(supply(10), second))
+    for field, words, second in (
+            ("max_amount", "This request moves 16 USD", supply(6)), ("arguments", "Call 2", supply(1, THIEF)),
+            ("method", "Call 2", entry(vault.address))):
+        refusal = safe.refusal(safe.batch(supply(10), second))
+        assert f'"{field}" field' in refusal and words in refusal
     found = json.loads(safe.tool("exposure --json", lend))["callers"][0]["requests"]
     assert [each["most"] for each in found] == [str(MOST_CALLS * 10 * DOLLAR)]
 
@@ -244,7 +250,7 @@ def test_the_longest_batch_counts_against_a_budget_and_each_payment_is_in_the_au
     payroll["message"]["nonce"] += 1
     wallet.refuses("over_budget", "/sign", chain="ethereum", typed_data=payroll)
     stranger = entry(THIEF, safe.token.encode_abi("transfer", [ANN, 0]))
-    assert "None of its budgets counts" in wallet.refuses(
+    assert "None of the budgets of the rule" in wallet.refuses(
         "not_permitted", "/sign", chain="ethereum", typed_data=safe.batch(safe.dollars(ANN, 1), stranger))["error"]
     shown = trial.run("", "renclave audit show first.jsonl --csv").stdout
     assert all(to in shown for to in staff)
@@ -285,16 +291,16 @@ def test_the_refusal_says_why_a_list_of_calls_is_no_batch(safe):
     pay = safe.dollars(ANN, 1)
     for words, data in {
             "it has more than 100 calls": safe.batch(*[pay] * (MOST_CALLS + 1)),
-            "that is not Safe's MultiSendCallOnly": safe.batch(pay, code=MultiSend.MULTISEND_ADDRESSES[1]),
-            "one of its calls is no plain call": safe.batch(entry(ANN, operation=MultiSendOperation.DELEGATE_CALL)),
-            "its data is not exactly a list": safe.batch(pay[:-1]),
-            "a batch has the operation 1 and the value 0": safe.batch(pay, value=1)}.items():
-        assert f"no batch, because {words}" in safe.refusal(data)
+            "the target isn't Safe's MultiSendCallOnly": safe.batch(pay, code=MultiSend.MULTISEND_ADDRESSES[1]),
+            "one of its calls isn't a plain call": safe.batch(entry(ANN, operation=MultiSendOperation.DELEGATE_CALL)),
+            "its data isn't a well-formed list": safe.batch(pay[:-1]),
+            "a batch must have operation 1 and value 0": safe.batch(pay, value=1)}.items():
+        assert f"not treated as a batch, because {words}" in safe.refusal(data)
 
 
 @pytest.mark.parametrize("rule", [BATCHES, PAYROLL | HAND_OVER, BATCHES | {"primary_type": "Permit", "to": [ANN]}])
 def test_the_word_needs_a_rule_that_judges_the_calls_of_a_safe(safe, rule):
-    assert "batches only in a rule for a Safe" in safe.tool("check", rule, code=1)
+    assert "batches only in a Safe rule" in safe.tool("check", rule, code=1)
 
 
 def test_the_fields_of_a_safetx_cannot_limit_the_calls_of_a_batch(safe):
@@ -304,7 +310,7 @@ def test_the_fields_of_a_safetx_cannot_limit_the_calls_of_a_batch(safe):
 
 def test_the_analysis_knows_that_the_word_permits_more(safe):
     single = {"to": [ANN], "max_amount": "100 USD"}
-    assert "also in batches" in safe.tool("check", single, single | BATCHES)
+    assert "including in batches" in safe.tool("check", single, single | BATCHES)
     assert "unreachable" in safe.tool("check", single | BATCHES, single, code=1)
     guarded = json.loads(safe.tool("exposure --json", single | {"approvals": 2}, single | BATCHES))
     assert [each["most"] for each in guarded["callers"][0]["requests"]] == [str(100 * DOLLAR)]
@@ -318,5 +324,5 @@ def test_rules_and_a_log_of_version_16_still_open(ruled):
         return " ".join(ruled.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout.split())
 
     checked, shown = run("rules check rules.json"), run("audit show audit.jsonl")
-    assert "also in batches" in checked and "2000d" in checked
+    assert "including in batches" in checked and "2000d" in checked
     assert all(f"pay {amount} USDC" in shown for amount in (10, 15, 25))

@@ -4,6 +4,7 @@
 
 import base64
 import random
+import re
 import struct
 
 import pytest
@@ -123,12 +124,12 @@ def test_a_caller_stakes_splits_and_withdraws_any_amount(staker):
 
 def test_the_limits_hold_for_validators_and_withdrawals(staker):
     staker.load(STAKING)
-    assert f"goes to {BAD}" in staker.refusal(staker.delegate("a", BAD))
-    assert f"goes to {staker.account('b')}" in staker.refusal(staker.merge("a", "b"))
-    assert f"goes to {THIEF}" in staker.refusal(staker.withdraw("a", THIEF, 1))
-    assert "fails: max_value" in staker.refusal(staker.withdraw("a", ANN, SOL + 1))
-    assert "no one can tell" in staker.refusal(staker.create("b", ACCOUNT_RENT + 1), staker.split("a", "b", 1))
-    assert "cannot read" in staker.refusal(staker.withdraw("a", staker.payer, 1, staker.signs))
+    assert re.search(f"This request sends .* to {BAD}", staker.refusal(staker.delegate("a", BAD)))
+    assert re.search(f"This request sends .* to {staker.account('b')}", staker.refusal(staker.merge("a", "b")))
+    assert re.search(f"This request sends .* to {THIEF}", staker.refusal(staker.withdraw("a", THIEF, 1)))
+    assert '"max_value" field' in staker.refusal(staker.withdraw("a", ANN, SOL + 1))
+    assert "can't tell who controls" in staker.refusal(staker.create("b", ACCOUNT_RENT + 1), staker.split("a", "b", 1))
+    assert "can't read" in staker.refusal(staker.withdraw("a", staker.payer, 1, staker.signs))
 
 
 def test_another_authority_or_a_lock_up_needs_delegate(staker):
@@ -136,9 +137,9 @@ def test_another_authority_or_a_lock_up_needs_delegate(staker):
     changes = [{"staker": THIEF}, {"withdrawer": THIEF}, {"staker": THIEF, "withdrawer": THIEF}, {"time": 2**40},
                {"epoch": 9}, {"custodian": THIEF}]
     for initialize in *(staker.initialize("a", **change) for change in changes), staker.initialize_checked("a", THIEF):
-        assert "needs delegate" in staker.refusal(staker.create("a", SOL), initialize)
+        assert "requires delegate" in staker.refusal(staker.create("a", SOL), initialize)
     of_cosigner = call(9, writable(staker.account("a")), readable(RENT), *[readable(THIEF, True)] * 2)
-    assert "needs delegate" in staker.refusal(of_cosigner)
+    assert "requires delegate" in staker.refusal(of_cosigner)
 
 
 def test_staking_is_shown_but_not_signed_without_its_word(staker):
@@ -148,15 +149,16 @@ def test_staking_is_shown_but_not_signed_without_its_word(staker):
     assert [(each["action"], each["to"], each.get("amount")) for each in run["intent"]["actions"]] == [
         ("stake", str(staker.account("a")), str(SOL)), ("stake", str(GOOD), None)]
     assert f"Stake: ALL of a balance to {GOOD} (a validator)" in " ".join(run["words"])
-    assert "does not permit staking" in staker.refusal(*instructions)
+    assert "doesn't permit these transaction features: staking" in staker.refusal(*instructions)
 
 
 def test_a_rule_that_lists_the_stake_program_does_not_gain_the_word(staker):
     staker.load(LIMITS | {"programs": [str(STAKE)], "also": ["accounts"]})
     assert staker.dry_run(staker.delegate("a", BAD), staker.withdraw("a", staker.payer, 9 * SOL))["decision"] == "sign"
-    assert "no one can tell" in staker.refusal(*staker.open("a", SOL))
+    assert "can't tell who controls" in staker.refusal(*staker.open("a", SOL))
     for more, rest in ((), b""), ([readable(ANN)], b""), ((), b"ignored"):
-        assert f"goes to {THIEF}" in staker.refusal(staker.withdraw("a", THIEF, 1, *more, rest=rest))
+        refusal = staker.refusal(staker.withdraw("a", THIEF, 1, *more, rest=rest))
+        assert re.search(f"This request sends .* to {THIEF}", refusal)
 
 
 @pytest.mark.parametrize("rule", [{"allows": ["unread"]}, {"programs": ["*"], "also": ["accounts"]}])
@@ -164,7 +166,7 @@ def test_a_rule_for_what_is_unread_counts_a_new_stake_and_shows_it_as_one(staker
     staker.load(rule | {"approvals": 2, "max_value": "1 SOL"})
     run = staker.dry_run(*staker.open("a", SOL))
     assert (run["decision"], run["intent"]["actions"][0]["action"]) == ("approval_required", "stake")
-    assert "fails: max_value" in staker.refusal(*staker.open("a", SOL + 1))
+    assert '"max_value" field' in staker.refusal(*staker.open("a", SOL + 1))
 
 
 def test_dropping_the_word_beside_the_program_permits_more_validators(staker):

@@ -45,8 +45,8 @@ def test_a_permit_is_an_allowance(treasury):
         allowed = chain.token.functions.allowance(chain.owner, spender).call()
         chain.token.functions.transferFrom(chain.owner, spender, allowed).transact({"from": spender})
     assert lost[chain.token.address] == 100 * DOLLAR
-    assert "the limit is 100 USD" in treasury.refusal(typed_data=permit(chain, spender, 100 * DOLLAR + 1))
-    assert "fails: to" in treasury.refusal(typed_data=permit(chain, treasury.THIEF, 1))
+    assert "exceeds the 100 USD limit" in treasury.refusal(typed_data=permit(chain, spender, 100 * DOLLAR + 1))
+    assert '"to" field' in treasury.refusal(typed_data=permit(chain, treasury.THIEF, 1))
 
 
 def test_a_type_is_known_by_all_of_its_fields_and_not_by_its_name(treasury):
@@ -54,7 +54,7 @@ def test_a_type_is_known_by_all_of_its_fields_and_not_by_its_name(treasury):
     treasury.load(TYPED | {"contract": "USD", "primary_type": "Permit", "max_amount": "100 USD"})
     other = typed("Permit", PERMIT + ",uint256 bonus", domain(chain), **permit(chain, treasury.ANN, 1)["message"],
                   bonus=9)
-    assert "cannot read" in treasury.refusal(typed_data=other)
+    assert "can't read" in treasury.refusal(typed_data=other)
     of_dai = typed("Permit", "address holder,address spender,uint256 nonce,uint256 expiry,bool allowed", domain(chain),
                    holder=chain.owner, spender=treasury.ANN, nonce=0, expiry=0, allowed=True)
     assert "UNLIMITED" in treasury.refusal(typed_data=of_dai)
@@ -75,7 +75,7 @@ def test_an_authorization_of_a_transfer_is_a_payment(treasury):
         chain.token.functions.transferWithAuthorization(
             chain.owner, treasury.ANN, 250_000, 0, NEVER, b"\7" * 32, *parts(signed["signature"])).transact()
     assert lost[chain.token.address] == 250_000
-    assert "fails: max_amount" in treasury.refusal(typed_data=payment(250_001))
+    assert '"max_amount" field' in treasury.refusal(typed_data=payment(250_001))
 
 
 def test_permit2_names_its_tokens_in_the_message(treasury):
@@ -96,8 +96,8 @@ def test_permit2_names_its_tokens_in_the_message(treasury):
     witnessed = "PermitWitnessTransferFrom", "TokenPermissions" + rest + ",bytes32 witness"
     treasury.load(rule | {"primary_type": batch[0]}, rule | {"primary_type": witnessed[0]})
     signs(treasury, permit2(*batch, [dollars(4), dollars(6)]))
-    assert "This moves 11 USD" in treasury.refusal(typed_data=permit2(*batch, [dollars(5), dollars(6)]))
-    assert "does not permit the token" in treasury.refusal(typed_data=permit2(*batch, [dollars(1, treasury.THIEF)]))
+    assert "This request moves 11 USD" in treasury.refusal(typed_data=permit2(*batch, [dollars(5), dollars(6)]))
+    assert "doesn't cover this token" in treasury.refusal(typed_data=permit2(*batch, [dollars(1, treasury.THIEF)]))
     intent = signs(treasury, permit2(*witnessed, dollars(10), witness="0x" + "00" * 32))
     assert [action["action"] for action in intent["actions"]] == ["allow", "unread"]
 
@@ -123,7 +123,7 @@ def test_the_seller_is_the_receiver_only_with_the_proxy_of_x402_and_its_witness(
     elsewhere["domain"]["verifyingContract"] = chain.vault.address
     for data in (purchase(chain, treasury.THIEF), purchase(chain, treasury.ANN, spender=treasury.THIEF), elsewhere,
                  purchase(chain, treasury.ANN, witness="address to,uint256 validAfter,bool more", more=True)):
-        assert "fails: to" in treasury.refusal(typed_data=data)
+        assert '"to" field' in treasury.refusal(typed_data=data)
     treasury.load(rule | {"to": [X402_PROXY]})
     assert signs(treasury, purchase(chain, treasury.THIEF))["actions"][0]["to"] == treasury.THIEF
     assert "permits ANY seller" in " ".join(treasury.trial.run("", "renclave rules check rules.json").stderr.split())
@@ -162,9 +162,11 @@ def test_a_signature_must_end_within_max_lifetime(treasury):
         signs(treasury, data)
     for end in now + 3 * day, 2**64 + now, 2**256 - 1:
         for data in ending_at(chain, end):
-            assert "fails: max_lifetime. This can be used" in treasury.refusal(typed_data=data)
+            refusal = treasury.refusal(typed_data=data)
+            assert '"max_lifetime" field' in refusal and "The signature would be valid" in refusal
     for data in *ending_at(chain, 0)[:2], typed("Vote", "uint256 deadline", domain(chain), deadline=now):
-        assert "fails: max_lifetime. This has no end" in treasury.refusal(typed_data=data)
+        refusal = treasury.refusal(typed_data=data)
+        assert '"max_lifetime" field' in refusal and "has no expiry" in refusal
 
 
 def test_a_domain_without_a_chain_id_is_matched_whole(treasury):
@@ -174,7 +176,7 @@ def test_a_domain_without_a_chain_id_is_matched_whole(treasury):
     data = permit(chain, treasury.ANN, DOLLAR)
     signs(treasury, data | {"domain": salted})
     for other in salted | {"salt": "0x" + "00" * 32}, salted | {"version": "2"}:
-        assert "fails: domain" in treasury.refusal(typed_data=data | {"domain": other})
+        assert '"domain" field' in treasury.refusal(typed_data=data | {"domain": other})
 
 
 def test_every_field_of_unknown_typed_data_needs_an_entry(treasury):
@@ -182,9 +184,9 @@ def test_every_field_of_unknown_typed_data_needs_an_entry(treasury):
         "voter": {"in": ["self"]}, "choice": {"in": ["yes", "no"]}}})
     fields, vote = "address voter,string choice", {"voter": treasury.chain.owner, "choice": "no"}
     signs(treasury, typed("Vote", fields, domain(treasury.chain), **vote))
-    assert "choice is a text of 5 bytes" in treasury.refusal(
+    assert "choice. The value is a string of 5 bytes" in treasury.refusal(
         typed_data=typed("Vote", fields, domain(treasury.chain), **vote | {"choice": "maybe"}))
-    assert '"tip" has no entry' in treasury.refusal(
+    assert 'has no entry for the message field "tip"' in treasury.refusal(
         typed_data=typed("Vote", fields + ",uint256 tip", domain(treasury.chain), **vote, tip=1))
 
 
@@ -204,7 +206,8 @@ def test_limits_apply_to_the_call_that_a_safe_makes(treasury, safe):
             ("method", safe.call(treasury.chain.vault, "deposit")), ("delegate", safe.data(treasury.ANN, operation=1)),
             ("delegate", safe.call(safe.contract, "addOwnerWithThreshold", treasury.THIEF, 1)),
             ("its limits", safe.data(treasury.ANN, gasPrice=1))):
-        assert f"fails: {condition}." in treasury.refusal(typed_data=data)
+        words = {"delegate": "doesn't permit a change of control", "its limits": "can't be enforced, because"}
+        assert words.get(condition, f'"{condition}" field') in treasury.refusal(typed_data=data)
 
 
 def test_a_safe_calls_a_method_and_self_is_the_safe(treasury, safe):
@@ -219,16 +222,17 @@ def test_a_safe_calls_a_method_and_self_is_the_safe(treasury, safe):
             "0.0": {"in": ["USD"]}, "0.1": {"max": "10 USD", "spends": "USD"}, "1": {"in": ["self"]}, "2": "any"}})
     safe.run(safe.call(chain.token, "approve", chain.vault.address, 10 * DOLLAR))
     assert safe.run(supply(safe.contract.address))[chain.token.address] == 7 * DOLLAR
-    assert "not the account that pays" in treasury.refusal(typed_data=supply(chain.owner))
+    assert "but the paying account is" in treasury.refusal(typed_data=supply(chain.owner))
     elsewhere = supply(safe.contract.address)
     elsewhere["message"]["to"] = treasury.THIEF
-    assert "fails: to" in treasury.refusal(typed_data=elsewhere)
+    assert '"to" field' in treasury.refusal(typed_data=elsewhere)
 
 
 def test_members_approve_a_change_of_owners_and_are_warned_of_a_delegate_call(treasury, safe):
     treasury.load(safe.rule | {"allows": ["typed_data", "delegate"], "max_value": "0", "approvals": 2})
     screen = treasury.screen(typed_data=safe.call(treasury.chain.token, "transfer", treasury.ANN, 0, operation=1))
-    assert "DELEGATE CALL" in screen and "WARNING this hands over the account" in screen and "Pay" not in screen
+    assert "DELEGATE CALL" in screen and "Pay" not in screen
+    assert "WARNING this gives away control of the account" in screen
     safe.run(safe.call(safe.contract, "addOwnerWithThreshold", treasury.ANN, 1), approved=True)
     assert treasury.ANN in safe.contract.functions.getOwners().call()
 

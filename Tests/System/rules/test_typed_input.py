@@ -53,7 +53,7 @@ def author(ruled):
 
 
 def test_a_name_that_looks_like_another_is_refused(author):
-    assert "already stands for" in author.refuses(f"add receiver 'Northwind ' {BEN}")
+    assert "already refers to" in author.refuses(f"add receiver 'Northwind ' {BEN}")
     for name in "northwind", "North wind", "N\u043erthwind", "\uff2eorthwind", "USDC":
         assert "look the same" in author.refuses(f"add receiver '{name}' {BEN} --no-rule")
     assert "look the same" in author.refuses(f"add limit --chain base --daily 1 --to NORTHWIND={BEN}")
@@ -93,8 +93,9 @@ def test_an_address_is_taken_with_spaces_or_its_chains_prefix(author, pasted):
 
 
 def test_what_is_wrong_with_an_address_is_named(author):
-    for given, words in (("ben.eth", "ENS"), (f"'{BEN[:9]} {BEN[9:]}'", "a space"), (f"xyz:{BEN}", "names no chain"),
-                         (f"eth:{BEN}", "No rule is for Ethereum"), (f"oeth:{BEN} --chain base", "not for Base")):
+    for given, words in (("ben.eth", "ENS"), (f"'{BEN[:9]} {BEN[9:]}'", "a space"),
+                         (f"xyz:{BEN}", "a chain prefix that renclave doesn't recognize"),
+                         (f"eth:{BEN}", "No rule applies to Ethereum"), (f"oeth:{BEN} --chain base", "not for Base")):
         assert words in author.refuses(f"add receiver Ben {given}")
     author.trial.write("rules.json", author.file.read_text().replace(ANN, f"eth:{ANN}"))
     assert "a prefix such as eth:" in author.says("check rules.json", 1)
@@ -113,7 +114,8 @@ def test_a_recipient_on_one_evm_chain_joins_and_leaves_only_its_rules(author):
 def test_usdc_is_known_on_noble_sui_and_aptos(author, chain, contract):
     assert "decimals" not in author.starts(f"{chain} --token USDC --daily 100").lower()
     assert (author.read()["assets"][0]["contract"], author.read()["assets"][0]["decimals"]) == (contract, 6)
-    assert "OTHER DECIMALS" in author.starts(f"{chain} --token USDC --contract {contract} --decimals 18 --daily 100")
+    assert "DIFFERENT DECIMALS" in author.starts(
+        f"{chain} --token USDC --contract {contract} --decimals 18 --daily 100")
 
 
 def test_doubtful_decimals_get_a_warning_on_any_chain(author):
@@ -125,8 +127,8 @@ def test_doubtful_decimals_get_a_warning_on_any_chain(author):
 
 
 def test_the_coin_of_an_unknown_chain_is_asked_for(author):
-    assert "The coin of this chain is ETH" in author.refuses("add limit --chain base --coin xDAI --daily 1", 2)
-    assert "ASSUMES that it is ETH" in author.starts("--chain-id 100 --daily 5")
+    assert "This chain's coin is ETH" in author.refuses("add limit --chain base --coin xDAI --daily 1", 2)
+    assert "ASSUMES that it's ETH" in author.starts("--chain-id 100 --daily 5")
     for options in "--chain-id 100", "--chain 100 --daily 5":
         author.starts(f"{options} --coin xDAI")
         assert "ETH" not in author.file.read_text()
@@ -149,7 +151,7 @@ def test_a_new_limit_keeps_the_approvers_and_its_rules_have_true_names(author):
 
 def test_an_approver_joins_rules_that_differ_and_a_limit_says_who_is_left_out(author):
     author.says("add limit --chain solana --daily 5; renclave rules add approver dora --rule 'anything else'")
-    assert '"dora" approves under only some rules' in author.says("add limit --chain tron --daily 5")
+    assert '"dora" is an approver in only some rules' in author.says("add limit --chain tron --daily 5")
     author.says("add approver fay fay.json --passkeys 1")
     assert author.lists("approvers")[1::2] == [[*MEMBERS, "dora", "fay"], [*MEMBERS, "fay"], [*MEMBERS, "fay"]]
 
@@ -164,11 +166,11 @@ def test_a_command_gives_approvals_a_budget(author):
     author.says("add limit --chain base --daily 3 --approvals 1")
     assert author.lists("approvers")[2:] == [[*MEMBERS, "fay"]] * 2
     assert "Warning" not in author.says("check rules.json")
-    assert "can approve there alone" in author.says("add approver dora")
+    assert "can approve those requests alone" in author.says("add approver dora")
 
 
 def test_a_second_type_or_data_is_never_dropped(author):
     for command in ("rules add wallet --name a", "wallet address --chain base", "seed derive"):
         for options, repeated in ("--type a --data 43 --data 44", "--data"), ("--type a --type b --data 1", "--type"):
-            assert f"{repeated} is given several times" in author.trial.run(
+            assert f"{repeated} was passed more than once" in author.trial.run(
                 "", f"renclave {command} {options}", 2).stderr

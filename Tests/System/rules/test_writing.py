@@ -37,7 +37,7 @@ def test_an_example_has_budgets_for_all_and_the_enclave_signs_its_exposure(trial
     jsonschema.validate(EXAMPLES[name], SCHEMA)
     trial.run("", f"renclave rules exposure '{ROOT}/examples/rules/{name}.json'")
     wallet = load_example(members, instance, EXAMPLES[name])
-    assert "no budget counts" not in trial.run("", "renclave rules check rules.json").stderr
+    assert "doesn't count toward any budget" not in trial.run("", "renclave rules check rules.json").stderr
     found = exposure(trial, "rules.json")
     assert [each["most"] for each in found["requests"]] == costs and found["total"].startswith("at most")
     for each in found["requests"]:
@@ -57,7 +57,8 @@ def test_a_safe_with_budgets_moves_no_other_token_not_even_the_one_with_the_id_z
         message |= {"to": example["assets"][1]["contract"], "value": 0, "data": call + "00" * 32}
         assert wallet.call("/sign", **request)["signature"]
         message["to"] = "0x" + "77" * 20
-        assert "None of its budgets counts 0" in wallet.refuses("not_permitted", "/sign", **request)["error"]
+        error = wallet.refuses("not_permitted", "/sign", **request)["error"]
+        assert re.search('None of the budgets of the rule ".*?" covers 0', error)
 
 
 def test_zero_of_a_token_does_not_lead_past_a_rule_with_budgets(trial, instance, members):
@@ -68,7 +69,8 @@ def test_zero_of_a_token_does_not_lead_past_a_rule_with_budgets(trial, instance,
     request = exposure(trial, "rules.json")["requests"][0]["request"]
     request["typed_data"]["message"] |= {
         "to": "0x" + "77" * 20, "value": 1, "data": "0x095ea7b3" + ("66" * 20).zfill(64) + "00" * 32}
-    assert '"free" matches, but demands less' in wallet.refuses("not_permitted", "/sign", **request)["error"]
+    error = wallet.refuses("not_permitted", "/sign", **request)["error"]
+    assert "\"free\" matches, but can't apply because it's less strict" in error
 
 
 def test_a_large_access_list_does_not_lead_past_a_rule_with_budgets(trial, instance, members):
@@ -79,7 +81,8 @@ def test_a_large_access_list_does_not_lead_past_a_rule_with_budgets(trial, insta
     wallet = load_example(members, instance, {"rules": rules, "assets": ASSETS, "budgets": budgets})
     accesses = [{"address": PROXY, "storageKeys": []}] * 33
     wallet.refuses("approval_required", "/sign", **payment(1, accessList=accesses))  # "tiny" matches, and is short
-    request, way_out = payment(2, accessList=accesses), 'Move it before "small", or give it budgets or approvals'
+    request = payment(2, accessList=accesses)
+    way_out = 'Move it before "small", or make it require budgets or approvals'
     assert way_out in wallet.refuses("not_permitted", "/sign", **request)["error"]
     trial.write("request.json", request | {"seed_type": "hot", "seed_data": "1"})
     assert way_out in " ".join(trial.run("", "renclave rules check rules.json request.json", 1).stdout.split())
@@ -123,7 +126,7 @@ def test_exposure_names_the_most_for_one_request_and_that_the_total_has_no_limit
                 members.document(SMALL | {"chain_ids": [1], "max_value": str(10**17)}, LARGE) | {"version": 1})
     shown = " ".join(trial.run("", "renclave rules exposure both.json").stdout.split())
     assert shown.startswith("Caller payouts One request at most 0.11 ETH (110000000000000000 wei) on ethereum 1, "
-                            'by the rule "small"')
+                            'under the rule "small"')
     assert "In total no limit" in shown and "Caller slow In total nothing" in shown
     trial.write("guarded.json", members.document(LARGE, SMALL | {"chain_ids": [1]}) | {"version": 1})
     assert exposure(trial, "guarded.json") == {"name": "payouts", "total": "0", "requests": []}
@@ -157,18 +160,19 @@ def changes(trial, members, *rules, url="", **fields):
 
 def test_a_member_first_sees_what_changes_and_what_permits_more(trial, instance, members):
     guard = LARGE | {"name": "guard", "to": ["0x" + "11" * 20]}
-    assert "no earlier version" in changes(trial, members, SMALL, version=1)[0]
+    assert "haven't seen an earlier version" in changes(trial, members, SMALL, version=1)[0]
     members.load(instance, guard, SMALL)
-    assert changes(trial, members, guard, SMALL)[0].startswith("Nothing changes against version 1")
+    assert changes(trial, members, guard, SMALL)[0].startswith("No changes from version 1")
     assert changes(trial, members, guard, SMALL | {"max_value": "99"})[1] == 'The rule "small" changes'
     assert changes(trial, members, guard, SMALL | {"max_value": "101"})[1:] == [
         'PERMITS MORE The rule "small" changes', "- value: at most 0.0000000000000001 ETH, or the chain's coin",
         "+ value: at most 0.000000000000000101 ETH, or the chain's coin"]
     for rules in [SMALL], [SMALL, guard]:
-        assert any(line.startswith('PERMITS MORE The rule "small" reads the same')
+        assert any(line.startswith('PERMITS MORE The rule "small" is unchanged, but')
                    for line in changes(trial, members, *rules))
     stolen = [members.callers[0] | {"public_key": members.callers[1]["public_key"]}]
-    assert "PERMITS MORE The caller payouts has ANOTHER KEY" in changes(trial, members, guard, SMALL, callers=stolen)
+    assert "PERMITS MORE The caller payouts has a DIFFERENT KEY" in changes(
+        trial, members, guard, SMALL, callers=stolen)
 
 
 def test_a_member_also_compares_with_a_version_that_another_may_have_loaded(trial, instance, members):
@@ -176,16 +180,16 @@ def test_a_member_also_compares_with_a_version_that_another_may_have_loaded(tria
     trial.run(instance.url, "renclave rules show")
     members.approve(SMALL | {"max_value": "1"})
     assert changes(trial, members, SMALL)[:3] == [
-        "Nothing changes against version 1, which is or was in force.",
-        "Changes against version 2, the last that you approved:", 'PERMITS MORE The rule "small" changes']
+        "No changes from version 1.",
+        "Changes from version 2, the last one that you approved:", 'PERMITS MORE The rule "small" changes']
 
 
 def test_a_member_who_never_saw_the_rules_compares_with_those_of_the_gateway(trial, instance, members):
     members.load(instance, SMALL)
     trial.run("", "rm -r state/renclave/rules-*")
-    assert "no earlier version" in changes(trial, members, SMALL, LARGE)[0]
+    assert "haven't seen an earlier version" in changes(trial, members, SMALL, LARGE)[0]
     assert changes(trial, members, SMALL, LARGE, url=instance.url)[:2] == [
-        "Changes against version 1, which is or was in force:", 'PERMITS MORE The rule "large" is new']
+        "Changes from version 1:", 'PERMITS MORE The rule "large" is new']
 
 
 def test_a_refusal_names_only_the_nearest_rule_of_the_caller(ruled):
@@ -193,8 +197,10 @@ def test_a_refusal_names_only_the_nearest_rule_of_the_caller(ruled):
                        SMALL | {"name": "other chain", "chain_ids": [5]}, SMALL,
                        SMALL | {"name": "coins", "chain": "bitcoin"})
     said = ruled.wallet.refuses("not_permitted", "/sign", **payment(101))["error"]
-    assert re.findall('"(.*?)"', said) == ["small"] and "(101 wei); the limit is" in said and "(100 wei)" in said
-    assert "no rule for solana" in ruled.wallet.refuses("not_permitted", "/sign", chain="solana", message="hi")["error"]
+    assert re.findall('"(.*?)"', said) == ["small", "max_value"]
+    assert "(101 wei), but the limit is" in said and "(100 wei)" in said
+    said = ruled.wallet.refuses("not_permitted", "/sign", chain="solana", message="hi")["error"]
+    assert "No rule permits this caller to sign on solana" in said
 
 
 SUBJECTS = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")}
@@ -221,11 +227,11 @@ def said_of(ruled, command, rule, code=0, **fields):
 
 @pytest.mark.parametrize("warning,risky,safe", [
     ("passkeys alone", {"approvals": 2, "passkeys": 2}, {"approvals": 2, "passkeys": 1}),
-    ("HANDS OVER the contract", OWNERSHIP, OWNERSHIP | {"approvals": 2}),
-    ("a rollup's fee", SMALL | {"also": ["large_access_lists"]}, {"allows": ["unread"], "approvals": 2}),
-    ("make the spender pay anyone", WITNESS, WITNESS | {"approvals": 2}),
+    ("GIVES CONTROL of the contract", OWNERSHIP, OWNERSHIP | {"approvals": 2}),
+    ("A rollup's fee", SMALL | {"also": ["large_access_lists"]}, {"allows": ["unread"], "approvals": 2}),
+    ("can make it pay anyone", WITNESS, WITNESS | {"approvals": 2}),
     ("as spenders", SELLER, SELLER | {"arguments": PERMIT2 | {"spender": {"in": [X402_PROXY]}, "witness": "any"}}),
-    ("make the spender pay anyone", WITNESS | {"arguments": PERMIT2 | {"witness": "any"}},
+    ("can make it pay anyone", WITNESS | {"arguments": PERMIT2 | {"witness": "any"}},
      WITNESS | {"arguments": PERMIT2 | {"witness.to": {"in": ["0x" + "44" * 20]}}})])
 def test_authors_and_members_are_warned_of_a_rule_that_limits_less_than_it_seems(ruled, warning, risky, safe):
     assert warning in said_of(ruled, "check", risky) and warning in said_of(ruled, "approve --as carol", risky, 2)
@@ -233,8 +239,9 @@ def test_authors_and_members_are_warned_of_a_rule_that_limits_less_than_it_seems
 
 
 @pytest.mark.parametrize("rule,words", [
-    (WITNESS | {"max_lifetime": "0s"}, "must be a time above 0"), (WITNESS | {"max_lifetime": "10"}, "s, m, h or d"),
-    (WITNESS | {"max_lifetime": "10m", "allows": ["typed_data", "message"]}, "holds only for typed data"),
+    (WITNESS | {"max_lifetime": "0s"}, "must be a duration greater than 0"),
+    (WITNESS | {"max_lifetime": "10"}, "s, m, h or d"),
+    (WITNESS | {"max_lifetime": "10m", "allows": ["typed_data", "message"]}, "applies only to typed data"),
     (WITNESS | {"max_lifetime": "10m", "primary_type": "SafeTx"}, "does not apply"),
     (SMALL | {"max_lifetime": "10m"}, "does not apply")])
 def test_a_lifetime_that_could_not_hold_is_refused(ruled, rule, words):
@@ -254,16 +261,16 @@ def test_members_see_whether_the_limit_names_the_token(ruled, most, shown):
 
 
 def test_exposure_names_the_asset_that_no_budget_counts(ruled):
-    assert ('In total no limit for fees in ETH on ethereum 1, which no budget counts under the rule "small" '
-            'for all else, at most 20000 USDC in any 24h ("daily")') in said_of(
+    assert ('In total no limit for fees in ETH on ethereum 1, which no budget covers under the rule "small" '
+            'for everything else, at most 20000 USDC per 24h ("daily")') in said_of(
                 ruled, "exposure", USDC | {"budgets": ["daily"]}, budgets=[DAILY])
 
 
 @pytest.mark.parametrize("rule,fields,says", [
-    (USDC | {"max_amount": "20,000 USDC"}, {}, "must not have a comma"),
-    (SMALL, {"budgets": [DAILY | {"limit": "20,000 USDC"}]}, "must not have a comma"),
-    (USDC | {"max_amount": "20k USDC"}, {}, "only digits and a point"),
-    (SMALL | {"wallets": ["hot.wallet"]}, {}, "its wallet_id")])
+    (USDC | {"max_amount": "20,000 USDC"}, {}, "must not contain a comma"),
+    (SMALL, {"budgets": [DAILY | {"limit": "20,000 USDC"}]}, "must not contain a comma"),
+    (USDC | {"max_amount": "20k USDC"}, {}, "only digits and a decimal point"),
+    (SMALL | {"wallets": ["hot.wallet"]}, {}, "use the wallet_id")])
 def test_a_usual_mistake_is_called_by_its_name(ruled, rule, fields, says):
     assert says in said_of(ruled, "check", rule, 1, **fields)
 
