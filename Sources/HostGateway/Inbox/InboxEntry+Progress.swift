@@ -53,7 +53,8 @@ extension InboxEntry {
     /// How many approvals it has, as a sentence; nil while it has none.
     func progress(given: Int) -> String? {
         guard !signatures.isEmpty else { return nil }
-        return "The rule \"\(text.rule)\" requires \(ApprovalText.words(forApprovals: text.needed)) (\(given) so far)."
+        return "Needs \(ApprovalText.words(forApprovals: text.needed)) (\(given) so far). "
+            + "This is required by the rule \"\(text.rule)\"."
     }
 
     /// Records the first signature of its payment.

@@ -4,7 +4,6 @@
 import Contract
 import GatewayAPI
 import Logging
-import NIOPosix
 import Protocol
 import ServiceLifecycle
 import Synchronization
@@ -42,26 +41,22 @@ final class SharedProposals: ServiceLifecycle.Service {
     let own: Mutex<ProposalList>
     private let floor = Mutex<Floor?>(nil)
     private let held = Mutex<Held?>(nil)
-    private let file: MirroredFile<ProposalList>?
+    private let writer: MirroredFileWriter<ProposalList>
     private let enclave: any EnclaveAccess
     private let freeze: FreezeKeeper
     private let peers: Peers?
     private let webhook: Webhook?
-    private let logger: Logger
-    private let disk = NIOThreadPool(numberOfThreads: 1)
 
     init(
         file: MirroredFile<ProposalList>?, enclave: any EnclaveAccess, freeze: FreezeKeeper, peers: Peers?,
         webhook: Webhook?, logger: Logger
     ) {
         own = Mutex(file?.content ?? ProposalList())
-        self.file = file
+        writer = MirroredFileWriter(file, logger: logger)
         self.enclave = enclave
         self.freeze = freeze
         self.peers = peers
         self.webhook = webhook
-        self.logger = logger
-        if file != nil { disk.start() }
     }
 
     /// As people see them, the oldest first.
@@ -116,7 +111,7 @@ final class SharedProposals: ServiceLifecycle.Service {
         let before = floor.withLock { exchange(&$0, with: now) }
         guard before == nil else { return }
         // A stop drops the events that the webhook has not taken.
-        for proposal in all where proposal.state == .waiting && file?.content[proposal.identifier] != nil {
+        for proposal in all where proposal.state == .waiting && writer.file?.content[proposal.identifier] != nil {
             webhook?.send(.waiting(proposal))
         }
     }
@@ -204,21 +199,10 @@ final class SharedProposals: ServiceLifecycle.Service {
     }
 
     private func save() async {
-        guard let file else { return }
-        do {
-            try await disk.runIfActive { [self] in try file.write(own.withLock { $0 }) }
-        } catch {
-            logger.error("\(error)")
-        }
+        await writer.save { [self] in own.withLock { $0 } }
     }
 
     func run() async {
-        if let damage = file?.damage {
-            let outcome = damage == .oneCopy ? "the other is whole" : "members may have to propose and approve again"
-            logger.warning("a file of the proposals beside AUDIT_FILE is damaged; \(outcome)")
-            await save()
-        }
-        try? await gracefulShutdown()
-        try? await disk.shutdownGracefully()
+        await writer.run(remedy: "members may need to propose and approve again") { [self] in own.withLock { $0 } }
     }
 }

@@ -4,26 +4,21 @@
 import Contract
 import GatewayAPI
 import Logging
-import NIOPosix
 import ServiceLifecycle
 import Synchronization
 
 /// The fleet's uploads: this gateway's, with their file, and those that its peers list.
 final class SharedUploads: ServiceLifecycle.Service {
     private let own: Mutex<UploadList>
-    private let file: MirroredFile<UploadList>?
+    private let writer: MirroredFileWriter<UploadList>
     private let lock: GatewayLock
     private let peers: Peers?
-    private let logger: Logger
-    private let disk = NIOThreadPool(numberOfThreads: 1)
 
     init(file: MirroredFile<UploadList>?, lock: GatewayLock, peers: Peers?, logger: Logger) {
         own = Mutex(file?.content ?? UploadList())
-        self.file = file
+        writer = MirroredFileWriter(file, logger: logger)
         self.lock = lock
         self.peers = peers
-        self.logger = logger
-        if file != nil { disk.start() }
     }
 
     /// The members and callers who have a token here.
@@ -40,7 +35,8 @@ final class SharedUploads: ServiceLifecycle.Service {
             longer.add(upload)
             guard longer.has(upload) else {
                 throw RequestError(
-                    .outOfRange, "content", "is too large for the room that is left", hint: "send a file")
+                    .outOfRange, "content", "is too large for the remaining upload space",
+                    hint: "send it as a file instead")
             }
             list = longer
             return true
@@ -69,21 +65,11 @@ final class SharedUploads: ServiceLifecycle.Service {
     }
 
     private func save() async {
-        guard let file else { return }
-        do {
-            try await disk.runIfActive { [self] in try file.write(own.withLock { $0 }) }
-        } catch {
-            logger.error("\(error)")
-        }
+        await writer.save { [self] in own.withLock { $0 } }
     }
 
     func run() async {
-        if let damage = file?.damage {
-            let outcome = damage == .oneCopy ? "the other is whole" : "renclave status shows who must upload again"
-            logger.warning("a file of the uploads beside AUDIT_FILE is damaged; \(outcome)")
-            await save()
+        await writer.run(remedy: "run renclave status to see who needs to upload again") { [self] in own.withLock { $0 }
         }
-        try? await gracefulShutdown()
-        try? await disk.shutdownGracefully()
     }
 }

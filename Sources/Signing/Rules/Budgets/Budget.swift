@@ -43,8 +43,8 @@ package struct Budget: Sendable {
 
     package var name: String { identity.name }
 
-    /// Such as `10 ETH in any 24h`.
-    package var words: String { "\(identity.text(limit)) in any \(window)" }
+    /// Such as `10 ETH per 24h`.
+    package var words: String { "\(identity.text(limit)) per \(window)" }
 
     init(_ node: JSONNode, names: Names) throws {
         let object = try node.object(["name", "limit", "window"])

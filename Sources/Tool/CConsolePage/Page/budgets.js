@@ -46,7 +46,7 @@ function budgetRow({ name, limit, left, window: period, share, returning, next, 
         el("span.muted", left && "of ", amount(limit), " per ", foreign(period))),
       el("span.meter", left ? meter : {}, bar)),
     opened: el("dl.facts", row("Name", foreign(name)), left && row("Left", amount(left)),
-      row("Limit", amount(limit), " in any ", foreign(period)),
+      row("Limit", amount(limit), " per ", foreign(period)),
       returning && next !== null && row("Refills", amount(returning), ` in ${duration(next)}`,
         full > next && `, and fully in ${duration(full)}`)),
   });

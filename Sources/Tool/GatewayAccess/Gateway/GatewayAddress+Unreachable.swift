@@ -15,13 +15,11 @@ extension CommandFailure {
         if address.isSamePlace(as: .standard), isShutOutOfServer {
             return .failed(
                 sentence,
-                hint: "This machine is a server, and only root can read how to reach its gateway. Run the command "
-                    + "with sudo.")
+                hint: "On a server, only root can read the gateway's address and token. Run the command with sudo.")
         }
-        return .failed(
-            sentence,
-            hint: "Is renclave-host running there? To use another address, set --url or \(GatewayAddress.variable)."
-        )
+        let hint = "Is renclave-host running there? To use another address, set --url or \(GatewayAddress.variable)."
+        guard address.isSamePlace(as: .standard) else { return .failed(sentence, hint: hint) }
+        return .failed(sentence, hint: "\(hint) To set up a new server, run: sudo renclave server init")
     }
 
     /// Whether this machine has a server's invitation that the user may not read. The tool then calls the standard
@@ -43,9 +41,9 @@ extension GatewayAddress {
             // The string belongs to the C library and is copied at once.
             return unsafe String(cString: strerror(error.errnoCode)).lowercased()
         case HTTPClientError.connectTimeout:
-            return "the connection attempt took too long"
+            return "the connection timed out"
         case HTTPClientError.closed:
-            return "the connection was closed before the answer was complete"
+            return "the connection was closed before the response was complete"
         case HTTPClientError.noAuthorities:
             return "this machine has no certificate authorities (install ca-certificates, or set SSL_CERT_FILE)"
         case is HTTPParserError:

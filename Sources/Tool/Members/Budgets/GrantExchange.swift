@@ -173,7 +173,8 @@ package struct GrantExchange: Sendable {
         if proof.runs.holder == nil { proof = await FleetProof(at: address, under: manifest, in: session) }
         try proof.require(.grant, "The grant", reporter: session.reporter)
         guard let holder = proof.runs.holder else {
-            throw CommandFailure.failed("No run shows the grant.", hint: "See: renclave budget show")
+            throw CommandFailure.failed(
+                "No running enclave holds the grant for the budgets.", hint: "For details, run: renclave budget show")
         }
         return .held(holder)
     }
@@ -193,10 +194,10 @@ package struct GrantExchange: Sendable {
         case .waiting(let count):
             "The grant for the budgets has \(count) of \(manifest.manifestSet.neededForGrant) approvals. "
                 + "Members run: renclave budget grant"
-        case .stored(let keeper): "The budgets need no new grant: \(keeper.words)."
+        case .stored(let keeper): "The budgets continue without a new grant: \(keeper.words)."
         case .split(let sides):
-            "The approvals of the grant are split: \(sides.joined(separator: "; ")). An approval cannot be taken "
-                + "back while its run lasts. Restart all but one of these enclaves. "
+            "Members have approved the grant for different enclaves: \(sides.joined(separator: "; ")). An "
+                + "approval can't be withdrawn while its enclave is running. Restart all but one of these enclaves. "
                 + "Then members run: renclave budget grant"
         }
     }

@@ -122,12 +122,12 @@ extension EnclaveReport {
         guard let version = try body[keys.version], let end = try body[keys.validUntil] else {
             if let problem = try body[keys.problem] { return "none. \(problem) Approve a higher version" }
             guard let lowest = try body[keys.lowestVersion] else {
-                return "none, and the key came without any; restart and unlock the enclave"
+                return "none, and the key was loaded without any; restart and unlock the enclave"
             }
             return "none, so it signs \(signs); renclave rules load FILE loads "
                 + (lowest == 0 ? "them" : "version \(lowest) or later")
         }
         if isFrozen { return "version \(version), FROZEN" }
-        return "version \(version), \(signs == "nothing" ? "ENDED" : "until") \(Moment(milliseconds: end).text)"
+        return "version \(version), \(signs == "nothing" ? "EXPIRED" : "until") \(Moment(milliseconds: end).text)"
     }
 }

@@ -147,7 +147,7 @@ package struct ReadinessReport: Sendable, Equatable {
     init(_ answer: GatewayAnswer) {
         isReady = answer.status == 200
         shortcomings =
-            isReady ? [] : Self.failedChecks(answer) ?? Self.refusal(answer) ?? ["the gateway does not say why"]
+            isReady ? [] : Self.failedChecks(answer) ?? Self.refusal(answer) ?? ["the gateway gave no reason"]
     }
 
     private static func failedChecks(_ answer: GatewayAnswer) -> [String]? {

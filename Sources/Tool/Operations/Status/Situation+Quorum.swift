@@ -18,7 +18,8 @@ extension Situation {
     var openTasks: [OpenTask] {
         guard let quorum else { return tasksBeforeKey }
         guard !lacksNewShares else {
-            let note = "Keep all enclaves running. Only the one that changed the members has them: name it with --url."
+            let note =
+                "Keep all enclaves running. Only the one that made the change has the shares: specify it with --url."
             let members = OpenTask.Owner.member(among: quorum.present.manifest.checked.memberNames)
             return [OpenTask(members, "fetch the new key shares", "renclave status", note: note)]
         }
@@ -27,7 +28,7 @@ extension Situation {
         let ruling = rulesTasks(under: quorum)
         // A restart drops rules that the present members haven't approved, and approving them counts as a drill.
         let finishing = needsNewApprovals(under: quorum) ? [] : drilling(quorum) + restarting(for: quorum)
-        return deciding + ruling + revoking(after: quorum) + finishing
+        return deciding + ruling + revoking(after: quorum) + finishing + paymentTasks
     }
 
     var lacksNewShares: Bool {
@@ -96,7 +97,7 @@ extension Situation {
         var tasks = waiting.map { name in
             OpenTask(
                 .member(among: members), "add the key of \(name)", "renclave ceremony members --add \(name.shellWord)",
-                note: members.contains(name) ? nil : "To replace a member, also give --remove with their name.")
+                note: members.contains(name) ? nil : "To replace a member, also pass --remove with their name.")
         }
         // Tokens with other names than the members' tell nothing about who is expected.
         let invited = uploads.names(invitedAs: .member)
@@ -115,7 +116,7 @@ extension Situation {
             return [OpenTask(.member(among: members), "propose the installed release", "renclave ceremony update")]
         }
         let missing = present.checked.shareSet.threshold - Int(enclave.sharesReceived ?? 0)
-        let hour = "Within an hour of the restart, the daily limits continue. Later, members must confirm them again."
+        let hour = "Unlock within an hour of the restart. After that, members must also confirm the daily limits again."
         return [
             OpenTask(
                 .people(members.filter { $0 != user.name || !hasGivenShare(quorum) }),
@@ -154,7 +155,7 @@ extension Situation {
         let hasNoCopy =
             !isQuorumOwn || quorum.present.manifest.silent.contains(user.name) && quorum.confirmed.count == 1
         let names = silent.filter { $0 != user.name || !hasNoCopy }
-        return names.isEmpty ? [] : [OpenTask(.people(names), "check that the key share opens", "renclave drill")]
+        return names.isEmpty ? [] : [OpenTask(.people(names), "verify the key share", "renclave drill")]
     }
 
     /// An enclave keeps its release and its manifest until it restarts.
@@ -162,7 +163,7 @@ extension Situation {
         let present = quorum.present.manifest.checked
         guard let booted = enclave.manifestHash.flatMap(quorum.manifest(withHash:))?.checked else { return [] }
         if let stored = enclave.machine?.stored, stored.manifestNonce < present.nonce {
-            let action = "give the approved change to the servers"
+            let action = "send the approved change to the servers"
             return [OpenTask(.member(among: present.memberNames), action, "renclave ceremony machines")]
         }
         let restart = enclave.place.isServer ? installation.restartCommand : nil

@@ -21,7 +21,7 @@ extension Situation {
 
     func rulesTasks(under quorum: QuorumFile) -> [OpenTask] {
         let members = quorum.present.manifest.checked.memberNames
-        let frozen = OpenTask(.people(members), "end the freeze, once its cause is removed", "renclave unfreeze")
+        let frozen = OpenTask(.people(members), "lift the freeze once its cause is fixed", "renclave unfreeze")
         let urgent = (enclave.freeze == nil ? [] : [frozen]) + payments.filter { $0.state == .waiting }.map(deciding)
         let waiting = proposals.filter { $0.state == .waiting }
         guard waiting.isEmpty else { return urgent + waiting.map { approving($0, by: members) } }
@@ -43,7 +43,7 @@ extension Situation {
     private func deciding(_ entry: InboxEntry) -> OpenTask {
         let names = entry.approvers.filter { name in !entry.signatures.contains { $0.name == name } }
         let command = "renclave inbox approve \(entry.name)"
-        var task = OpenTask(.people(names), "decide on a request from \(entry.text.caller)", command)
+        var task = OpenTask(.people(names), "review a request from \(entry.text.caller)", command)
         task.isInInbox = true
         return task
     }
@@ -53,7 +53,7 @@ extension Situation {
         let owner: OpenTask.Owner =
             proposal.approvals.count < proposal.needed ? .people(missing) : .member(among: members)
         let command = "renclave inbox approve \(proposal.name)"
-        var task = OpenTask(owner, "approve the rules that \(proposal.proposer) proposes", command)
+        var task = OpenTask(owner, "approve the rules that \(proposal.proposer) proposed", command)
         task.isInInbox = true
         return task
     }
@@ -104,7 +104,7 @@ extension Situation {
         var tasks =
             RulesEnding(validUntil: rules.validUntil, now: now) == nil ? [] : [change("renew the rules", "renew")]
         if lacksGrant, enclave.freeze == nil {
-            tasks.append(OpenTask(.people(members), "let an enclave spend the budgets", "renclave budget grant"))
+            tasks.append(OpenTask(.people(members), "activate the budgets on an enclave", "renclave budget grant"))
         }
         let lastChange = max(proposals.compactMap(\.loadedAt).max() ?? 0, now.milliseconds - Self.uploadPatience)
         for upload in uploads.all where upload.time > lastChange {

@@ -42,6 +42,7 @@ package struct Situation: Sendable {
     let hasDraft: Bool
     let installation: ServerInstallation
     let now: Moment
+    package var unfinishedPayments = UnfinishedPayments.ids([])
 
     /// nil unless the user has an invitation to this gateway, and its enclave responds.
     ///

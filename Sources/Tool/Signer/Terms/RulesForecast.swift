@@ -92,9 +92,7 @@ struct RulesForecast {
         guard let (rule, failure) = rules.nearest(to: use, by: caller) else {
             return Outcome(reason: .notPermitted, explanation: "The signer's caller has no rule for this chain.")
         }
-        return Outcome(
-            reason: .notPermitted,
-            explanation: "No rule permits this payment. The closest rule is \(ForeignText.quoted(rule.name)): "
-                + "\(rules.text(failure.objection, to: use)).")
+        let cause = rules.explanation(of: failure, in: rule, for: use)
+        return Outcome(reason: .notPermitted, explanation: "\(cause) No other rule permits this payment.")
     }
 }

@@ -77,7 +77,7 @@ struct GrantAtUnlock {
         let approvals = others + [await approval(by: member, setupKey: nil)].compactMap(\.self)
         guard await rulesWithBudgets() != nil else { return }
         do {
-            session.output.remark(exchange.words(try await exchange.deliver(approvals)))
+            session.output.remark(exchange.briefWords(try await exchange.deliver(approvals)))
         } catch {
             warn(of: error)
         }

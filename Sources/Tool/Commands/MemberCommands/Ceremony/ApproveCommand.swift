@@ -15,14 +15,16 @@ import TextFormats
 struct ApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve",
-        abstract: "Approve a new quorum key, or a change of its members, machines or release.",
+        abstract: "Approve a new quorum key, or a change of members, machines or release.",
         discussion: """
-            The command checks that an enclave of your release created this quorum key, and that your key opens your \
-            share. It writes no share. Then it shows the machines, the members, all changes, and eight words. Compare \
-            the words with the other members in a call: if all read the same, all approve the same. The last approval \
-            of a change of members makes the enclave split the key again.
-            Without a file, the command gets the quorum file from the gateway, keeps a verified copy for you, and \
-            uploads your approval. With a file, the approval goes into that file, and you pass it on yourself.
+            Verifies that an enclave running your release created this quorum key, and that your key decrypts your \
+            share. The share is never written to disk. The command then shows the machines, the members, all changes, \
+            and eight words. Compare the words with the other members in a call: if everyone sees the same words, \
+            everyone is approving the same thing. After the last approval of a change of members, the enclave splits \
+            the key again.
+
+            Without a file, the command downloads the quorum file from the gateway, keeps a verified copy for you, and \
+            uploads your approval. With a file, it writes the approval to that file, and you pass the file on yourself.
             """,
         examples: ["renclave approve", "renclave approve treasury.quorum"]
     )
@@ -31,10 +33,12 @@ struct ApproveCommand: ToolCommand {
 
     @OptionGroup var own: OwnKeyOptions
 
-    @Option(help: ArgumentHelp("In a script: the words that the members agreed on.", valueName: "text"))
+    @Option(help: ArgumentHelp("Confirm these agreed words without a prompt, for scripts.", valueName: "text"))
     var words: String?
 
-    @Option(help: ArgumentHelp("If several changes wait: the one to approve, from renclave status.", valueName: "id"))
+    @Option(
+        help: ArgumentHelp("Choose the change to approve if several are pending. See renclave status.", valueName: "id")
+    )
     var proposal: String?
 
     @OptionGroup var additions: AdditionOptions
@@ -51,8 +55,8 @@ struct ApproveCommand: ToolCommand {
         try nonces.demandDirectory(in: session)
         guard words != nil || session.input.isTerminal else {
             throw CommandFailure.misuse(
-                "There is no terminal to confirm the words.",
-                hint: "Add --words with those that the members agreed on.")
+                "Can't confirm the words without a terminal.",
+                hint: "Pass the words that the members agreed on with --words.")
         }
         let approval = QuorumApproval(own: own, accepted: accepted, nonces: nonces, address: address, session: session)
         if let file = source.file {
@@ -95,7 +99,8 @@ extension ApproveCommand {
     private func choose(among files: [QuorumFile]) throws -> QuorumFile? {
         let named = files.filter { proposal == nil || $0.proposalName == proposal }
         guard proposal == nil || !named.isEmpty else {
-            throw CommandFailure.failed("No such proposal waits for you.", hint: "Run: renclave status")
+            throw CommandFailure.failed(
+                "No proposal with that ID is waiting for your approval.", hint: "Run: renclave status")
         }
         guard Set(named.map(\.newest.checked.hash)).count > 1 else { return named.first }
         if let words { return try named.first { try SpokenWords(of: $0.newest.checked).match(words) } ?? named.last }
@@ -105,14 +110,15 @@ extension ApproveCommand {
                 label: "\(file.subjectOfNewest), approved by \(names.isEmpty ? "no one" : names)",
                 text: "renclave approve --proposal \(file.proposalName)")
         }
-        throw CommandFailure.refused("Several proposals wait. Choose the one that you agreed on.", details: choices)
+        throw CommandFailure.refused(
+            "Several proposals are pending. Choose the one that you agreed on.", details: choices)
     }
 
     /// The file of a member who has none yet. It is saved only once they have confirmed its words.
     private func firstCopy(at address: GatewayAddress, in session: CommandSession) async throws -> QuorumCopy {
         guard let profile = try Profiles(in: session).current() else {
             throw CommandFailure.misuse(
-                "Name the quorum file.", hint: "Or first run renclave join with --invitation NAME.invitation.")
+                "Specify the quorum file.", hint: "Or first run renclave join with --invitation NAME.invitation.")
         }
         let copies = try await Uploads(at: address, in: session).quorumFiles
         let offered = QuorumFile.unconfirmed(in: copies)
@@ -138,9 +144,9 @@ extension ApproveCommand {
         }
         guard let file = try choose(among: whole.isEmpty ? files : whole) else {
             throw CommandFailure.failed(
-                "The quorum file at the gateway doesn't have your key.",
-                hint: "If a member still has to add you, wait for that. Otherwise someone may have replaced your key: "
-                    + "tell the others not to approve.")
+                "The quorum file on the gateway doesn't contain your key.",
+                hint: "If you haven't been added yet, wait until a member adds you. Otherwise someone may have "
+                    + "replaced your key, so tell the others not to approve.")
         }
         return await QuorumCopy(
             file, at: try QuorumCopy.path(for: file, inProfile: profile.name, session), through: address, in: session)
@@ -186,7 +192,8 @@ extension ApproveCommand {
             session.output.remark(
                 "Install the release, and restart the enclaves. "
                     + (unlocksItself
-                        ? "Those that store manifest \(present.nonce) unlock themselves." : "Then \(unlock)"))
+                        ? "Enclaves that have stored manifest \(present.nonce) unlock automatically."
+                        : "Then \(unlock)"))
         } else if !present.machines.except(before.machines).isEmpty {
             session.output.remark("A new machine gets the key from its PEERS, or \(unlock)")
         }
@@ -201,20 +208,21 @@ extension ApproveCommand {
         let count = min(manifest.approvals.count, needed)
         try output.lines(["Approved: \(count) of \(needed) approvals are in \(path)"])
         if delivery.split != nil {
-            try output.lines(["The key is split among the new members: \(path) has their shares"])
+            try output.lines(["The key has been split among the new members: \(path) contains their shares"])
             output.remark("Send \(path) to all members. Each of them runs: renclave drill \(path.shellWord)")
-            output.remark("Then restart the enclaves one after the other, and unlock them with the new shares.")
+            output.remark("Then restart the enclaves one at a time, and unlock them with the new shares.")
         } else if !delivery.isReached {
-            output.remark("The gateway cannot be reached. Send this to a member who reaches it, for --add:")
+            output.remark(
+                "The gateway cannot be reached. Send this line to a member who can reach it, to submit with --add:")
             try output.lines(messages.map(\.line))
         } else if quorum.hasAllApprovalsOfChange {
             output.remark(
-                "The change has its approvals, but no enclave has split the key. Unlock one with this file, and run "
-                    + "this command again.")
+                "The change is approved, but no enclave has split the key yet. Unlock an enclave with this "
+                    + "file, then run this command again.")
         } else if quorum.pendingChange != nil {
             output.remark(
-                "More members must approve the change: those who are needed now, and everyone who joins. Send your "
-                    + "copy of the file to the next one, or add theirs with --add.")
+                "More members must approve the change: the required number of current members, and every new "
+                    + "member. Send your copy of the file to the next one, or add their copy with --add.")
         } else if manifest.missing == 0 {
             guard quorum.serverManifestBeforeFinishedChange == nil else { return }
             output.remark(
@@ -236,12 +244,12 @@ extension SpokenWords {
     func confirm(agreed: String?, withMachines: Bool, in session: CommandSession) throws(CommandFailure) {
         guard let agreed else {
             if withMachines { session.output.remark(Self.machineWarning) }
-            return try Confirmation.ask("Do all members read these eight words?", isGiven: false, in: session)
+            return try Confirmation.ask("Does every member see these eight words?", isGiven: false, in: session)
         }
         guard match(agreed) else {
             throw .failed(
-                "This file has other words than --words.",
-                hint: "The members do not have the same file. Do not approve it, and find out where it comes from.")
+                "This file's words don't match --words.",
+                hint: "The members don't have the same file. Do not approve it, and find out where it came from.")
         }
     }
 }

@@ -17,18 +17,21 @@ struct JoinCommand: ToolCommand {
         commandName: "join",
         abstract: "Create your key as a member of a quorum, or as a paying program.",
         discussion: """
-            A member's secret key stays on this machine, under a passphrase. With --invitation, the gateway gets your \
-            public key, and later commands know the gateway. Otherwise, send NAME.pub to the person who adds you. \
-            Either way, read the eight words to that person. If you run the command again, it shows the same key.
-            With the invitation of a paying program, it creates the caller's key, and gets the quorum file after you \
-            have compared its words with a member. Later commands use both.
-            With --pkcs11, the key stays on a hardware token. Commands ask for its PIN, or read it from the file that \
-            RENCLAVE_PIN_FILE names. No key on the token is overwritten.
+            A member's secret key stays on this machine, protected by a passphrase. With --invitation, your public key \
+            is uploaded to the gateway, and later commands use that gateway. Otherwise, send NAME.pub to the person \
+            who adds you. Either way, read the eight words to that person. Running the command again shows the same \
+            key.
+
+            With a paying program's invitation, the command creates the caller's key, and downloads the quorum file \
+            after you have compared its words with a member. Later commands use both.
+
+            With --pkcs11, the key stays on a hardware token. Commands ask for its PIN, or read it from the file in \
+            RENCLAVE_PIN_FILE. Existing keys on the token are never overwritten.
             """,
         examples: ["renclave join treasury --invitation alice.invitation"]
     )
 
-    @Argument(help: "The name of the quorum, such as treasury.")
+    @Argument(help: "The name to save the quorum under on this machine, such as treasury.")
     var quorum: String
 
     @Option(
@@ -37,7 +40,7 @@ struct JoinCommand: ToolCommand {
     var name: String?
 
     @Option(
-        help: ArgumentHelp("Keep this invitation to a gateway in your profile.", valueName: "file"), completion: .file()
+        help: ArgumentHelp("Save this gateway invitation in your profile.", valueName: "file"), completion: .file()
     )
     var invitation: String?
 
@@ -51,7 +54,7 @@ struct JoinCommand: ToolCommand {
 
     @OptionGroup var hardware: TokenOptions
 
-    @Flag(help: "Create another key, to replace yours in a change of members. The old one stays until you retire it.")
+    @Flag(help: "Create a new key to replace yours in a change of members. The old one is kept until you retire it.")
     var renew = false
 
     @Flag(help: "Print one JSON object: secret_file, public_key_file, public_key, fingerprint, words.")
@@ -64,7 +67,7 @@ struct JoinCommand: ToolCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else {
-            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+            throw ValidationError("Unexpected argument. Secrets are never accepted as arguments.")
         }
         for name in [quorum, name].compactMap(\.self) {
             guard KeyName(name) != nil else { throw ValidationError("A name \(KeyName.rule).") }
@@ -109,13 +112,17 @@ struct JoinCommand: ToolCommand {
             try createKey(secretPath, keptPath, folder, in: session)
         } else if !MemberFiles.exists(secretPath) {
             throw CommandFailure.failed(
-                "You joined \(quorum.quoted) before, but your secret key \(secretPath) is missing.",
-                hint: "Put your copy there. Without any copy, the others must replace you: renclave ceremony members")
+                "You have already joined \(quorum.quoted), but your secret key \(secretPath) is missing.",
+                hint: """
+                    Restore it from your backup. If you have none, the other members must replace you with renclave \
+                    ceremony members.
+                    """)
         }
         let onToken = KeyFile.onToken(secretPath, in: session)
         guard hardware.module == nil || onToken != nil else {
             throw CommandFailure.failed(
-                "You joined \(quorum.quoted) before, with a key in a file.", hint: "To move to the token, add --renew.")
+                "You have already joined \(quorum.quoted) with a key stored in a file.",
+                hint: "To move to the token, add --renew.")
         }
         let key = try PublicKeyFile.read(keptPath, "public key", in: session)
         let publicPath = "\(name).pub"
@@ -125,9 +132,10 @@ struct JoinCommand: ToolCommand {
             )
         } else if try PublicKeyFile.read(publicPath, "public key", in: session) != key {
             throw CommandFailure.failed(
-                "\(publicPath) in this directory is another key.", hint: "Run the command in another directory.")
+                "\(publicPath) in this directory contains a different key.",
+                hint: "Run the command in another directory.")
         }
-        if isKnown { session.output.remark("You joined \(quorum.quoted) before. This is your key.") }
+        if isKnown { session.output.remark("You have already joined \(quorum.quoted). This is your key.") }
         _ = try keep(invitation, in: session)
         let isUploaded = await upload(JoinedMember(name: name, quorum: quorum, key: key), to: address, in: session)
         try say(key, onToken, secretPath, publicPath, isUploaded: isUploaded, to: session.output)
@@ -143,7 +151,7 @@ struct JoinCommand: ToolCommand {
             return true
         } catch {
             let cause = (error as? CommandFailure)?.sentence ?? ""
-            session.output.remark("Warning: The gateway doesn't have your public key. \(cause)")
+            session.output.remark("Warning: Your public key wasn't uploaded to the gateway. \(cause)")
             session.output.remark("To try again, run: renclave join \(quorum.shellWord)")
             return false
         }
@@ -166,7 +174,7 @@ struct JoinCommand: ToolCommand {
         // A member who joined before the invitation came must not get a second key.
         let joined = names.first { name in files.contains { $0.hasPrefix("\(name).") } }
         guard let name = [name, joined, names.first].compactMap(\.self).first, KeyName(name) != nil
-        else { throw .misuse("Your name is unknown.", hint: "Add --name with your name in the quorum.") }
+        else { throw .misuse("Can't determine your name.", hint: "Add --name with your name in the quorum.") }
         return name
     }
 
@@ -178,7 +186,8 @@ struct JoinCommand: ToolCommand {
         }
         if try MemberKeyring(in: session).keysOnTokens(in: session).contains(where: { $0.path.hasPrefix("\(folder)/") })
         {
-            session.output.remark("Note: You have a key on a token. Without --pkcs11, the new one is in a file.")
+            session.output.remark(
+                "Note: You have a key on a hardware token. Without --pkcs11, the new key is stored in a file.")
         }
         let passphrase = try NewSecretOptions.memberPassphrase(
             file: passphraseFile, isRefused: noPassphrase, in: session)
@@ -198,8 +207,11 @@ struct JoinCommand: ToolCommand {
         guard !earlier.contains(where: { points.contains($0.encryptionPoint) || points.contains($0.signingPoint) })
         else {
             throw .failed(
-                "You have joined with one of these keys before.",
-                hint: "Create two new keys in empty slots. Do not overwrite the present ones: they open your share.")
+                "You have already joined with one of the keys on this token.",
+                hint: """
+                    Create two new keys in empty slots. Do not overwrite the existing keys: you need them to decrypt \
+                    your share.
+                    """)
         }
         let batch = FileBatch(force: false, remarkingOn: session.output)
         try batch.makeDirectory(folder)
@@ -230,11 +242,11 @@ struct JoinCommand: ToolCommand {
         try output.lines(rows.lines)
         output.remark(
             isUploaded
-                ? "The gateway has your public key. Read the words to the person who adds you, in a call."
+                ? "Your public key is uploaded. In a call, read the words to the person who adds you."
                 : "Send \(publicPath) to the person who starts the ceremony, and read the words to them.")
         output.remark(
             onToken == nil
-                ? "Keep a copy of the secret key and its passphrase. If either is lost, so is your share."
-                : "Keep a copy of the file, which points to the token. If the token is lost, so is your share.")
+                ? "Back up the secret key and its passphrase. If you lose either, you lose your share."
+                : "Back up the file, which points to the token. If you lose the token, you lose your share.")
     }
 }

@@ -17,13 +17,14 @@ import TextFormats
 /// `renclave rules new`
 struct RulesNewCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "new", abstract: "Write a first document of rules for your quorum.",
+        commandName: "new", abstract: "Create the first rules for your quorum.",
         discussion: """
-            With --daily, one caller may pay one asset within a budget, and members approve all else.
+            With --daily, one caller may pay one asset within a daily limit, and everything else requires the members' \
+            approval.
 
-            Without --daily, the document has one caller, and two rules for the derived wallets of the type "hot": \
-            small payments are signed at once, and members approve all else. Edit it, then run renclave rules check. \
-            Either is valid for \(FirstRules.days) days.
+            Without --daily, the file has one caller and two rules for derived wallets of the type "hot": small \
+            payments are signed immediately, and everything else requires approval. Edit it, then run renclave rules \
+            check. In both cases, the rules expire after \(FirstRules.days) days.
             """,
         examples: ["renclave rules new --chain base --token USDC --daily 5000 --wallet hot.wallet"])
 
@@ -40,7 +41,7 @@ struct RulesNewCommand: ToolCommand {
             throw CommandFailure.failed(
                 "\(file) already exists. Nothing was written.",
                 hint: limit.asset.daily == nil
-                    ? "Edit it, or name another file."
+                    ? "Edit it, or specify another file."
                     : "To add to these rules, run renclave rules add limit with the same options.")
         }
         try warnOfEarlierRules(under: manifest, in: session)
@@ -69,8 +70,8 @@ struct RulesNewCommand: ToolCommand {
     private func warnOfEarlierRules(under manifest: CheckedManifest, in session: CommandSession) throws {
         guard try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest > 0 else { return }
         session.output.remark(
-            "Warning: This quorum has rules already. These would replace them whole, with their callers. "
-                + "To change them instead, run: renclave rules get")
+            "Warning: This quorum already has rules. The new ones would replace them completely, including "
+                + "their callers. To edit the existing rules instead, run: renclave rules get")
     }
 
     private func write(_ text: String, with key: CallerKeyFile, in session: CommandSession) throws {

@@ -95,7 +95,7 @@ struct RulesCheckCommand: ToolCommand {
                 guard let failure else {
                     return ("  \(rule.name)", rule.name == deciding?.name ? "decides" : "matches, but comes later")
                 }
-                return ("  \(rule.name)", "fails: \(failure.condition). \(file.rules.text(failure.objection, to: use))")
+                return ("  \(rule.name)", file.rules.explanation(of: failure, in: rule, for: use))
             }
             isPermitted = isPermitted || deciding != nil
         }

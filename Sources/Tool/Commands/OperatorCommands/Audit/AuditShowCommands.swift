@@ -116,7 +116,7 @@ struct AuditShowCommand: ToolCommand {
         details += [identifier, note].compactMap(\.self)
         details += approvalLines(of: entry.event.facts)
         if entry.omitsContent {
-            details.append("TRUNCATED: the log omits this entry's text and data; see the caller's request")
+            details.append("CUT: the log omits this entry's text and data; see the caller's request")
         }
         if case .repeated = outcome { details.append("already signed earlier, so not counted again in the totals") }
         return [entry.words] + details.map { "    \($0)" }

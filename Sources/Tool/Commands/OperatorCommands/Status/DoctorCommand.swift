@@ -13,12 +13,13 @@ import TextFormats
 struct DoctorCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
-        abstract: "Check whether an installation is fit for money.",
+        abstract: "Check whether an installation is ready for real money.",
         discussion: """
-            Each point gets one line, and a cure if it needs one. Root on the server sees the TPM and the swap. A \
-            quorum file proves the level, and has the drills. The command calls one gateway, and changes nothing.
+            Prints one line for each check, with a fix if it needs one. Run it as root on the server to also check the \
+            TPM and swap. With a quorum file, it verifies the level and checks the drills. The command contacts one \
+            gateway and changes nothing.
 
-            The exit status is 1 if a point fails. Warnings and unchecked points leave it at 0.
+            The exit status is 1 if a check fails. Warnings and skipped checks don't affect it.
             """,
         examples: ["sudo renclave doctor --quorum treasury.quorum"]
     )
@@ -26,7 +27,7 @@ struct DoctorCommand: ToolCommand {
     @OptionGroup var own: QuorumOptions
     @OptionGroup var accepted: AttestationOptions
 
-    @Flag(help: "The enclave runs in a container on this machine: check this machine's swap and clock.")
+    @Flag(help: "Check this machine's swap and clock, because the enclave runs in a container here.")
     var local = false
 
     @Flag(help: "Print one JSON object: url, fit, and checks, each with name, result, finding, cure, reported.")
@@ -65,14 +66,14 @@ struct DoctorCommand: ToolCommand {
         var rows = LabelledLines()
         for (point, finding) in findings {
             rows.add(point.padded(to: 9) + finding.verdict.label + (finding.isReported ? "*" : ""), finding.text)
-            if let cure = finding.cure { rows.addBelow("Cure: \(cure)") }
+            if let cure = finding.cure { rows.addBelow("Fix: \(cure)") }
         }
         let unchecked = points(.unchecked, in: findings)
-        let withoutFailure = unchecked == nil ? "Fit for money, as far as these points go." : "No checked point fails."
+        let withoutFailure = unchecked == nil ? "All checks passed. Ready for real money." : "No check failed."
         let summary = [
             findings.contains(where: \.finding.isReported) ? "* Reported by the gateway, and not verified." : nil,
             unchecked.map { "Not checked: \($0)." }, points(.warning, in: findings).map { "Warnings: \($0)." },
-            points(.failure, in: findings).map { "NOT FIT for money: \($0)." } ?? withoutFailure,
+            points(.failure, in: findings).map { "NOT READY for real money: \($0)." } ?? withoutFailure,
         ]
         return rows.lines + [""] + summary.compactMap(\.self)
     }

@@ -37,7 +37,7 @@ struct FleetTable {
 
     private func cells(_ member: FleetStatus.Member) -> [String] {
         guard let status = member.status else {
-            return [member.address.text, "no", "no answer"] + Array(repeating: "-", count: 6) + [""]
+            return [member.address.text, "no", "no response"] + Array(repeating: "-", count: 6) + [""]
         }
         let address = status.address.text
         guard let enclave = status.enclave else {

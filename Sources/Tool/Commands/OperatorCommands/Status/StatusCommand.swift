@@ -6,6 +6,7 @@ import CommandKit
 import GatewayAccess
 import Members
 import Operations
+import PaymentCommands
 import Quorum
 import Session
 import TextFormats
@@ -16,12 +17,13 @@ struct StatusCommand: ToolCommand {
         commandName: "status",
         abstract: "Show the status of the gateway, and what you need to do next.",
         discussion: """
-            With an invitation, it shows your next step, or whom you are waiting for.
-            One gateway is shown as a page, several as a table. The table marks enclaves whose quorum key differs from \
-            the expected key or, without one, from the first enclave's key.
+            With an invitation, shows your next step, or who you are waiting for.
 
-            With your quorum file, it also marks enclaves that have other members, another level or an unlisted machine.
-            The exit status is 0 if every gateway is ready and no enclave is marked, and 1 if not.
+            One gateway is shown in detail, and several as a table. The table flags enclaves whose quorum key differs \
+            from the expected key or, if you expect none, from the first enclave's key. With your quorum file, it also \
+            flags enclaves that have different members, a different level or an unlisted machine.
+
+            The exit status is 0 if every gateway is ready and no enclave is flagged, and 1 otherwise.
             """,
         examples: ["renclave status", "renclave status http://10.0.0.1:3000 http://10.0.0.2:3000 --watch 5"]
     )
@@ -45,7 +47,7 @@ struct StatusCommand: ToolCommand {
     @Flag(help: "With an invitation: also show the enclave's details.")
     var details = false
 
-    @Flag(help: "Show only the eight words of your quorum file, which a new caller compares with you.")
+    @Flag(help: "Show only the eight words of your quorum file, for a new caller to compare.")
     var words = false
 
     @Flag(help: "Print one JSON object per gateway: url, ready, health, enclave; for several also same_key and error.")
@@ -58,13 +60,13 @@ struct StatusCommand: ToolCommand {
             throw ValidationError("An address \(GatewayAddress.rule).")
         }
         guard named.isEmpty || gateway.url == nil else {
-            throw ValidationError("Name the gateways either as arguments or with --url.")
+            throw ValidationError("Specify the gateways either as arguments or with --url, not both.")
         }
         guard count == nil || watch != nil, count.map({ $0 > 0 }) ?? true else {
-            throw ValidationError("--count needs --watch, and must be at least 1.")
+            throw ValidationError("--count requires --watch, and must be at least 1.")
         }
         guard interval.map({ (0...86_400).contains($0) }) ?? true else {
-            throw ValidationError("--watch must be 0 to 86400 seconds.")
+            throw ValidationError("--watch must be between 0 and 86400 seconds.")
         }
     }
 
@@ -128,8 +130,10 @@ struct StatusCommand: ToolCommand {
     private func steps(
         at member: FleetStatus.Member, _ copy: QuorumCopy?, in session: CommandSession
     ) async -> NextSteps? {
-        guard !json, let status = member.status else { return nil }
-        return await Situation(of: status, own: copy, in: session).map(NextSteps.init)
+        guard !json, let status = member.status, var situation = await Situation(of: status, own: copy, in: session)
+        else { return nil }
+        if status.isReady { situation.unfinishedPayments = await UnfinishedPayments(in: session) }
+        return NextSteps(in: situation)
     }
 
     private func show(

@@ -45,7 +45,7 @@ struct StatusPage {
         var rows = LabelledLines()
         rows.add("Gateway", status.address.text)
         if status.health.isUnprotected {
-            rows.addBelow("UNPROTECTED: others on the network can call it; set API_TOKENS_FILE")
+            rows.addBelow("UNPROTECTED: anyone on the network can call this gateway; set API_TOKENS_FILE")
         }
         return rows
     }

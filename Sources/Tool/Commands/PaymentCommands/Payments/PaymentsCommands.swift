@@ -78,7 +78,8 @@ struct PaymentsShowCommand: ToolCommand {
         } orJournal: { journal in
             try ReportedPayment(body: await journal.show(id))
         }
-        try json ? session.output.json(payment.json.line) : session.output.lines(payment.page)
+        let page = payment.page(advice: payment.advice(options: source.optionsToCancel(in: session)))
+        try json ? session.output.json(payment.json.line) : session.output.lines(page)
         return .done
     }
 }
@@ -113,7 +114,7 @@ struct PaymentsCancelCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let payment = try await signer.withClient(in: session) { client in
-            if !yes { for line in try await client.show(id).page { session.output.remark(line) } }
+            if !yes { for line in try await client.show(id).page(advice: nil) { session.output.remark(line) } }
             try Confirmation.ask("Cancel this payment?", isGiven: yes, in: session)
             return try await client.cancel(id)
         }

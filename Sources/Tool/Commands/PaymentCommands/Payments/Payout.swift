@@ -168,7 +168,7 @@ struct Payout {
         guard payment.isOpen else { return }
         guard plan.isList else {
             output.remark("\(subject(item)) \(payment.words)")
-            if let advice = payment.advice(access) { output.remark("  \(advice)") }
+            if let advice = payment.advice(options: access.repeated) { output.remark("  \(advice)") }
             return
         }
         guard payment.isQueued || payment.state == .sent else { return output.remark(line(for: payment, of: item)) }
@@ -179,7 +179,8 @@ struct Payout {
     }
 
     private func line(for payment: ReportedPayment, of item: PayoutPlan.Item) -> String {
-        ["\(subject(item)) \(payment.words)", payment.advice(access)].compactMap(\.self).joined(separator: " ")
+        ["\(subject(item)) \(payment.words)", payment.advice(options: access.repeated)].compactMap(\.self).joined(
+            separator: " ")
     }
 
     private var isTimeForProgress: Bool { plan.isList && .now > lastCount.time + Self.timeBetweenCounts }
@@ -237,7 +238,7 @@ struct Payout {
                 }
             case .recorded(let payment):
                 lines.append("\(subject(item)) \(payment.words)")
-                if let advice = payment.advice(access) { lines.append("  \(advice)") }
+                if let advice = payment.advice(options: access.repeated) { lines.append("  \(advice)") }
             }
         }
         if plan.isList { lines.append(counts) }

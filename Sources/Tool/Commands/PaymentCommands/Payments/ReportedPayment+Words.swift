@@ -24,56 +24,62 @@ extension ReportedPayment {
 
     /// Its state, as sentences that lack their subject.
     var words: String {
-        let hash = transaction.map { ", as transaction \($0)" } ?? ""
+        let hash = transaction.map { " in transaction \($0)" } ?? ""
         let start =
             switch state {
-            case .waiting: "waits."
-            case .rejected: "is refused\(json.text("reason").map { " (\($0))" } ?? "")."
-            case .sent: isCancelling ? "is being cancelled." : "is sent\(hash)."
+            case .waiting: inboxRequest == nil ? "is waiting." : "is waiting for approval."
+            case .rejected: "was refused\(json.text("reason").map { " (\($0))" } ?? "")."
+            case .sent: isCancelling ? "is being cancelled." : "was sent\(hash)."
             case .stuck: "is STUCK\(hash).\(isCancelling ? " It is being cancelled." : "")"
-            case .mined: "is mined\(hash)."
+            case .mined: "was mined\(hash)."
             case .failed: "FAILED on the chain\(hash)."
-            case .replaced: "is replaced: another transaction took its nonce."
-            case .cancelled: "is cancelled."
+            case .replaced: "was replaced: another transaction used its nonce."
+            case .cancelled: "was cancelled."
             case .outcomeUnknown: "has an UNKNOWN outcome: it may have been paid."
             }
         return json.text("explanation").map { "\(start) \($0)" } ?? start
     }
 
     /// What a person can do about it.
-    func advice(_ access: SignerAccessOptions?) -> String? {
+    ///
+    /// - Parameter options: those with which `payments cancel` reaches the same signer, each after a space.
+    func advice(options: String) -> String? {
         let word = (handle ?? "ID").shellWord
-        let cancel = "renclave payments cancel\(access?.repeated ?? "") \(word.hasPrefix("-") ? "-- " : "")\(word)"
+        let cancel = "renclave payments cancel\(options) \(word.hasPrefix("-") ? "-- " : "")\(word)"
         switch state {
         case .waiting:
-            let open = "It stays open after Ctrl-C. Unless a signer is running, repeat the command to send it."
+            let open = """
+                The payment stays open if you press Ctrl-C. If no signer is running, run your send command again to \
+                continue.
+                """
             let stop = goesOn ? "\(open) To cancel it, run \(cancel)" : nil
             guard let request = inboxRequest else { return stop }
             return (stop.map { "\($0). " } ?? "") + "Approvers run: renclave inbox approve \(request.shellWord)"
         case .stuck where isCancelling: return "It can still be mined. Do not pay again until its state is cancelled."
-        case .stuck where hasExpiredTooOften: return "To try three more times, run the same command again."
+        case .stuck where hasExpiredTooOften: return "To retry three more times, run the same command again."
         case .stuck where chain?.network != .ethereum:
-            return "It may be paid, so do not pay it under another id."
+            return "It may still be paid, so do not pay it under another ID."
         case .stuck:
             return
-                "It can still be mined, so do not pay it under another id. If the wallet lacks funds, fund it. If the "
-                + "price is too low, the signer needs --bump and --max-fee. To give it up: \(cancel)"
-        case .failed, .cancelled: return "This id is used up. To pay after all, use a new one."
+                "It can still be mined, so do not pay it under another ID. If the wallet is short of funds, "
+                + "top it up. If the gas price is too low, run the signer with --bump and --max-fee. To cancel "
+                + "it, run \(cancel)"
+        case .failed, .cancelled: return "This ID can't be used again. To make the payment, use a new ID."
         case .replaced, .outcomeUnknown:
-            return "Look at the transactions of \(json.text("from") ?? "the wallet") before you pay under another id."
+            return "Check the transactions of \(json.text("from") ?? "the wallet") before you pay under another ID."
         case .rejected:
-            return json.text("reason") == Reason.rejected.rawValue ? "To ask once more, change the note." : nil
+            return json.text("reason") == Reason.rejected.rawValue ? "To request approval again, change the note." : nil
         case .sent, .mined: return nil
         }
     }
 
     /// All that is known of it.
-    var page: [String] {
+    func page(advice: String?) -> [String] {
         var page = LabelledLines()
         func add(_ label: String, _ value: String?) {
             if let value { page.add(label, value) }
         }
-        add("Id", json.text("id")?.quoted)
+        add("ID", json.text("id")?.quoted)
         add("State", state.rawValue)
         add("", [.sent, .mined, .cancelled].contains(state) && !isCancelling ? nil : "It \(words)")
         add("Amount", json.text("amount"))
@@ -85,7 +91,7 @@ extension ReportedPayment {
         add("Transaction", transaction)
         add("Confirmations", state == .mined ? json.integer("confirmations").map { "\($0)" } : nil)
         add("Final", json.member("final").map { $0 == .bool(true) ? "yes" : "no" })
-        add("Next", advice(nil))
+        add("Next", advice)
         return page.lines
     }
 

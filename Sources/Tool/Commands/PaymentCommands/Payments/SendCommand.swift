@@ -12,17 +12,18 @@ import TextFormats
 /// `renclave send`
 struct SendCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "send", abstract: "Pay a coin or a token once, or pay a list.",
+        commandName: "send", abstract: "Send one payment, or a list of payments.",
         usage: """
             renclave send <amount> <symbol> --to <name> --id <text> [<options>]
             renclave send --file <file> [<options>]
             """,
         discussion: """
-            It shows the payments, asks, waits for approvals, and ends when they are mined. An id is paid at most \
-            once, so after any failure, run the same command again. The exit status is 0 only if all are mined.
+            Shows the payments, asks you to confirm, waits for any approvals, and exits when the payments are mined. \
+            Each ID is paid at most once, so after any failure, run the same command again. The exit status is 0 only \
+            if every payment is mined.
 
-            It pays through a running renclave signer, whose URL is in RENCLAVE_SIGNER, or itself with --node and \
-            --wallet. It pays on EVM chains, Solana and Tron. For Bitcoin and other chains, use renclave wallet sign.
+            The command pays through the running signer whose URL is in RENCLAVE_SIGNER, or directly with --node and \
+            --wallet. It supports EVM chains, Solana and Tron. For Bitcoin and other chains, use renclave wallet sign.
             """,
         examples: [
             "renclave send 2500 USDC --to Northwind --id INV-0007",
@@ -37,20 +38,20 @@ struct SendCommand: ToolCommand {
     @Option(help: ArgumentHelp("The recipient: a name from the rules, or an address.", valueName: "name"))
     var to: String?
 
-    @Option(help: ArgumentHelp("Your name for this payment, such as an invoice's number.", valueName: "text"))
+    @Option(help: ArgumentHelp("Your unique ID for this payment, such as an invoice number.", valueName: "text"))
     var id: String?
 
-    @Option(help: ArgumentHelp("Words for approvers and the audit log.", valueName: "text"))
+    @Option(help: ArgumentHelp("A note for approvers and the audit log.", valueName: "text"))
     var note: String?
 
     @Option(
         help: ArgumentHelp(
-            "Pay a list of up to \(PaymentList.mostRows) rows, with the columns id, to, amount and perhaps note.",
+            "Pay a list of up to \(PaymentList.mostRows) rows, with the columns id, to, amount and optionally note.",
             valueName: "file"),
         completion: .file())
     var file: String?
 
-    @Option(help: ArgumentHelp("Which of the signer's addresses pays. (default: its first)", valueName: "address"))
+    @Option(help: ArgumentHelp("The address to pay from. (default: the signer's first)", valueName: "address"))
     var from: String?
 
     @Option(
@@ -59,7 +60,7 @@ struct SendCommand: ToolCommand {
             valueName: "name"))
     var chain: String?
 
-    @Flag(help: "Check and show the payments, and pay nothing.")
+    @Flag(help: "Check and show the payments without sending them.")
     var dryRun = false
 
     @Flag(help: "Pay without asking.")
@@ -76,15 +77,20 @@ struct SendCommand: ToolCommand {
     func validate() throws {
         guard file == nil else {
             guard amount.isEmpty, to == nil, id == nil, note == nil else {
-                throw ValidationError("With --file, the list has the amounts, receivers, ids and notes.")
+                throw ValidationError(
+                    """
+                    With --file, the amounts, recipients, IDs and notes come from the list, so leave them off the \
+                    command.
+                    """)
             }
             return
         }
         guard !amount.isEmpty, to != nil else {
-            throw ValidationError("Give an amount with its symbol, --to and --id. Or give a list with --file.")
+            throw ValidationError("Specify an amount with its symbol, --to and --id, or a list with --file.")
         }
         guard id != nil else {
-            throw ValidationError("Name the payment with --id, such as an invoice's number. An id is paid only once.")
+            throw ValidationError(
+                "--id is required. Use a unique ID, such as an invoice number: each ID is paid only once.")
         }
     }
 
@@ -128,7 +134,8 @@ struct SendCommand: ToolCommand {
         }
         if isOpen { client.carryOn() }
         if plan.hasWork, plan.isList {
-            session.output.remark("If you interrupt this, requested payments continue. Run it again to pay the rest.")
+            session.output.remark(
+                "If you interrupt this, payments that were already requested continue. Run it again to pay the rest.")
         }
         var payout = Payout(plan, client: client, access: signer, output: session.output)
         var interruption: (any Error)?
@@ -139,7 +146,8 @@ struct SendCommand: ToolCommand {
         }
         try json ? session.output.json(payout.json.line) : session.output.lines(payout.lines)
         guard let interruption else { return payout.isComplete ? .done : .failed }
-        session.output.remark("The command stops here. Run it again: it pays only what is not yet paid.")
+        session.output.remark(
+            "Stopped before finishing. Run the command again: it only pays what hasn't been paid yet.")
         throw interruption
     }
 
@@ -149,7 +157,8 @@ struct SendCommand: ToolCommand {
         let own = Set(plan.items.map(\.row.id))
         let others = try await client.paymentsAtRest(from: plan.senders).filter { !own.contains($0.handle ?? "") }
         guard !others.isEmpty else { return }
-        output.remark("This also carries on these open payments of the journal. To stop one: renclave payments cancel")
+        output.remark(
+            "These earlier payments are still open, and will resume too. To stop one, use renclave payments cancel.")
         for line in ([ReportedPayment.headings] + others.map(\.cells)).inColumns { output.remark("  \(line)") }
     }
 
@@ -158,11 +167,11 @@ struct SendCommand: ToolCommand {
     {
         guard obstacle.needsConfirmation, session.input.isTerminal, !yes else { throw obstacle }
         let risk =
-            "If its records were lost or restored, or another signer has paid from this wallet, an id could be paid "
-            + "twice. renclave payments recover finds paid ids in the audit log. Confirm only if none of the ids that "
-            + "you will send was paid without this signer's knowledge."
+            "If the journal was lost or restored, or another signer has paid from this wallet, an ID could be "
+            + "paid twice. Run renclave payments recover to find paid IDs in the audit log. Confirm only if none "
+            + "of the IDs you are about to send was paid without this signer."
         for line in [obstacle.sentence, risk] { session.output.remark(line) }
-        try Confirmation.ask("Have you checked that?", isGiven: false, in: session)
+        try Confirmation.ask("Have you checked this?", isGiven: false, in: session)
         _ = try await client.confirm(remarkingOn: session.output)
     }
 
@@ -174,7 +183,7 @@ struct SendCommand: ToolCommand {
         }
         guard file != nil else { return .failed("\(faults.map(\.sentence).joined(separator: " ")) Nothing was paid.") }
         for fault in faults { session.output.remark("Row \(fault.row): \(fault.sentence)") }
-        return .failed("The list has \(faults.count) bad \(faults.count == 1 ? "row" : "rows"). Nothing was paid.")
+        return .failed("The list has \(faults.count) invalid \(faults.count == 1 ? "row" : "rows"). Nothing was paid.")
     }
 
     private func list(in session: CommandSession) throws(CommandFailure) -> PaymentList {

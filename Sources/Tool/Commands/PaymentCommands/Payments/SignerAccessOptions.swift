@@ -153,6 +153,14 @@ struct JournalSourceOptions: ParsableArguments {
         guard running.signer == nil || state == nil else { throw ValidationError("Use either --signer or --state.") }
     }
 
+    /// The options with which `payments cancel` reaches the same payments. A journal has no node and no wallet's file.
+    func optionsToCancel(in session: CommandSession) -> String {
+        if running.signer != nil { return " --signer URL" }
+        if state == nil, session.environment(SignerURLOptions.variable)?.isEmpty == false { return "" }
+        let journal = state.map { " --state \($0.contains("://") ? "URL" : $0.shellWord)" } ?? ""
+        return " --node URL --wallet WALLET" + journal
+    }
+
     func read<Value>(
         in session: CommandSession, fromSigner: (SignerClient) async throws -> Value,
         orJournal: (JournalReader) async throws -> Value
