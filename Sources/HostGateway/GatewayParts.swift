@@ -84,7 +84,10 @@ struct GatewayParts {
 
         if let file, file.inbox == nil || file.proposals == nil {
             logger.warning(
-                "the inbox will be lost when this gateway stops, because its files cannot be created next to AUDIT_FILE"
+                """
+                the inbox will be lost when this gateway stops, because its files cannot be created next to \
+                AUDIT_FILE; give the gateway's user write access to that directory
+                """
             )
         }
         console = try settings.console.origin()

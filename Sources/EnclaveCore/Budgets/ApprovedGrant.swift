@@ -50,7 +50,10 @@ struct ApprovedGrant: Sendable {
             guard now >= start else {
                 throw RequestError(
                     .grantInForce,
-                    message: "This grant can't start yet, because the previous grant is valid until \(start.text).")
+                    message: """
+                        This grant can't start yet, because the previous grant is valid until \(start.text). Try again \
+                        after that time.
+                        """)
             }
             guard now < end else {
                 throw RequestError(

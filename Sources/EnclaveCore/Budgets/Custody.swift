@@ -179,7 +179,13 @@ package struct Custody: Sendable {
         case .handover:
             throw RequestError(
                 .handoverUsed, message: "This run of the enclave has already accepted this grant handover.")
-        case .lapse: throw RequestError(.handoverLate, message: "The challenge for this grant handover has expired.")
+        case .lapse:
+            throw RequestError(
+                .handoverLate,
+                message: """
+                    The challenge for this grant handover has expired. The grant wasn't transferred. Run renclave \
+                    budget show; if no enclave holds the grant, ask the members to run renclave budget grant.
+                    """)
         case .grant, .giving, nil:
             throw RequestError(
                 .handoverForOtherRun, message: "This grant handover is for a different run of the enclave.")

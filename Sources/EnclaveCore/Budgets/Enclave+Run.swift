@@ -157,7 +157,11 @@ extension Enclave {
         let holdings = try read { $0.holdings }
         guard !receiver.isOfEarlierRelease || holdings.freezes.open.isEmpty else {
             throw RequestError(
-                .frozen, message: "The receiving enclave runs an earlier release that can't preserve the freeze.")
+                .frozen,
+                message: """
+                    The receiving enclave runs an earlier release that can't preserve the freeze. Upgrade that enclave \
+                    first.
+                    """)
         }
         let handover = try run.custody.with(clocks) { custody, now in
             guard let grant = custody.grant else { throw NoGrant(endedAt: nil) }
@@ -166,7 +170,11 @@ extension Enclave {
             while signed.json.count > mostBytes {
                 guard message.shorten() else {
                     throw RequestError(
-                        .bodyTooLarge, message: "The budget counts are larger than the peer's MAX_BODY_BYTES allows.")
+                        .bodyTooLarge,
+                        message: """
+                            The grant and its spending records are too large for the peer's MAX_BODY_BYTES, so the \
+                            grant stays here. Raise MAX_BODY_BYTES on the peer.
+                            """)
                 }
                 signed = try TextPurpose.handover.sign(message.text, with: run.key)
             }

@@ -64,7 +64,9 @@ final class AuditCopier: ServiceLifecycle.Service {
         var logger = logger
         logger[metadataKey: "peer"] = "\(folder.peer)"
         for name in folder.removed {
-            logger.notice("removed an old copy of a peer's audit log", metadata: ["file": "\(name)"])
+            logger.notice(
+                "removed an old copy of a peer's audit log to stay within AUDIT_COPY_QUOTA_MB",
+                metadata: ["file": "\(name)"])
         }
         var copy = PeerLogCopy(folder, disk: disk, logger: logger)
         var since = folder.changedAt ?? Moment.now.milliseconds

@@ -86,7 +86,10 @@ extension EnclaveError {
         .deadlineExceeded: "The request timed out before the enclave could process it.",
         .unknownOperation: "The enclave doesn't recognize this request or one of its fields.",
         .malformedMessage: "The enclave doesn't recognize this request or one of its fields.",
-        .internalFailure: "The enclave could not process this request because of an internal error.",
+        .internalFailure: """
+        The enclave could not process this request because of an internal error. Check the enclave's log for the \
+        cause.
+        """,
     ]
 
     private static let hints: [Code: String] = [
@@ -211,7 +214,12 @@ extension Refusal {
                     "The enclave is running an older version that doesn't support one of the request's fields.",
                     "upgrade the enclave, or omit the field it doesn't support"
                 )
-            case .timedOut: (.enclaveTimeout, "The enclave did not respond in time.", nil)
+            case .timedOut:
+                (
+                    .enclaveTimeout,
+                    "The enclave did not respond in time. Try again; if this keeps happening, check the enclave's log.",
+                    nil
+                )
             case .busy: (.busy, "Too many requests are waiting for the enclave; try again soon.", nil)
             case .tooLarge:
                 (

@@ -81,7 +81,9 @@ final class FleetFollower: EnclaveObserver {
         let news = BootStandardRequest(manifestEnvelope: theirs.manifestEnvelope, commitments: theirs.commitments)
         do {
             _ = try await enclave.ask(.learnMembers, news, requestIdentifier: Self.identifier)
-            peers.logger.notice("applied a change of members from a peer", metadata: ["peer": "\(peer.endpoint)"])
+            peers.logger.notice(
+                "this instance applied a change of members that it received from another instance",
+                metadata: ["peer": "\(peer.endpoint)"])
         } catch let error as EnclaveError {
             peers.logger.warning(
                 """
@@ -98,12 +100,14 @@ final class FleetFollower: EnclaveObserver {
         do {
             let result = try await enclave.ask(.loadRules, text, requestIdentifier: Self.identifier)
             guard let refusal = result.refusal else {
-                return peers.logger.notice("loaded newer rules from a peer", metadata: metadata)
+                return peers.logger.notice("loaded newer rules that came from another instance", metadata: metadata)
             }
             metadata["reason"] = "\(refusal.reason)"
         } catch let error as EnclaveError {
             metadata["reason"] = "\(error.code.reason.rawValue)"
         }
-        peers.logger.warning("the enclave rejected a peer's rules", metadata: metadata)
+        peers.logger.warning(
+            "the enclave rejected a peer's rules; run renclave status on both instances to compare them",
+            metadata: metadata)
     }
 }

@@ -61,7 +61,10 @@ struct Peers: Sendable {
                 try await peer.tell(change)
             } catch {
                 logger.warning(
-                    "a peer did not accept the change of members",
+                    """
+                    a peer did not accept the change of members; if it doesn't catch up, restart its enclave so \
+                    that it rejoins with the new members
+                    """,
                     metadata: ["peer": "\(peer.endpoint)", "cause": "\(error)"])
             }
         }

@@ -213,7 +213,10 @@ package enum EnclaveProcess {
         guard sandbox.seccomp else {
             guard !policy.requiresSandbox else {
                 throw StartFailure(
-                    "this kernel doesn't support seccomp filters, which are required in production", .protectionMissing)
+                    """
+                    this kernel doesn't support seccomp filters, which are required in production; use a kernel \
+                    built with CONFIG_SECCOMP_FILTER
+                    """, .protectionMissing)
             }
             return logger.warning("running without a sandbox: this kernel doesn't support seccomp filters")
         }
@@ -259,7 +262,9 @@ package enum EnclaveProcess {
         } catch {
             switch error {
             case .memoryNotLocked(let bytes, let errno): throw StartFailure(notLocked: bytes, errno: errno)
-            case .noThread: throw StartFailure("a thread could not be started", .internalFailure)
+            case .noThread:
+                throw StartFailure(
+                    "a thread could not be started; check the limits on processes and memory", .internalFailure)
             }
         }
     }
@@ -275,7 +280,11 @@ package enum EnclaveProcess {
             logger.warning("development instance: do not use it for keys to real money")
         }
         if policy.mode == .development, settings.attestationRootFile == nil {
-            logger.warning("attestation uses the development root, whose key is public: anyone can forge it")
+            logger.warning(
+                """
+                attestation uses the development root, whose key is public: anyone can forge it; to use a private \
+                root, set DEV_ATTESTATION_ROOT_FILE
+                """)
         }
         if !policy.rules.requiresSigningRules {
             logger.warning("this enclave will sign any request until rules are loaded")
@@ -287,7 +296,11 @@ package enum EnclaveProcess {
             logger.warning("STATE_DIRECTORY has no effect: only renclave-enclave-server stores its state")
         }
         if policy.isServer, settings.allowedUsers.contains(0) {
-            logger.warning("ENCLAVE_ALLOWED_UIDS includes root: a gateway running as root can extract the key")
+            logger.warning(
+                """
+                ENCLAVE_ALLOWED_UIDS includes root: a gateway running as root can extract the key; run the gateway as \
+                another user, and list only that uid
+                """)
         }
         let strangers = settings.allowedUsers.subtracting([geteuid(), 0])
         if !strangers.isEmpty, settings.socketGroup == nil {

@@ -52,7 +52,8 @@ struct HostMachine {
         do {
             try log?.start()
         } catch {
-            throw StartFailure("a thread could not be started", .internalFailure)
+            throw StartFailure(
+                "a thread could not be started; check the limits on processes and memory", .internalFailure)
         }
     }
 

@@ -60,7 +60,11 @@ struct VouchedEnclave {
                 rootCertificate: module.rootCertificate
             )
         } catch {
-            throw StartFailure("failed to read the security module's registers", .protectionMissing)
+            throw StartFailure(
+                """
+                failed to read the security module's registers; check that this is a Nitro enclave with a working \
+                /dev/nsm, then restart it
+                """, .protectionMissing)
         }
     }
 
@@ -71,7 +75,11 @@ struct VouchedEnclave {
         do {
             guard try module.randomBytes() != nil else { return EntropySource() }
         } catch {
-            throw StartFailure("the security module returned no random bytes", .protectionMissing)
+            throw StartFailure(
+                """
+                the security module returned no random bytes; check that this is a Nitro enclave with a working \
+                /dev/nsm, then restart it
+                """, .protectionMissing)
         }
         return EntropySource(second: { [module] () throws(PrimitiveError) in
             do throws(SecurityModuleError) {
@@ -102,7 +110,11 @@ struct VouchedEnclave {
                 }
             }
         } catch {
-            throw StartFailure("the security module didn't return the time", .protectionMissing)
+            throw StartFailure(
+                """
+                the security module didn't return the time; check that this is a Nitro enclave with a working \
+                /dev/nsm, then restart it
+                """, .protectionMissing)
         }
     }
 

@@ -29,7 +29,11 @@ enum RenclaveEnclave {
             the security module does not sign its documents, so no one could verify this enclave. QEMU's emulated \
             module never signs them
             """
-        default: "the Nitro Security Module (/dev/nsm) does not work as AWS specifies"
+        default:
+            """
+            the Nitro Security Module (/dev/nsm) does not work as AWS specifies; restart the enclave, and if this \
+            happens again, use another instance
+            """
         }
     }
 }

@@ -81,7 +81,9 @@ enum RenclaveHost {
         case EADDRINUSE:
             end("the port is in use by another process; set HOST_PORT to a different port", .addressUnavailable)
         case EADDRNOTAVAIL:
-            end("HOST_ADDRESS is not an address of this machine", .addressUnavailable)
+            end(
+                "HOST_ADDRESS is not an address of this machine; set it to one that is, such as 127.0.0.1",
+                .addressUnavailable)
         case EACCES, EPERM:
             end(
                 """

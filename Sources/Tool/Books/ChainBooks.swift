@@ -150,7 +150,15 @@ struct ChainBooks: Sendable {
         on execution: Execution, _ flows: [Flow], covered: ClosedRange<Int64>, _ doubts: inout Doubts
     ) -> (Finding.Kind, String) {
         let time = execution.time ?? 0
-        if time > covered.upperBound { return (.interrupted, "The available audit logs may end before that time.") }
+        if time > covered.upperBound {
+            return (
+                .interrupted,
+                """
+                It isn't in the available audit logs, but they may end before that time. Run the check again with \
+                up-to-date logs from every instance.
+                """
+            )
+        }
         if time < covered.lowerBound - covered.lowerBound % 1000 {
             return (
                 .doubtful,
@@ -228,7 +236,15 @@ struct ChainBooks: Sendable {
         case .missing(let amount):
             let sentence = "\(wallet) has \(money(amount, of: asset)) less than its transactions account for."
             let kind = asset == Flow.coin && chain.network.name == "tron" ? lossOfTRX : .unexplained
-            report(kind, sentence + (kind == .unexplained ? "" : " The available audit logs may end too early."))
+            report(
+                kind,
+                sentence
+                    + (kind == .unexplained
+                        ? ""
+                        : """
+                         The available audit logs may end too early. Run the check again with up-to-date logs from \
+                        every instance.
+                        """))
         case .surplus(let amount):
             report(
                 .uncheckable,

@@ -230,7 +230,13 @@ package struct Reconciliation: Sendable {
             .filter { !$0.days.isEmpty }.sorted { $0.budget.name < $1.budget.name }
         for finding in budgets.flatMap(\.findings) { report(finding) }
         if governance.hasUnreadableCharge {
-            report(Finding(.uncheckable, "The log has a charge to a budget that this release can't read."))
+            report(
+                Finding(
+                    .uncheckable,
+                    """
+                    The log has a charge to a budget that this release can't read. Run the check again with a newer \
+                    release.
+                    """))
         }
     }
 

@@ -50,6 +50,7 @@ struct VouchedEnclaveTests {
         func milliseconds() throws(SecurityModuleError) -> Int64 { try time.get() }
     }
 
+    private static let wayOut = "; check that this is a Nitro enclave with a working /dev/nsm, then restart it"
     private static let registers = (1...4 as ClosedRange<UInt8>).map { [UInt8](repeating: $0, count: 48) }
     private static let zero = [UInt8](repeating: 0, count: 48)
     /// Hashed once for all tests, because their executable is large.
@@ -108,7 +109,7 @@ struct VouchedEnclaveTests {
     @Test("if the module's registers cannot be read, the enclave does not start", arguments: 0..<4)
     func registers(count: Int) {
         expectFailure(
-            "failed to read the security module's registers",
+            "failed to read the security module's registers" + Self.wayOut,
             Module(registers: Array(Self.registers.prefix(count))))
     }
 
@@ -167,7 +168,7 @@ struct VouchedEnclaveTests {
             _ = try vouched.entropySource()
             Issue.record("it started")
         } catch {
-            #expect(error.message == "the security module returned no random bytes")
+            #expect(error.message == "the security module returned no random bytes" + Self.wayOut)
             #expect(error.status == .protectionMissing)
         }
     }
@@ -201,7 +202,7 @@ struct VouchedEnclaveTests {
             _ = try vouched.clock(.production)
             Issue.record("it started")
         } catch {
-            #expect(error.message == "the security module didn't return the time")
+            #expect(error.message == "the security module didn't return the time" + Self.wayOut)
             #expect(error.status == .protectionMissing)
         }
     }

@@ -37,7 +37,11 @@ extension TransactionReader {
     private mutating func count(atMost limit: Int) throws -> Int {
         let count = Int(try bigEndian(UInt32.self))
         guard count <= limit else {
-            throw RequestError.malformed("contains a list or string that exceeds the maximum length of \(limit)")
+            throw RequestError.malformed(
+                """
+                contains a list or string that exceeds the maximum length of \
+                \(limit)\(limit == 28 ? " bytes for a text memo" : "")
+                """)
         }
         return count
     }

@@ -120,12 +120,12 @@ package struct ArgumentBound: Equatable, Sendable {
 
     func objection(to arguments: Value, in intent: Intent) -> Wording? {
         guard let found = path.values(in: arguments) else {
-            return "\(TheRule.opening) requires the argument \(path.text), which this request doesn't have"
+            return "\(TheRule.opening) requires the argument \"\(path.text)\", which this request doesn't have"
         }
         guard spends.isEmpty || spentAsset(on: intent.chainID) != nil else {
             return """
-                \(TheRule.opening) counts \(path.text) as a payment of \(spends[0].symbol), but "assets" doesn't list \
-                that token on this chain
+                \(TheRule.opening) counts the argument "\(path.text)" as a payment of \(spends[0].symbol), but \
+                "assets" doesn't list that token on this chain
                 """
         }
         let listed = Set(amounts.compactMap { $0.amount(on: intent.chainID) })

@@ -131,7 +131,8 @@ struct EVMHistory: HistoryReader {
     private func nonces(of address: String, in history: ChainHistory) throws -> Range<Int64> {
         guard let first = history.opening.nonces[address], let end = history.closing.nonces[address], first <= end
         else {
-            throw ChainReader.Failure("The node reports that the nonce of \(address) has decreased.")
+            throw ChainReader.Failure(
+                "The node reports that the nonce of \(address) has decreased. Run the check again with another node.")
         }
         return first..<end
     }
@@ -149,7 +150,11 @@ struct EVMHistory: HistoryReader {
             let coins = transaction.flows.filter { $0.asset == Flow.coin }
             let found = try await execution(id, by: transaction.payer, nonce: nonce, coins: coins, events)
             guard found.map({ blocks.contains($0.block) }) ?? true else {
-                throw ChainReader.Failure("The node's receipt for \(id) contradicts the nonces that it reports.")
+                throw ChainReader.Failure(
+                    """
+                    The node's receipt for \(id) contradicts the nonces that it reports. Run the check again with \
+                    another node.
+                    """)
             }
             return found
         }.compactMap(\.self)

@@ -120,16 +120,17 @@ struct BudgetUse: Sendable {
             if let active, sum > active.limit, !spent.amount.isZero, excess == nil {
                 excess = Finding(
                     .unexplained,
-                    "At \(Moment(milliseconds: spent.time).text), \(budget.text(sum)) was signed within the window of "
-                        + "the budget \(budget.name.quoted), which allows \(active.words). Did members give a new "
-                        + "grant from a cut log?")
+                    "At \(Moment(milliseconds: spent.time).text), \(budget.text(sum)) was signed within the "
+                        + "window of the budget \(budget.name.quoted), which allows \(active.words). Check whether "
+                        + "the members approved a new grant based on a truncated audit log.")
             }
         }
         let unknown = lastWithoutLimit.map {
             Finding(
                 .uncheckable,
-                "The limit of the budget \(budget.name.quoted) at \(Moment(milliseconds: $0).text) is unknown, because "
-                    + "the logs lack the entry that loaded its rules, or those aren't at hand.")
+                "The limit of the budget \(budget.name.quoted) at \(Moment(milliseconds: $0).text) is unknown, "
+                    + "because the logs don't include the entry that loaded its rules, or those rules aren't "
+                    + "available.")
         }
         findings = [excess, unknown].compactMap(\.self)
     }

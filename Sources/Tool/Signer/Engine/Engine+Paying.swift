@@ -225,7 +225,7 @@ extension Engine {
                 !jobs.contains(where: { $0.concerns(payment) })
             else { continue }
             let refusal = Refusal(
-                explanation: "The payment stopped waiting after three days. To pay it, send it again.")
+                explanation: "The payment expired after waiting three days to be sent. To pay it, send it again.")
             book.update(payment.key) { $0.phase = .rejected(refusal) }
         }
     }

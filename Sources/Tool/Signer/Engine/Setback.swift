@@ -97,7 +97,12 @@ extension SignerError {
         .paymentClosed, "The payment with this ID was cancelled.", hint: "if you still want to pay, use a new ID")
 
     /// Only a bump gets it, and its payment is then reported as stuck.
-    static let feeLimitReached = SignerError(.failed, .outOfRange, "Raising the gas price would exceed --max-fee.")
+    static let feeLimitReached = SignerError(
+        .failed, .outOfRange,
+        """
+        Raising the gas price would exceed --max-fee. Wait for fees to drop, or restart the signer with a higher \
+        --max-fee.
+        """)
 
     /// The `field` of ``awaitsExpiry``.
     static let expiryField = "expiry"
@@ -161,13 +166,19 @@ extension SignerError {
     static func mayBeRepeat(of payment: Payment<some ChainTypes>, _ id: TransactionID) -> SignerError {
         let history =
             payment.wasDropped
-            ? "The node had dropped that transaction" : "The client that sent it never received the response"
+            ? """
+            The node dropped that transaction at one point, but the signer rebroadcasts dropped transactions \
+            automatically
+            """ : "The client that sent it never received the response"
         return SignerError(
             .outcomeUnknown,
             "An identical payment already has transaction 0x\(Hex.encode(id)), and its state is "
-                + "\(payment.state.name.rawValue). \(history). This request may be a duplicate, so nothing was sent "
-                + "this time.",
-            hint: "if you do mean to make an additional payment, send the request again", transaction: id)
+                + "\"\(payment.state.name.rawValue)\". \(history). This request may be a duplicate, so nothing was "
+                + "sent this time.",
+            hint: """
+                if this was a retry, track that transaction instead; if you do mean to make an additional payment, \
+                send the request again
+                """, transaction: id)
     }
 
     /// - Parameter account: such as "0x… on chain 1".

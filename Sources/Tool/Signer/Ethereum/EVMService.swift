@@ -215,7 +215,7 @@ extension EVMService {
         guard isShort != wasShort else { return }
         logger.log(
             level: isShort ? .warning : .info,
-            isShort ? "a wallet cannot pay its fees" : "a wallet can pay its fees again",
+            isShort ? "a wallet cannot pay its fees; send coins to its address" : "a wallet can pay its fees again",
             metadata: ["address": "\(address)", "balance_wei": "\(balance)", "needed_wei": "\(needed)"])
     }
 

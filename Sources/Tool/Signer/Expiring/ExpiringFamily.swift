@@ -89,7 +89,12 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
                 transfer: order.transfer, paymentID: id, slot: slot, expiredCount: earlier?.expiredSignatures ?? 0,
                 inFlight: transactions(after: terms.block, in: book)), on: terms)
         guard hasTimeLeft(transaction) else {
-            throw SignerError(.nodeUnavailable, "The node is lagging, so a new transaction would expire immediately.")
+            throw SignerError(
+                .nodeUnavailable,
+                """
+                The node is lagging, so a new transaction would expire immediately. Wait for the node to sync, or use \
+                another node.
+                """)
         }
         return draft(transaction, in: slot, after: earlier)
     }

@@ -52,8 +52,8 @@ final class Journal: Sendable {
             if case .folder(let path) = location { metadata["folder"] = "\(path)" }
             logger.warning(
                 """
-                the journal is only in memory, so payments with an ID are refused; pass --state with a directory \
-                that the signer can write to
+                the journal is only in memory, so payments with an ID are refused; pass --state with a writable \
+                directory to fix this
                 """,
                 metadata: metadata)
         }

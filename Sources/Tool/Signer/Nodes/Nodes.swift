@@ -48,7 +48,9 @@ final class Nodes: Sendable {
         if let known = state.withLock({ $0.chain }) { return known }
         try await withFailover { _ in }
         guard let known = state.withLock({ $0.chain }) else {
-            throw SignerError(.nodeUnavailable, "None of the nodes reported which chain it is on.")
+            throw SignerError(
+                .nodeUnavailable,
+                "None of the nodes reported which chain it is on. Check the --node URLs, then try again.")
         }
         return known
     }
@@ -133,7 +135,10 @@ final class Nodes: Sendable {
             guard state.chain ?? stated == stated, !hasOtherGenesis else {
                 throw SignerError(
                     .failed, .badChainID,
-                    "The node at \(node.origin) is on a different chain from the signer's other nodes.")
+                    """
+                    The node at \(node.origin) is on a different chain from the signer's other nodes. Correct or \
+                    remove its --node option.
+                    """)
             }
             state.chain = stated
             state.genesis = state.genesis ?? genesis
@@ -152,7 +157,10 @@ final class Nodes: Sendable {
             let actual = stated.map { $0.evmID == nil ? $0.id : "chain \($0.id)" } ?? "an unknown network"
             throw SignerError(
                 .failed, .badChainID,
-                "The node at \(node.origin) is on \(actual), but the command line specifies \(named?.id ?? "another").")
+                """
+                The node at \(node.origin) is on \(actual), but the command line specifies \
+                \(named?.id ?? "another"). Correct its --node option.
+                """)
         }
         return stated
     }

@@ -157,6 +157,9 @@ extension ChainService {
     private func requireNode(on chain: ChainName) async throws(SignerError) {
         let actual = try await nodes.chain()
         guard actual != chain else { return }
-        throw SignerError(.nodeUnavailable, "The node is on \(actual), but these payments are for a different chain.")
+        throw SignerError(
+            .nodeUnavailable,
+            "The node is on \(actual), but these payments are for a different chain. Check the signer's --node options."
+        )
     }
 }

@@ -82,7 +82,9 @@ final class PostgresStore: JournalStore {
         let lock = "SELECT 1 WHERE pg_try_advisory_lock(\(PostgresSchema.lockSpace), 0)"
         guard mayTakeOver, try !database.run(lock).isEmpty else {
             witnessed = try history.newestMark() ?? witnessed
-            if !exchange(&wasStandby, with: true) { logger.info("this signer is a standby") }
+            if !exchange(&wasStandby, with: true) {
+                logger.info("this signer is a standby; it takes over automatically if the active signer stops")
+            }
             return
         }
         // A newer release may have migrated the journal since this session began.

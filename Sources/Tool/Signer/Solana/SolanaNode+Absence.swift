@@ -87,7 +87,7 @@ extension SolanaNode {
         return .unprovable(
             reason: """
                 The transaction has expired, but its reference account's history is too long to check whether it was \
-                mined.
+                mined. Look it up in a block explorer before you pay again.
                 """)
     }
 

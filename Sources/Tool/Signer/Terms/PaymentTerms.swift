@@ -124,7 +124,9 @@ struct PaymentTerms: Sendable {
                 return !Network.all.contains { $0 != nodes.network && $0.mayHaveAddress(text) }
             }
             var result = Result<ChainNames, SignerError>.failure(
-                SignerError(.nodeUnavailable, "The EVM node hasn't reported its chain yet."))
+                SignerError(
+                    .nodeUnavailable,
+                    "The EVM node hasn't reported its chain yet. Check that the node is running, then try again."))
             if nodes.expectedChain != nil || written.isEmpty || payments.chains.count == 1
                 || written.contains(where: isNeeded)
             {

@@ -177,7 +177,13 @@ extension SignerError {
                     gateway
                     """
             )
-        case .ofAnotherQuorum: self.init(.forgedAnswer, "The gateway's rules belong to a different quorum.")
+        case .ofAnotherQuorum:
+            self.init(
+                .forgedAnswer,
+                """
+                The gateway's rules belong to a different quorum. Check that the signer's gateway URL and quorum file \
+                are for the same quorum.
+                """)
         }
     }
 }

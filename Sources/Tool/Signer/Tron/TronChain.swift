@@ -62,7 +62,11 @@ struct TronChain: ExpiringChain {
         let (transfer, expiration) = (draft.transfer, terms.head.time + Self.lifetime)
         guard expiration - terms.solid.time <= Self.longestLifetime else {
             throw SignerError(
-                .nodeUnavailable, "The node's latest solidified block is several minutes behind its newest block.")
+                .nodeUnavailable,
+                """
+                The node's latest solidified block is several minutes behind its newest block. Try again later, or \
+                use another node.
+                """)
         }
         guard terms.recipient?.isContract != true || transfer.isNamed else {
             throw SignerError(
