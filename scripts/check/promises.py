@@ -12,7 +12,7 @@ import pathlib
 import re
 import sys
 
-PAGES = ["docs/security.md", *(f"docs/internals/{name}.md" for name in ("guarantees", "formats", "quorumos", "review"))]
+PAGES = ["docs/security.md", *(f"docs/internals/{name}.md" for name in ("guarantees", "formats", "review"))]
 
 
 def main():

@@ -4,7 +4,6 @@
 
 import re
 
-import pytest
 from instances import ROOT
 
 
@@ -44,7 +43,7 @@ def test_each_algorithm_from_libsodium_is_listed():
 
 
 def test_the_map_for_reviewers_has_the_code_that_decides_about_money_and_only_places_that_exist():
-    places = set(re.findall(r"`Sources/(\S+)`", part("docs/internals/review.md", "| question | place |")))
+    places = set(re.findall(r"`Sources/(\S+)`", part("docs/internals/review.md", "| Question | Place |")))
     assert places >= {"Signing/Chains", "Signing/Rules", "EnclaveCore/Budgets", "EnclaveCore/Approvals"}
     assert all((ROOT / "Sources" / place).exists() for place in places)
 
@@ -59,7 +58,6 @@ def test_the_calls_that_the_balancer_passes_on_are_listed():
     assert set(re.findall("`(/[^`]+)`", part("docs/operating/haproxy.md", "It passes on"))) == set(passed.split())
 
 
-@pytest.mark.parametrize(("earlier", "later"), [(9, 11), (9, 19), (10, 13), (10, 17)])
-def test_a_decision_links_to_the_one_that_replaces_a_part_of_it(earlier, later):
-    old, new = (next((ROOT / "docs/decisions").glob(f"{number:04}-*")) for number in (earlier, later))
-    assert f"({new.name})" in old.read_text()
+def test_the_index_of_decisions_lists_each_note():
+    notes = [f"({note.name})" for note in (ROOT / "docs/decisions").glob("[0-9]*.md")]
+    assert notes and not missing(notes, (ROOT / "docs/decisions/index.md").read_text())
