@@ -135,23 +135,32 @@ extension KnownChain {
         let isKnownToken = Self.all.contains { $0.token(symbol) != nil }
         guard let contract = asset.contract?.description else {
             guard symbol != coin, isKnownToken || Self.all.contains(where: { $0.coin == symbol }) else { return nil }
-            return "Warning: \(subject) has no contract, so it refers to the chain's coin, which is \(coin)."
+            return """
+                Warning: \(subject) has no contract, so it refers to the chain's coin, which is \(coin). If you meant \
+                a token, add its "contract".
+                """
         }
         if symbol == coin {
-            return "Warning: In these rules, \(subject) is the token \(contract), NOT the chain's coin."
+            return """
+                Warning: In these rules, \(subject) is the token \(contract), NOT the chain's coin. If you meant the \
+                coin, remove its "contract".
+                """
         }
         if let listed = token(symbol), listed.contract != contract {
             return "Warning: \(subject) has a DIFFERENT CONTRACT than its issuer lists: \(contract) instead of "
-                + "\(listed.contract)."
+                + "\(listed.contract). Check the contract with the issuer before you approve."
         }
         guard let listed = tokens.first(where: { $0.contract == contract }) else {
             return Self.remark(onUnlisted: asset, subject: subject)
         }
         if listed.decimals != asset.decimals {
             return "Warning: \(subject) has DIFFERENT DECIMALS than its issuer lists: \(asset.decimals) instead of "
-                + "\(listed.decimals). Every amount with this symbol is wrong."
+                + "\(listed.decimals). Every amount with this symbol is wrong. Correct its \"decimals\"."
         }
         guard isKnownToken, symbol != listed.symbol else { return nil }
-        return "Warning: \(subject) uses the contract address of \(listed.symbol)."
+        return """
+            Warning: \(subject) uses the contract address of \(listed.symbol). Check the symbol and the contract \
+            before you approve.
+            """
     }
 }

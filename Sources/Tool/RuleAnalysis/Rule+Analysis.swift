@@ -189,9 +189,9 @@ extension SigningRules {
         if let stricter = earlier.first(where: later.undercuts) {
             let other = quote(stricter.rule.name)
             return "Warning: The rule \(name) overlaps \(other), but is less strict. A request that exceeds the "
-                + "limits of \(other) may be easier to get signed than one within them, and a request that only adds "
-                + "something, such as a memo or a program, is refused. Make \(name) equally strict, or move it "
-                + "before \(other)."
+                + "limits of \(other) may be easier to get signed than one within them. Also, if a request is within "
+                + "those limits but includes something that \(other) doesn't permit, such as a memo, it is refused "
+                + "even if \(name) permits it. Make \(name) equally strict, or move it before \(other)."
         }
         guard let first = earlier.first(where: later.overlaps) else { return nil }
         let isFallback = first.passage(to: later) == .whenShort

@@ -54,7 +54,11 @@ package struct DailyRules {
     package init(_ terms: Terms, label: String? = nil) throws(CommandFailure) {
         let (network, known) = (terms.network, KnownChain.find(terms.network, on: terms.chainID))
         if let own = terms.wallet?.onlyNetwork, own != network {
-            throw .failed("This wallet is an imported key for \(own.name), and cannot sign for \(network.name).")
+            throw .failed(
+                """
+                This wallet is an imported key for \(own.name), and cannot sign for \(network.name). Choose a \
+                different wallet or chain.
+                """)
         }
         let coin = known?.coin ?? terms.coin ?? network.coin.symbol
         let token = try Self.token(in: terms, on: known, beside: coin)

@@ -35,7 +35,8 @@ extension RulesDraft {
         }
         try requireAlike(chosen.filter { before.rules[$0].receivers.payees != nil }, in: ["to"], choice)
         if let other = chosen.first(where: { !before.rules[$0].isFor(chain) }) {
-            throw .failed("The rule \(names(of: [other])) doesn't apply to \(chain).")
+            throw .failed(
+                "The rule \(names(of: [other])) doesn't apply to \(chain). Choose a different rule with --rule.")
         }
         add(name, to: "to", of: chosen)
         let wider = chosen.filter { chain.chainID != nil && before.rules[$0].chainIDs.identifiers?.count ?? 1 > 1 }
@@ -172,7 +173,8 @@ extension RulesDraft {
     mutating func addEntry(of wallet: Names.KnownWallet) throws(CommandFailure) {
         if let known = before.names.wallet(named: wallet.name) {
             guard wallet.isSameWallet(as: known) else {
-                throw .failed("A different wallet is already named \(wallet.name).", hint: "Choose a name with --name.")
+                throw .failed(
+                    "A different wallet is already named \(wallet.name.quoted).", hint: "Choose a name with --name.")
             }
         } else {
             text.append(wallet.json, to: "wallets")

@@ -28,7 +28,13 @@ extension RulesDraft {
         _ name: String, _ credential: Credential, passkeys: Int?, to choice: Choice
     ) throws(CommandFailure) {
         let chosen = try places(choice) { $0.approvals > 0 && $0.kind.allowed.isDisjoint(with: [.export, .delegate]) }
-        if chosen.isEmpty { remarks.append("Note: No rule accepts approvals from \(name.quoted) yet.") }
+        if chosen.isEmpty {
+            remarks.append(
+                """
+                Note: No rule accepts approvals from \(name.quoted) yet. To add them to a rule that requires \
+                approvals, pass --rule NAME.
+                """)
+        }
         switch credential {
         case .known: break
         case .entry(let entry): text.append(entry, to: "approvers")

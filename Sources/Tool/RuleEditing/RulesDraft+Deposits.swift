@@ -71,7 +71,7 @@ extension RulesDraft {
                 hint: "Add it first: renclave rules add wallet FILE")
         }
         guard wallet.onlyNetwork ?? network == network else {
-            throw .failed("The wallet \(name) is an imported key, and has no address on \(network.name).")
+            throw .failed("The wallet \(name.quoted) is an imported key, and has no address on \(network.name).")
         }
     }
 

@@ -50,8 +50,8 @@ extension RulesDraft {
         let paying = own.filter { before.rules[$0].approvals == 0 && before.rules[$0].mayPay(daily) }
         if approvals == nil, !paying.isEmpty {
             remarks.append(
-                "Warning: \(caller) can already pay this asset under \(names(of: paying)), and the new limit "
-                    + "ADDS to that. To change an existing limit instead, use renclave rules budget.")
+                "Warning: \(caller.quoted) can already pay this asset under \(names(of: paying)), and the new "
+                    + "limit ADDS to that. To change an existing limit instead, use renclave rules budget.")
         }
         // The first rule that matches decides, so the new one must come before one that asks more of people.
         let asking = own.filter {

@@ -129,7 +129,11 @@ extension RulesDraft {
             guard let place = found else { return }
             for member in members { add(member, to: "approvers", of: [place]) }
             remarks.append(
-                "Note: The current members are now also listed by name in \(now.rules[place].name.quoted)."
+                """
+                Note: The current members are now also listed by name in \(now.rules[place].name.quoted). This \
+                keeps that rule as strict as an earlier rule that lists them. The same people can approve as \
+                before, but if a member joins later, add them with: renclave rules add approver NAME
+                """
             )
         }
     }
@@ -147,15 +151,18 @@ extension RulesDraft {
             text.remove(entry)
             if known.sealedID != nil {
                 remarks.append(
-                    "Warning: The rules file no longer contains a backup of the wallet \(known.name). Keep the "
-                        + "wallet file or an earlier version of the rules: without one of them, the wallet's funds "
-                        + "are lost.")
+                    "Warning: The rules file no longer contains a backup of the wallet \(known.name.quoted). "
+                        + "Keep the wallet file or an earlier version of the rules: without one of them, the "
+                        + "wallet's funds are lost.")
             }
         }
         try requireRemoved("wallet", given)
         guard case .derived(let origin) = known?.source else { return }
         remarks.append(
-            "Note: The removed wallet is derived from --type \(origin.type.quoted) --data \(origin.data.quoted).")
+            """
+            Note: The removed wallet is derived from --type \(origin.type.quoted) --data \(origin.data.quoted). \
+            Keep these values: you need them to add the wallet again.
+            """)
         let covering = try places(.fitting) { $0.wallets.seedTypes.contains(Array(origin.type.utf8)) }
         guard !covering.isEmpty else { return }
         remarks.append(

@@ -66,8 +66,8 @@ def test_an_entry_has_the_chain_the_payer_the_receiver_the_amount_the_fee_and_th
 def test_totals_count_what_was_signed_and_no_refusal(day):
     shown = " ".join(day.show().split())
     assert f'pay 9 ETH to {ANN} ("Ann")' in shown and r'note: "a,b;\"c\"\n=2"' in shown
-    assert shown.endswith("Totals Signed 1.75 USD on ethereum 1 Signed 3 ETH on ethereum 1 "
-                          "Fees, at most 0.000000000000168 ETH on ethereum 1")
+    assert shown.endswith("Totals Signed 1.75 USD on Ethereum Signed 3 ETH on Ethereum "
+                          "Fees, at most 0.000000000000168 ETH on Ethereum")
 
 
 def test_what_is_signed_again_counts_once_also_in_a_later_period(share, development_ceremony):
@@ -81,7 +81,7 @@ def test_what_is_signed_again_counts_once_also_in_a_later_period(share, developm
         return shared.run("", f"renclave audit show first.jsonl {options}").stdout
 
     shown = " ".join(show().split())
-    assert "Signed 0.0002 BTC on bitcoin Signed 2 ETH on ethereum 1" in shown and shown.count("signed before") == 3
+    assert "Signed 0.0002 BTC on bitcoin Signed 2 ETH on Ethereum" in shown and shown.count("signed before") == 3
     assert sum(row["action"] == "pay" for row in csv.DictReader(io.StringIO(show("--csv")))) == 22
     activity = json.loads(ask(shared.instance.port, "GET", "/activity")[2])
     assert [each.get("earlier_actions") for each in activity["signatures"]] == [None, 16, None]

@@ -80,8 +80,8 @@ def test_an_id_at_two_nonces_says_so_in_its_row_and_in_the_totals(books):
     assert row["payable_times"] == "2" and row["warning"].startswith("MAY BE PAID 2 TIMES")
     ran = books.run("", "renclave audit show first.jsonl --payments --asset coin")
     assert " ".join(ran.stdout.split()).endswith(
-        "Totals, counting each payment once Signed 0.000000000000000122 ETH on ethereum 1 "
-        "Totals, if every nonce was paid Signed 0.000000000000000139 ETH on ethereum 1")
+        "Totals, counting each payment once Signed 0.000000000000000122 ETH on Ethereum "
+        "Totals, if every nonce was paid Signed 0.000000000000000139 ETH on Ethereum")
     assert "7 payments have a warning" in ran.stderr
 
 

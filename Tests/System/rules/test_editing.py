@@ -174,7 +174,7 @@ def test_a_wallet_is_named_after_its_file_and_its_removal_ends_the_backup(desk):
     assert "same wallet" in desk.leaves("add wallet cold.wallet --name twin")
     assert "already covered" in desk.edits("add wallet --name fees --type hot --data 7")
     assert desk.lists("wallets") == [["cold"]] * 2 and "named wallets cold, fees" in desk.says("exposure rules.json")
-    assert "no longer contains a backup of the wallet cold" in desk.edits(f"remove wallet {sealed['wallet_id']}")
+    assert 'no longer contains a backup of the wallet "cold"' in desk.edits(f"remove wallet {sealed['wallet_id']}")
     assert "can still sign" in desk.edits("remove wallet fees")
     assert desk.lists("wallets") == [None] * 2 and desk.read()["wallets"] == []
     desk.write(by_name(COINS, "one"), wallets=[ONE])

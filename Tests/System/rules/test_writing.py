@@ -125,7 +125,7 @@ def test_exposure_names_the_most_for_one_request_and_that_the_total_has_no_limit
     trial.write("both.json",
                 members.document(SMALL | {"chain_ids": [1], "max_value": str(10**17)}, LARGE) | {"version": 1})
     shown = " ".join(trial.run("", "renclave rules exposure both.json").stdout.split())
-    assert shown.startswith("Caller payouts One request at most 0.11 ETH (110000000000000000 wei) on ethereum 1, "
+    assert shown.startswith("Caller payouts One request at most 0.11 ETH (110000000000000000 wei) on Ethereum, "
                             'under the rule "small"')
     assert "In total no limit" in shown and "Caller slow In total nothing" in shown
     trial.write("guarded.json", members.document(LARGE, SMALL | {"chain_ids": [1]}) | {"version": 1})
@@ -261,7 +261,7 @@ def test_members_see_whether_the_limit_names_the_token(ruled, most, shown):
 
 
 def test_exposure_names_the_asset_that_no_budget_counts(ruled):
-    assert ('In total no limit for fees in ETH on ethereum 1, which no budget covers under the rule "small" '
+    assert ('In total no limit for fees in ETH on Ethereum, which no budget covers under the rule "small" '
             'for everything else, at most 20000 USDC per 24h ("daily")') in said_of(
                 ruled, "exposure", USDC | {"budgets": ["daily"]}, budgets=[DAILY])
 

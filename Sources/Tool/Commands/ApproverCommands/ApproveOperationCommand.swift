@@ -68,7 +68,10 @@ struct ApproveOperationCommand: ToolCommand {
         if let manifest {
             guard manifest.quorumKey.fingerprint == operation.quorumKey else {
                 throw CommandFailure.failed(
-                    "The operation is for a different quorum key than the one in your manifest.")
+                    """
+                    The operation is for a different quorum key than the one in your manifest. Check that you have \
+                    the right operation file and manifest.
+                    """)
             }
             session.output.remark("The quorum key matches the one in your manifest.")
         }

@@ -74,7 +74,10 @@ package struct EnclaveVouching: Sendable {
         let document = try await verify(bytes, nonce: nonce).document
         let registers = (0...3).compactMap { document.registers[$0] }
         guard registers.count == 4 else {
-            throw CommandFailure.failed("The enclave didn't report which build it's running.")
+            throw CommandFailure.failed(
+                """
+                The enclave didn't report which build it's running. Check that --url points to the right gateway.
+                """)
         }
         return registers
     }

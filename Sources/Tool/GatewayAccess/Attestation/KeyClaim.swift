@@ -26,7 +26,11 @@ package struct KeyClaim: Sendable {
     /// - Returns: the key that the document binds to the manifest.
     package func key(in document: AttestationDocument) throws(CommandFailure) -> QuorumPublicKey {
         guard nonce == nil || document.nonce == nonce else {
-            throw .failed("The attestation document doesn't contain the expected nonce, so it may be an old one.")
+            throw .failed(
+                """
+                The attestation document doesn't contain the expected nonce, so it may be an old one. Request a new \
+                document, and try again.
+                """)
         }
         guard let userData = document.userData, let publicKey = document.publicKey else {
             throw noKey

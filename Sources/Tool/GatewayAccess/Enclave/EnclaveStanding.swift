@@ -101,7 +101,11 @@ package struct EnclaveKeyReport: Equatable, Sendable {
     package static func ask(_ client: GatewayClient) async throws(CommandFailure) -> EnclaveKeyReport {
         let standing = try await EnclaveStanding.ask(client)
         guard let report = standing.key else {
-            throw .failed("The enclave is in state \(standing.quotedState) and holds no quorum key.")
+            throw .failed(
+                """
+                The enclave is in state \(standing.quotedState) and holds no quorum key. To see the next step, run: \
+                renclave status
+                """)
         }
         return report
     }

@@ -61,7 +61,11 @@ package struct CeremonyDirectory: Sendable {
         let manifest = try OfferedManifest.read(path(of: Self.manifest), in: session)
         let record = try GenesisRecord(reading: answer)
         guard record.quorumKey.bytes == manifest.manifest.namespace.quorumKey else {
-            throw .failed("The manifest and the genesis in \(path.quoted) have different quorum keys.")
+            throw .failed(
+                """
+                The manifest and the genesis in \(path.quoted) have different quorum keys. Restore both files from the \
+                same ceremony.
+                """)
         }
         return Contents(record: record, manifest: manifest, commitments: try commitments(beside: answer, in: session))
     }
@@ -78,7 +82,11 @@ package struct CeremonyDirectory: Sendable {
         guard MemberFiles.exists(path(of: Self.key)) else { return nil }
         let bytes = try MemberFiles.read(path(of: Self.key), "key check", in: session)
         guard let json = try? JSONValue(parsing: bytes) else {
-            throw .failed("The key check in \(path(of: Self.key).quoted) cannot be read.")
+            throw .failed(
+                """
+                The key check in \(path(of: Self.key).quoted) cannot be read. Restore that file from another copy of \
+                the directory.
+                """)
         }
         return json
     }

@@ -59,7 +59,11 @@ package struct BootAnswer: Sendable {
     ) throws(CommandFailure) {
         self = try answer.read(BootStandard.call, from: address, BootAnswer.init)
         guard manifestHash == manifest.hash else {
-            throw .failed("The enclave accepted a different manifest: \(Hex.encode(manifestHash)).")
+            throw .failed(
+                """
+                The enclave accepted a different manifest: \(Hex.encode(manifestHash)). Don't send it any shares. \
+                Restart the enclave, and try again.
+                """)
         }
     }
 

@@ -42,7 +42,11 @@ package struct ShareDelivery: Sendable {
         injection = .success(accepted)
         report = accepted.quorumKey == nil ? nil : try await EnclaveKeyReport.ask(client)
         if let report, report.fingerprint != Hex.encode(manifest.quorumKey.fingerprint) {
-            throw .failed("The enclave reports a different quorum key: \(report.fingerprint.quoted).")
+            throw .failed(
+                """
+                The enclave reports a different quorum key: \(report.fingerprint.quoted). Check that --url points to \
+                the right gateway.
+                """)
         }
     }
 

@@ -57,7 +57,8 @@ package final class FileBatch {
     /// - Throws: ``CommandFailure``, also if two files of the batch would have the same name.
     package func stage(_ contents: borrowing Span<UInt8>, for path: String, mode: UInt32) throws(CommandFailure) {
         guard !staged.contains(where: { $0.isPlaced(at: path) }) else {
-            throw .failed("Two files would be written to \(path). Nothing was written.")
+            throw .failed(
+                "Two files would be written to \(path). Nothing was written. Choose a different name for each.")
         }
         staged.append(try StagedFile(contents, for: path, mode: mode))
     }
@@ -85,7 +86,11 @@ package final class FileBatch {
         }
         isPublished = true
         for case (let path, let earlier?) in published {
-            output.remark("Note: The previous \(path) was renamed to \(earlier.name).")
+            output.remark(
+                """
+                Note: The previous \(path) was renamed to \(earlier.name). Keep it until you're sure that you don't \
+                need it.
+                """)
         }
     }
 }

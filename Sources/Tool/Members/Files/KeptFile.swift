@@ -27,7 +27,9 @@ struct KeptFile {
     /// - Throws: ``CommandFailure``, also if it is not a regular file.
     init?(_ path: String) throws(CommandFailure) {
         guard MemberFiles.exists(path) else { return nil }
-        guard !MemberFiles.isDirectory(path) else { throw .failed("\(path) is a directory. Nothing was written.") }
+        guard !MemberFiles.isDirectory(path) else {
+            throw .failed("\(path.quoted) is a directory. Nothing was written. Specify a file name instead.")
+        }
         try MemberFiles.demandReplaceable(path)
         self.path = path
         let first = Self.name(for: path, KeyOfFile(path))

@@ -49,7 +49,11 @@ package struct ForwardingSource: Sendable {
         let held = try await OfferedManifest.held(by: client, call)
         let (heldManifest, commitments) = (try held.checked(), held.answer?.commitmentsText)
         guard Hex.encode(heldManifest.quorumKey.fingerprint) == key.fingerprint else {
-            throw .failed("\(client.address.text) holds a quorum key that doesn't match its manifest.")
+            throw .failed(
+                """
+                \(client.address.text) holds a quorum key that doesn't match its manifest. Don't forward from this \
+                source. Check it with renclave status.
+                """)
         }
         try held.answer?.checkCommitments(of: heldManifest)
         guard let later else {

@@ -83,7 +83,11 @@ package struct KeyForwarding: Sendable {
         try await inject(exported, into: taker)
         let after = try await EnclaveStanding.ask(taker)
         guard let held = after.key, after.state.utf8.elementsEqual(ForwardingSource.ready.utf8) else {
-            throw CommandFailure.failed("The enclave is in state \(after.quotedState) and doesn't have the quorum key.")
+            throw CommandFailure.failed(
+                """
+                The enclave is in state \(after.quotedState) and doesn't have the quorum key. Restart it, and run the \
+                command again.
+                """)
         }
         try check(held)
         try report.tell("\(after.state): holds the same quorum key, with the same fingerprint and key check")
@@ -141,7 +145,11 @@ extension KeyForwarding {
             (try body[ShareManifest.answer.manifestHash], try body.key(ShareManifest.answer.ephemeralKey))
         }
         guard hash == source.manifest.hash else {
-            throw .failed("The enclave accepted a different manifest: \(Hex.encode(hash)).")
+            throw .failed(
+                """
+                The enclave accepted a different manifest: \(Hex.encode(hash)). Restart the enclave, and run the \
+                command again.
+                """)
         }
         return key
     }
@@ -200,7 +208,11 @@ extension KeyForwarding {
         do {
             try source.manifest.quorumKey.verify(exported.signature, of: exported.ciphertext)
         } catch {
-            throw .failed("The key that the source exported is not signed by the quorum key.")
+            throw .failed(
+                """
+                The key that the source exported is not signed by the quorum key. Do not trust the source's gateway. \
+                Contact its operators.
+                """)
         }
         return exported
     }

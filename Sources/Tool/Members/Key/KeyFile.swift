@@ -190,9 +190,16 @@ extension QuorumError {
                 "This is not a key file. A secret key has 64 hexadecimal characters, and a public key has 260.",
                 hint: KeyFile.secretName
             )
-        case .badSecret: .failed("This secret key is invalid: no key pair can be derived from it.")
+        case .badSecret:
+            .failed(
+                "This secret key is invalid: no key pair can be derived from it. Restore the file from your backup.")
         case .malformedEnvelope: .failed("This is not a passphrase-protected secret key, or the file is damaged.")
-        case .cannotDecrypt: .failed("The passphrase is incorrect, or the secret key file has been modified.")
+        case .cannotDecrypt:
+            .failed(
+                """
+                The passphrase is incorrect, or the secret key file has been modified. Try again, or restore the file \
+                from your backup.
+                """)
         default: failure(writing: "secret key")
         }
     }

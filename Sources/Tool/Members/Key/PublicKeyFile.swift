@@ -36,7 +36,7 @@ package enum PublicKeyFile {
         do {
             return try QuorumPublicKey(bytes)
         } catch {
-            throw .failed("The \(content) is damaged: \(error.words).")
+            throw .failed("The \(content) is damaged: \(error.words). Ask its owner for a new copy.")
         }
     }
 

@@ -135,12 +135,12 @@ extension ManifestFlaw {
     /// What is wrong and where, as the end of a sentence.
     package func words(in manifest: Manifest) -> String {
         switch place {
-        case .quorumKey: "the quorum key: \(error.words)"
+        case .quorumKey: "\(error.words) (see the quorum key)"
         case .threshold(let role):
-            "the \(role.words) has a threshold of \(role.set(of: manifest).threshold)"
-                + " for \(role.set(of: manifest).members.count) members"
+            "the threshold of the \(role.words) is \(role.set(of: manifest).threshold), which isn't valid for "
+                + "\(role.set(of: manifest).members.count) members"
         case .memberAlias(let role, let index), .memberKey(let role, let index):
-            "the \(role.words), member \(index + 1): \(error.words)"
+            "\(error.words) (see member \(index + 1) of the \(role.words))"
         }
     }
 

@@ -208,7 +208,11 @@ extension QuorumFile {
     /// - Throws: ``CommandFailure`` if the member did not sign it for their share.
     package mutating func add(_ answer: DrillAnswer) throws(CommandFailure) {
         guard let entry = splits.lazy.flatMap(\.commitments.shares).last(where: { answer.isValid(for: $0) }) else {
-            throw .failed("The drill response from \(answer.alias.quoted) is not valid for this quorum file.")
+            throw .failed(
+                """
+                The drill response from \(answer.alias.quoted) is not valid for this quorum file. Ask this member to \
+                run renclave drill with the same file.
+                """)
         }
         if let known = drills.firstIndex(where: { $0.isValid(for: entry) }) {
             guard drills[known].moment.milliseconds < answer.moment.milliseconds else { return }
@@ -252,6 +256,7 @@ extension QuorumFile {
 extension CommandFailure {
     /// A file that belongs to another ceremony.
     static var otherQuorum: Self {
-        .failed("These files are for different quorum keys. Nothing was changed.")
+        .failed(
+            "These files are for different quorum keys. Nothing was changed. Use only copies of the same quorum file.")
     }
 }

@@ -134,7 +134,11 @@ private struct ApprovalLine {
                     resumption: body[RulesCalls.resumptionBesideApproval].map(SignedText.init))
             }
         } catch {
-            throw .failed("\(file) contains a line that is not a valid approval.")
+            throw .failed(
+                """
+                \(file) contains a line that is not a valid approval. Remove that line, and ask the member to approve \
+                again.
+                """)
         }
     }
 }

@@ -60,7 +60,8 @@ extension SigningRules {
     package func resolvingWallet(in request: [UInt8]) throws(CommandFailure) -> [UInt8] {
         guard var body = JSONDraft(request), let name = body.string(at: ["wallet_name"]) else { return request }
         guard let wallet = names.wallet(named: name) else {
-            throw .failed("The rules have no wallet named \(name.quoted).")
+            throw .failed(
+                "The rules have no wallet named \(name.quoted). To list the wallets, run: renclave wallet list")
         }
         switch wallet.source {
         case .sealed(_, let identifier):

@@ -52,7 +52,11 @@ package struct ApprovalCollection: Sendable {
     package mutating func sign(with pair: MemberKey) throws(CommandFailure) {
         guard let operation, let manifest else { return }
         guard let member = manifest.manifestSet.keys.firstIndex(of: pair.publicKey) else {
-            throw .failed("A key passed with --member-key doesn't belong to any member of the manifest set.")
+            throw .failed(
+                """
+                A key passed with --member-key doesn't belong to any member of the manifest set. Pass only \
+                members' keys.
+                """)
         }
         byMember[member] = try operation.approve(as: manifest.manifestSet.set.members[member].alias, with: pair)
     }

@@ -99,7 +99,11 @@ extension Moment {
                 hint: "Ask the requester to submit the request again.")
         }
         guard left <= Limits.longestApprovalMilliseconds + Limits.clockSkewMilliseconds else {
-            throw .failed("The approvals would be valid for more than 7 days, which no enclave accepts.")
+            throw .failed(
+                """
+                The approvals would be valid for more than 7 days, which no enclave accepts. Check your clock, or ask \
+                the requester to submit the request again.
+                """)
         }
     }
 }

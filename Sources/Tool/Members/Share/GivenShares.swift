@@ -60,7 +60,11 @@ package struct GivenShares: ~Copyable {
         for (index, identifier) in identifiers.enumerated() {
             guard identifier != 0 else { throw .failed("The share in file \(index + 1) is invalid: its number is 0.") }
             if let first = identifiers.firstIndex(of: identifier), first < index {
-                throw .failed("Files \(first + 1) and \(index + 1) both contain share number \(identifier).")
+                throw .failed(
+                    """
+                    Files \(first + 1) and \(index + 1) both contain share number \(identifier). Pass each share only \
+                    once.
+                    """)
             }
         }
     }

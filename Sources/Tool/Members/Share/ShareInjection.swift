@@ -42,7 +42,10 @@ package struct ShareInjection: Sendable {
         self = try answer.read(InjectShares.call, from: address, ShareInjection.init)
         if let key, let quorumKey, quorumKey != key {
             throw .failed(
-                "The enclave now has a different quorum key than the manifest: \(Hex.encode(quorumKey.fingerprint)).")
+                """
+                The enclave now has a different quorum key than the manifest: \
+                \(Hex.encode(quorumKey.fingerprint)). Check that --url points to the right gateway.
+                """)
         }
     }
 

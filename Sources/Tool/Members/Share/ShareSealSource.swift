@@ -26,7 +26,11 @@ package struct ShareSealSource: Sendable {
     /// The same for a genesis that is already read.
     package func open(from record: GenesisRecord) throws(CommandFailure) -> SecretBytes {
         guard record.quorumKey == manifest.quorumKey else {
-            throw .failed("The genesis created a different quorum key than the one in the manifest.")
+            throw .failed(
+                """
+                The genesis created a different quorum key than the one in the manifest. Use the genesis and the \
+                manifest from the same ceremony.
+                """)
         }
         return try record.share(ofAlias: alias, key: pair.publicKey).open(with: pair)
     }

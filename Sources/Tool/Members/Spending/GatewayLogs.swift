@@ -74,7 +74,10 @@ package struct GatewayLogs {
                 body throws(RequestError) in try body[AuditCalls.logs]
             }
         let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
-        guard answer.status != 404 else { throw CommandFailure.failed("The gateway is too old to serve audit logs.") }
+        guard answer.status != 404 else {
+            throw CommandFailure.failed(
+                "The gateway is too old to serve audit logs. Upgrade it, or use copies of the log files.")
+        }
         let (logs, isByName) = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
             (try body[AuditCalls.logs], try body[AuditCalls.namedPeers])
         }

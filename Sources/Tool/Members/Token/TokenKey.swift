@@ -19,7 +19,11 @@ package struct TokenKey: Sendable {
         let found = try withLogin { (token) throws(CommandFailure) in try token.publicKey(file.ids) }
         guard found == file.publicKey else {
             throw .failed(
-                "The keys \(file.ids) on the token \(file.token) have been replaced, and no longer match your key.")
+                """
+                The keys \(file.ids) on the token \(file.token) have been replaced, and no longer match your key. \
+                If you have no other copy of your key, the other members must replace it with renclave ceremony \
+                members.
+                """)
         }
     }
 

@@ -62,8 +62,14 @@ package struct Movement: Sendable {
     /// Such as `ethereum 1`.
     package var place: String { chain + (chainID.map { " \($0)" } ?? "") }
 
-    /// Such as `on ethereum 1, from 0x…`.
-    package var source: String { "on \(place)" + (payer.map { ", from \($0)" } ?? "") }
+    /// For people, such as `Base`; ``place`` for a chain without a known name.
+    fileprivate var placeWords: String {
+        guard chain == Network.ethereum.name else { return place }
+        return EVMChain.all.first { String($0.identifier) == chainID }?.name ?? place
+    }
+
+    /// Such as `on Base, from 0x…`.
+    package var source: String { "on \(placeWords)" + (payer.map { ", from \($0)" } ?? "") }
 
     /// For people.
     package var words: String {
@@ -183,7 +189,7 @@ package struct MovementTotals: Sendable {
 
     /// One line for each sum.
     package var rows: [Statement] {
-        sums.values.map { ($0.label, "\($0.sum.money ?? "") on \($0.sum.place)") }.sorted {
+        sums.values.map { ($0.label, "\($0.sum.money ?? "") on \($0.sum.placeWords)") }.sorted {
             ($1.0, $0.1) < ($0.0, $1.1)
         }
     }

@@ -63,7 +63,10 @@ extension Examination {
         }
         guard seen <= rules.version else {
             return .warning(
-                "Version \(rules.version) is active, but you have already seen version \(seen).",
+                """
+                Version \(rules.version) is active, but you have already seen version \(seen). Either that version \
+                hasn't been loaded yet, or the enclave was rolled back.
+                """,
                 cure: "Once the newer version has enough approvals, run: renclave rules load FILE")
         }
         return .ok("Version \(rules.version) is valid until \(Moment(milliseconds: rules.validUntil).text).")

@@ -83,7 +83,8 @@ package struct InstalledServer {
         guard tokens.has(name) == renewing else {
             throw renewing
                 ? Self.noToken(name)
-                : .failed("\(name) already has a token. Nothing was changed.", hint: "To replace it, add --renew.")
+                : .failed(
+                    "\(name.quoted) already has a token. Nothing was changed.", hint: "To replace it, add --renew.")
         }
         return tokens
     }
@@ -100,7 +101,7 @@ package struct InstalledServer {
 
     private static func noToken(_ name: String) -> CommandFailure {
         .failed(
-            "\(name) has no token. Nothing was changed.",
+            "\(name.quoted) has no token. Nothing was changed.",
             hint: "The names that have tokens are listed in \(ServerFiles.tokens).")
     }
 

@@ -62,7 +62,7 @@ extension TokenList {
         let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "token file", in: session) : []
         guard !TokenList(before).has(name) else {
             throw CommandFailure.failed(
-                "\(file) already has a token for \(name).",
+                "\(file.quoted) already has a token for \(name.quoted).",
                 hint: "Delete its line to revoke it, or use a different name.")
         }
         let gap = before.last ?? 0x0A == 0x0A ? "" : "\n"

@@ -27,7 +27,7 @@ extension MemberFiles {
         // As above.
         guard unsafe lstat(path, &status) == 0 else { return }
         guard [S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT) else {
-            throw .failed("\(path) is not a regular file. Nothing was written.")
+            throw .failed("\(path.quoted) is not a regular file. Nothing was written. Choose a different path.")
         }
     }
 }

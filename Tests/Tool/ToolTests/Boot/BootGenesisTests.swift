@@ -267,7 +267,10 @@ struct BootGenesisTests {
             ("/enclave/info", StubGateway.json(200, other.information().line), "reports a different quorum key"),
             (
                 "/enclave/info", StubGateway.json(200, #"{"state":"WaitingForQuorumShards"}"#),
-                #"The enclave is in state "WaitingForQuorumShards" and holds no quorum key."#
+                """
+                The enclave is in state "WaitingForQuorumShards" and holds no quorum key. To see the next step, \
+                run: renclave status
+                """
             ),
         ]
         for (index, (path, answer, sentence)) in cases.enumerated() {

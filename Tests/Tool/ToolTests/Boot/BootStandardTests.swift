@@ -120,7 +120,11 @@ struct BootStandardTests {
         try await StubGateway.with(answers(keyCheck: "ff02030405060708")) { _, url in
             let run = await RecordedSession.run(arguments(url, more))
             #expect(run.status == .failed)
-            #expect(run.errors == "Error: The key check differs from the saved one: this is a different key.\n")
+            #expect(
+                run.errors == """
+                    Error: The key check differs from the saved one: this is a different key. Do not use this \
+                    enclave.\n
+                    """)
             try folder.remove("kept/key.json")
             let unknown = await RecordedSession.run(arguments(url, more))
             #expect(unknown.status == .done)

@@ -113,10 +113,16 @@ struct OverwritingTests {
             }
         }
         #expect(try folder.text("link") == "target")
-        #expect(throws: CommandFailure.failed("\(path("pipe")) is not a regular file. Nothing was written.")) {
+        #expect(
+            throws: CommandFailure.failed(
+                "\(path("pipe").quoted) is not a regular file. Nothing was written. Choose a different path.")
+        ) {
             try NewSecretOptions.demandRoom(for: path("pipe"), force: true)
         }
-        #expect(throws: CommandFailure.failed("/dev/null is not a regular file. Nothing was written.")) {
+        #expect(
+            throws: CommandFailure.failed(
+                #""/dev/null" is not a regular file. Nothing was written. Choose a different path."#)
+        ) {
             try OutputOptions.parse(["--output", "/dev/null", "--force"]).checkFree()
         }
     }

@@ -70,7 +70,10 @@ struct StagedFileTests {
             try StagedFile(contents.span, for: path, mode: 0o600)
                 .publish(replacing: false, conflict: CommandFailure.alreadyThere)
         }
-        #expect(throws: CommandFailure.failed("\(path) is not a regular file. Nothing was written.")) {
+        #expect(
+            throws: CommandFailure.failed(
+                "\"\(path)\" is not a regular file. Nothing was written. Choose a different path.")
+        ) {
             try StagedFile(contents.span, for: path, mode: 0o600).publish(replacing: true)
         }
         #expect(try folder.text("target") == "target")
@@ -170,7 +173,10 @@ struct FileBatchTests {
             try batch.makeDirectory(folder.path(of: "d"))
             try batch.stage([1].span, for: folder.path(of: "d/a"), mode: 0o600)
             try batch.stage([1].span, for: folder.path(of: "d/b"), mode: 0o600)
-            #expect(throws: CommandFailure.failed("Two files would be written to \(path). Nothing was written.")) {
+            #expect(
+                throws: CommandFailure.failed(
+                    "Two files would be written to \(path). Nothing was written. Choose a different name for each.")
+            ) {
                 try batch.stage([2].span, for: path, mode: 0o600)
             }
         }

@@ -67,7 +67,10 @@ struct ForwardRefusalTests {
             ("/enclave/share-manifest", StubGateway.json(200, "{}"), "sent an unexpected response"),
             (
                 "/enclave/generate-attestation", StubGateway.json(200, TrialModule.answer(foreign)),
-                "The attestation document doesn't contain the expected nonce, so it may be an old one."
+                """
+                The attestation document doesn't contain the expected nonce, so it may be an old one. Request a \
+                new document, and try again.
+                """
             ),
             (
                 "/enclave/generate-attestation", StubGateway.json(200, TrialModule.answer([1, 2, 3])),
@@ -79,7 +82,10 @@ struct ForwardRefusalTests {
             ),
             (
                 "/enclave/inject-key", StubGateway.json(200, TrialModule.wrapped("InjectKeyResponse", .fields([:]))),
-                #"The enclave is in state "WaitingForForwardedKey" and doesn't have the quorum key."#
+                """
+                The enclave is in state "WaitingForForwardedKey" and doesn't have the quorum key. Restart it, and \
+                run the command again.
+                """
             ),
             (
                 "/enclave/info", StubGateway.json(200, info),
@@ -153,7 +159,11 @@ struct ForwardRefusalTests {
         try await source.with([StubEnclave.fresh(quorum)]) { from, to, _ in
             let run = await run(from, to)
             #expect(run.status == .failed)
-            #expect(run.errors == "Error: \(from) holds a quorum key that doesn't match its manifest.\n")
+            #expect(
+                run.errors == """
+                    Error: \(from) holds a quorum key that doesn't match its manifest. Don't forward from this source. \
+                    Check it with renclave status.\n
+                    """)
         }
     }
 }

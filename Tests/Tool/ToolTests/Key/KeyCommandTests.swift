@@ -96,7 +96,12 @@ struct KeyGenerateCommandTests {
         #expect(asked.output.contains(try folder.text("alice.pub").dropLast()))
         let wrong = await RecordedSession.run(show, typed: ["password"])
         #expect(wrong.status == .failed)
-        #expect(wrong.errors.hasSuffix("The passphrase is incorrect, or the secret key file has been modified.\n"))
+        #expect(
+            wrong.errors.hasSuffix(
+                """
+                The passphrase is incorrect, or the secret key file has been modified. Try again, or restore the file \
+                from your backup.\n
+                """))
         let noTerminal = await RecordedSession.run(show)
         #expect(noTerminal.status == .failed)
         #expect(noTerminal.errors.hasSuffix("hint: Put the passphrase in a file and add --passphrase-file FILE.\n"))
@@ -152,7 +157,11 @@ struct KeyGenerateCommandTests {
         #expect(try folder.text(name) != "older")
         #expect(try folder.text("\(name).old") == "older")
         let path = folder.path(of: name)
-        #expect(forced.errors == "Note: The previous \(path) was renamed to \(path).old.\n")
+        #expect(
+            forced.errors == """
+                Note: The previous \(path) was renamed to \(path).old. Keep it until you're sure that you don't need \
+                it.\n
+                """)
     }
 
     @Test("nothing is written if the directory cannot be created")

@@ -107,6 +107,10 @@ struct KeyPassphraseTests {
             #expect(run.errors.contains(words))
         }
         let plain = await RecordedSession.run(show + [try folder.write("other\n", "passphrase")])
-        #expect(plain.errors == "Error: The passphrase is incorrect, or the secret key file has been modified.\n")
+        #expect(
+            plain.errors == """
+                Error: The passphrase is incorrect, or the secret key file has been modified. Try again, or restore \
+                the file from your backup.\n
+                """)
     }
 }

@@ -100,12 +100,16 @@ struct ManifestApproveTests {
         let alias = try await RecordedSession.run(arguments(alias: "mallory") + yes())
         #expect(alias.status == .failed)
         #expect(
-            alias.errors.hasSuffix("Error: \"mallory\" isn't in this manifest's manifest set.\n"))
+            alias.errors.hasSuffix(
+                """
+                Error: "mallory" isn't a member of the manifest set. To see the members, run: renclave manifest show \
+                FILE\n
+                """))
         let key = try await RecordedSession.run(arguments(key: "mallory") + yes())
         #expect(key.status == .failed)
         #expect(
             key.errors.hasSuffix(
-                "Error: Your key doesn't match the key for \"alice\" in this manifest's manifest set.\n"))
+                "Error: Your key doesn't match the key for \"alice\" in the manifest set. Check --key and --alias.\n"))
         #expect((alias.output + key.output).isEmpty)
         #expect(!FileManager.default.fileExists(atPath: folder.path(of: "deep")))
     }
@@ -119,7 +123,10 @@ struct ManifestApproveTests {
         #expect(run.status == .failed)
         #expect(
             run.errors.hasSuffix(
-                "Error: The manifest is invalid: the share set has a threshold of 1 for 3 members.\n"))
+                """
+                Error: The manifest is invalid: the threshold of the share set is 1, which isn't valid for 3 \
+                members.\n
+                """))
     }
 
     @Test("a manifest that does not match the request is not approved")

@@ -84,7 +84,7 @@ struct ManifestShowTests {
         #expect(page.contains("PCR1          0102  INVALID LENGTH: 2 bytes"))
         #expect(page.contains("PCR3          \(zeros)  all zero: not bound to a role"))
         #expect(page.contains("Quorum key    INVALID KEY: 1 bytes"))
-        #expect(page.last == "INVALID       the manifest set has a threshold of 4 for 3 members")
+        #expect(page.last == "INVALID       the threshold of the manifest set is 4, which isn't valid for 3 members")
     }
 
     @Test("text from a manifest is quoted, and cannot fake a line")

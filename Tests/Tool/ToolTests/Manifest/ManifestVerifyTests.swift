@@ -64,7 +64,9 @@ struct ManifestVerifyTests {
         let run = await RecordedSession.run(["manifest", "verify", "-"], piped: text)
         #expect(run.status == .failed)
         #expect(run.outputLines.contains("Approvals  none"))
-        #expect(run.outputLines.contains("Sets       INVALID: the manifest set has a threshold of 0 for 3 members"))
+        #expect(
+            run.outputLines.contains(
+                "Sets       INVALID: the threshold of the manifest set is 0, which isn't valid for 3 members"))
         #expect(run.outputLines.contains("QuorumOS   accepts it"))
         #expect(run.outputLines.contains("Approved   NO"))
     }

@@ -129,7 +129,7 @@ struct ShareCombineTests {
     @Test("a duplicate, encrypted or invalid share is refused with the number of its file")
     func places() async throws {
         let cases: [([UInt8], String)] = [
-            (try quorum.share("alice"), "Files 1 and 2 both contain share number 1."),
+            (try quorum.share("alice"), "Files 1 and 2 both contain share number 1. Pass each share only once."),
             ([UInt8](repeating: 0, count: 33), "The share in file 2 is invalid: its number is 0."),
             (
                 quorum.genesis.output.memberOutputs[1].encryptedShare,

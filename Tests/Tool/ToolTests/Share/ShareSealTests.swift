@@ -226,7 +226,11 @@ struct ShareSealTests {
         let run = await RecordedSession.run(
             arguments(["--genesis", path("other.json"), "--answer", path("boot.json")]))
         #expect(run.status == .failed)
-        #expect(run.errors == "Error: The genesis created a different quorum key than the one in the manifest.\n")
+        #expect(
+            run.errors == """
+                Error: The genesis created a different quorum key than the one in the manifest. Use the genesis and \
+                the manifest from the same ceremony.\n
+                """)
     }
 
     @Test("only members of the share set can seal a share")
@@ -235,7 +239,9 @@ struct ShareSealTests {
         let alias = await RecordedSession.run(arguments(source, alias: "mallory"))
         let key = await RecordedSession.run(arguments(source, key: "mallory"))
         #expect(alias.errors == "Error: This manifest's share set has no member named \"mallory\".\n")
-        #expect(key.errors == "Error: Your key doesn't match the key for \"bob\" in this manifest's share set.\n")
+        #expect(
+            key.errors
+                == "Error: Your key doesn't match the key for \"bob\" in the share set. Check --key and --alias.\n")
         #expect([alias.status, key.status] == [.failed, .failed])
     }
 

@@ -267,7 +267,8 @@ struct InboxDecisionOptions: ParsableArguments {
         if whole { page.addWhole(entry) } else { page.addBrief(entry) }
         for line in page.lines + [""] { session.output.remark(line) }
         guard entry.state != .signed, entry.state != .rejected else {
-            throw CommandFailure.failed("This request has already been \(entry.state.rawValue).")
+            throw CommandFailure.failed(
+                "This request has already been \(entry.state.rawValue). There is nothing left to decide.")
         }
     }
 

@@ -32,11 +32,12 @@ package struct MemberKeyOptions: ParsableArguments {
         in session: CommandSession
     ) throws(CommandFailure) -> MemberKey {
         guard let index = members.index(ofAlias: alias) else {
-            throw .failed("\(alias.quoted) isn't in this manifest's \(role).")
+            throw .failed(
+                "\(alias.quoted) isn't a member of the \(role). To see the members, run: renclave manifest show FILE")
         }
         let pair = try KeyFile.read(key, passphraseFile: passphraseFile, in: session)
         guard pair.publicKey == members.keys[index] else {
-            throw .failed("Your key doesn't match the key for \(alias.quoted) in this manifest's \(role).")
+            throw .failed("Your key doesn't match the key for \(alias.quoted) in the \(role). Check --key and --alias.")
         }
         return pair
     }

@@ -74,7 +74,9 @@ package struct NewSecretOptions: ParsableArguments {
         if MemberFiles.isStandardInput(path) {
             throw .misuse("Specify a file to write to. This command cannot write to standard output (-).")
         }
-        if MemberFiles.isDirectory(path) { throw .failed("\(path) is a directory. Nothing was written.") }
+        if MemberFiles.isDirectory(path) {
+            throw .failed("\(path.quoted) is a directory. Nothing was written. Specify a file name instead.")
+        }
         if !force, MemberFiles.exists(path) { throw .alreadyThere(path) }
         try MemberFiles.demandReplaceable(path)
     }

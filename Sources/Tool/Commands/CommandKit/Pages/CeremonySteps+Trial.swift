@@ -54,7 +54,8 @@ extension CeremonySteps {
             return try tell("Not compared: no key check was saved after the genesis", ["same_key": .null])
         }
         guard report.isAbout(saved) else {
-            throw CommandFailure.failed("The key check differs from the saved one: this is a different key.")
+            throw CommandFailure.failed(
+                "The key check differs from the saved one: this is a different key. Do not use this enclave.")
         }
         try tell("Compared: the key check matches the saved one", ["same_key": .bool(true)])
     }

@@ -63,19 +63,19 @@ package struct ManifestDifference {
         if old.level != new.level {
             lines.append("THE LEVEL CHANGES. Before: \(old.level.words)")
         } else if before.pcr3 != after.pcr3 {
-            lines.append("a different role. Before: PCR3 \(Hex.encode(before.pcr3))")
+            lines.append("the enclave gets a different role. Before: PCR3 \(Hex.encode(before.pcr3))")
         }
         if !old.level.isServer, !new.hasPlace(of: old) { lines.append("THE ROOT CHANGES. Before: \(old.rootWords)") }
         lines += old.machines.except(new.machines).map { "the machine \($0.name.quoted) is removed" }
         lines += new.machines.except(old.machines).map { "the machine \($0.name.quoted) is added" }
         if before.registers.prefix(3) != after.registers.prefix(3) || old.manifest.pivot != new.manifest.pivot {
-            lines.append("a different build. Before: \(before.qosCommit.quoted)")
+            lines.append("the enclave gets a different build. Before: \(before.qosCommit.quoted)")
         }
         if old.manifestSet.set != new.manifestSet.set, new.manifestSet.set != new.shareSet.set {
             lines.append("THE KEYS OR THE THRESHOLD FOR APPROVING RELEASES CHANGE")
         }
         if old.manifest.resolvers != new.manifest.resolvers || old.manifest.patchSet != new.manifest.patchSet {
-            lines.append("different resolvers or a different patch set")
+            lines.append("the enclave gets different resolvers or a different patch set")
         }
         return lines
     }

@@ -114,7 +114,10 @@ struct OwnCopyOptions: ParsableArguments {
         if let expected = pivotHash.flatMap({ Hex.decode($0) }) {
             guard manifest.pivot.hash == expected else {
                 throw .failed(
-                    "The pivot's hash differs from --pivot-hash: \(Hex.encode(manifest.pivot.hash)).")
+                    """
+                    The pivot's hash differs from --pivot-hash: \(Hex.encode(manifest.pivot.hash)). Do not approve \
+                    this manifest.
+                    """)
             }
             session.output.remark("The pivot's hash matches --pivot-hash.")
         }
@@ -131,7 +134,8 @@ struct OwnCopyOptions: ParsableArguments {
         let enclave = manifest.enclave
         let pairs = [("PCR0", enclave.pcr0, known.pcr0), ("PCR1", enclave.pcr1, known.pcr1)]
         for (name, value, expected) in pairs + [("PCR2", enclave.pcr2, known.pcr2)] where value != expected {
-            throw .failed("The manifest's \(name) differs from --pcrs: \(Hex.encode(value)).")
+            throw .failed(
+                "The manifest's \(name) differs from --pcrs: \(Hex.encode(value)). Do not approve this manifest.")
         }
         session.output.remark("PCR0, PCR1 and PCR2 match --pcrs.")
     }

@@ -100,7 +100,9 @@ struct BudgetGrantCommand: ToolCommand {
             let run = situation.runs.holder
                 ?? situation.runs.max(by: { $0.status.rulesVersion < $1.status.rulesVersion })
         else {
-            throw situation.failure ?? .failed("Couldn't reach any enclave that has the quorum key.")
+            throw situation.failure
+                ?? .failed(
+                    "Couldn't reach any enclave that has the quorum key. To check the enclaves, run: renclave status")
         }
         let end = try end(of: run.status, manifest, in: session)
         for line in LabelledLines(situation.runs.budgetRows(keeper: nil)).lines { session.output.remark(line) }
@@ -168,7 +170,11 @@ struct BudgetGrantCommand: ToolCommand {
             MemberMessage.isOne(text)
             ? text : String(decoding: try MemberFiles.read(text, "file", in: session), as: UTF8.self)
         guard case .grant(let offer) = try MemberMessage(line: line) else {
-            throw CommandFailure.failed("One of the lines passed to --add didn't come from renclave budget grant.")
+            throw CommandFailure.failed(
+                """
+                One of the lines passed to --add didn't come from renclave budget grant. Copy the line from the other \
+                member again.
+                """)
         }
         return offer
     }

@@ -99,7 +99,11 @@ struct CeremonyMachinesCommand: ToolCommand {
         page.add(to: &rows)
         try json ? session.output.json(page.json) : session.output.lines(rows.lines)
         if quorum.nonceBeforeProposal != nil {
-            session.output.remark("Note: Manifest \(quorum.newest.checked.nonce) is still waiting for approvals.")
+            session.output.remark(
+                """
+                Note: Manifest \(quorum.newest.checked.nonce) is still waiting for approvals. It has no effect until \
+                enough members run renclave approve.
+                """)
         }
         page.remark(file: source.word, on: session.output)
         return page.isSettled ? .done : .failed
@@ -127,7 +131,10 @@ extension QuorumFile {
         try requireLevel(of: checked)
         if nonceBeforeProposal != nil {
             session.output.remark(
-                "Warning: This discards the pending changes proposed in manifest \(newest.checked.nonce).")
+                """
+                Warning: This discards the pending changes proposed in manifest \(newest.checked.nonce). If you \
+                still want them, propose them again afterwards.
+                """)
         }
         try add(envelope)
         return checked

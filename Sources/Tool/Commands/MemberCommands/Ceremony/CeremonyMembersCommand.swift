@@ -122,7 +122,7 @@ struct CeremonyMembersCommand: ToolCommand {
         var members = old.shareSet.members
         for name in remove {
             guard let place = present.shareSet.index(ofAlias: name) else {
-                throw .failed("This quorum has no member named \(name.quoted).")
+                throw .failed("This quorum has no member named \(name.quoted). Check the spelling.")
             }
             members.removeAll { $0 == old.shareSet.members[place] }
         }

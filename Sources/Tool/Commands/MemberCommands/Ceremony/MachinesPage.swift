@@ -63,7 +63,10 @@ struct MachinesPage {
         if delivery.removal != nil { output.remark(Self.takesNothingBack) }
         if !isSettled {
             output.remark(
-                "Once all machines are running and list each other in PEERS, run: renclave ceremony machines\(file)")
+                """
+                If a machine has a newer manifest than yours, get the latest quorum file from a member. Once all \
+                machines are running and list each other in PEERS, run: renclave ceremony machines\(file)
+                """)
         }
     }
 
@@ -77,7 +80,7 @@ struct MachinesPage {
             return ["\(name): stores nothing for this key\(advice)"] + problem
         }
         let state = proven.status.run == nil ? "locked" : "has the key"
-        let mark = stored.manifestHash == present.hash ? "" : ", WHICH DOESN'T MATCH THIS FILE"
+        let mark = stored.manifestHash == present.hash ? "" : ", WHICH ISN'T THE CURRENT ONE IN YOUR QUORUM FILE"
         return ["\(name): \(state), stores manifest \(stored.manifestNonce)\(mark)"] + problem
     }
 

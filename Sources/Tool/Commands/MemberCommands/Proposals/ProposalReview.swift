@@ -54,7 +54,8 @@ package struct ProposalReview {
         guard proven.areInForce(rules) || rules.version >= proven.lowestVersion else {
             throw .failed(
                 "This proposal is for version \(rules.version), but the enclave only accepts version "
-                    + "\(proven.lowestVersion) or higher.", hint: RulesProposal.howToRepeat(rules.proposalIdentifier))
+                    + "\(proven.lowestVersion) or higher. Ask for the rules to be proposed again.",
+                hint: RulesProposal.howToRepeat(rules.proposalIdentifier))
         }
         try options.approving.requireNew(rules, in: session)
         _ = try options.approving.endsFreeze(proven.freezes)

@@ -66,7 +66,11 @@ struct RulesAddApproverCommand: ToolCommand {
         if case .passkey(let new) = credential {
             let origins = draft.before.approvers.compactMap(\.passkey?.origin)
             if !origins.isEmpty, !origins.contains(new.passkey.origin) {
-                session.output.remark("Warning: No other passkey in the rules was created on \(new.passkey.origin).")
+                session.output.remark(
+                    """
+                    Warning: No other passkey in the rules was created on \(new.passkey.origin). Confirm that this is \
+                    your console's address.
+                    """)
             }
             if words == nil { try compare(new, in: session) }
         }

@@ -90,7 +90,7 @@ struct RulesAddCallerCommand: ToolCommand {
         if let known = draft.before.callers.first(where: { $0.name == name }) {
             guard publicKey.map({ Hex.decode($0).flatMap { P256.uncompressed($0) } == known.point }) ?? true else {
                 throw CommandFailure.failed(
-                    "The caller \(name) already exists with a different key.",
+                    "The caller \(name.quoted) already exists with a different key.",
                     hint: "Use a new caller name for the new key.")
             }
             try draft.addCaller(name, entry: nil, to: rules.choice)

@@ -122,7 +122,7 @@ struct RulesRenewCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         if let end = until.flatMap({ Moment(dayOrTime: $0) }), end.milliseconds <= Moment.now.milliseconds {
-            throw CommandFailure.failed("--until is in the past. Nothing was written.")
+            throw CommandFailure.failed("--until is in the past. Nothing was written. Specify a future date.")
         }
         var draft = try edit.draft(in: session)
         draft.renew(until: until ?? FirstRules.day(after: days ?? FirstRules.days, in: session))

@@ -33,8 +33,8 @@ struct RulesSources {
         } catch let failure as CommandFailure {
             session.output.remark(
                 """
-                Warning: \(failure.sentence) A new key is being created here for \(name) instead. If that caller \
-                has already joined with its own key, undo this change.
+                Warning: \(failure.sentence) A new key is being created here for \(name.quoted) instead. If that \
+                caller has already joined with its own key, undo this change.
                 """
             )
             known = nil
@@ -42,8 +42,8 @@ struct RulesSources {
         guard let upload = known?.upload(.callerKey, named: name) else {
             if let invited = known?.names(invitedAs: .seed), !invited.isEmpty {
                 session.output.remark(
-                    "Warning: No caller named \(name) has joined, so its secret key is being created here, and "
-                        + "you must move it to the caller's machine. These callers have invitations: "
+                    "Warning: No caller named \(name.quoted) has joined, so its secret key is being created "
+                        + "here, and you must move it to the caller's machine. These callers have invitations: "
                         + "\(invited.joined(separator: ", ")).")
             }
             return try CallerKeyFile(name, in: session)

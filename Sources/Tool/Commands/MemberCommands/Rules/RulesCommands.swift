@@ -243,7 +243,11 @@ struct RulesShowCommand: ToolCommand {
         let highest = try memory.highest
         if highest > rules.version {
             session.output.remark(
-                "Warning: You've seen version \(highest) of the rules, but it isn't active on this enclave.")
+                """
+                Warning: You've seen version \(highest) of the rules, but it isn't active on this enclave. Either \
+                it hasn't been loaded yet, or the enclave was rolled back. Once it has enough approvals, run: \
+                renclave rules load FILE
+                """)
         }
         try memory.rememberInForce(ApprovedRules(rules, approvals: valid))
         return .done

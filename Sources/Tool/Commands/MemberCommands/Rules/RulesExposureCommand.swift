@@ -126,11 +126,11 @@ extension Exposure {
         guard payers.isEmpty else {
             return "\(network.name), from \(payers.map(\.description).joined(separator: " or "))"
         }
-        if let chainID { return "\(network.name) \(chainID)" }
+        if let chainID { return chainID.knownName(on: network) ?? "\(network.name) \(chainID)" }
         return network.family.hasManyCoins ? "every \(network.name) chain" : network.name
     }
 
-    /// Such as `fees in ETH on ethereum 1`.
+    /// Such as `fees in ETH on Base`.
     fileprivate func subject(_ names: Names) -> String {
         guard let network else { return "exporting the phrase" }
         let speller = Speller(network, chainID: chainID, names: names)

@@ -122,7 +122,7 @@ struct AuditReconcileCommand: ToolCommand {
             "text": .string(text), "content": .string(text), "result": .string(result.verdict.rawValue),
         ]
         guard let cause = await chat.failure(posting: body) else { return true }
-        output.failure(.failed("The chat notice couldn't be delivered: \(cause)."))
+        output.failure(.failed("The chat notice couldn't be delivered: \(cause). Check the notification URL."))
         return false
     }
 

@@ -59,7 +59,8 @@ struct ServerInviteCommand: ToolCommand {
     static func validate(name: String) throws {
         guard name.isPlainName else { throw ValidationError("The name to invite must have \(String.plainNameRule).") }
         guard name != ServerSetup.administrator else {
-            throw ValidationError("The name \(name) is reserved for the administrator's token. Choose another name.")
+            throw ValidationError(
+                "The name \(name.quoted) is reserved for the administrator's token. Choose another name.")
         }
     }
 
@@ -235,7 +236,8 @@ struct ServerForgetCommand: ToolCommand {
         if let directory {
             guard MemberFiles.isDirectory(directory) else {
                 throw CommandFailure.failed(
-                    "\(directory) is not a directory.", hint: "Set --directory to the enclave's STATE_DIRECTORY.")
+                    "\(directory.quoted) is not a directory.", hint: "Set --directory to the enclave's STATE_DIRECTORY."
+                )
             }
             try Confirmation.ask(question, isGiven: yes, in: session)
             return try ServerState.erase(in: directory)

@@ -65,7 +65,10 @@ struct PaymentsRecoverCommand: ToolCommand {
                 }
             }
             obstacles += conflicts.sorted().map {
-                "The audit log and the journal have different payments with the ID \($0.shown)."
+                """
+                The audit log and the journal have different payments with the ID \($0.shown). Check both on-chain \
+                before you pay that ID again.
+                """
             }
             if obstacles.isEmpty {
                 obstacles = try await client.recover([], isComplete: true).list("obstacles").map { obstacle in

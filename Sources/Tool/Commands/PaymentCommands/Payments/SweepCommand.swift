@@ -154,8 +154,8 @@ struct SweepCommand: ToolCommand {
             if let origin = wallet.origin, origin.type == type, deposits.contains(origin.data) {
                 throw .misuse(
                     """
-                    The wallet \(name) is one of the deposit wallets to sweep. Remove \(origin.data.quoted) from the \
-                    deposits.
+                    The wallet \(name.quoted) is one of the deposit wallets to sweep. Remove \(origin.data.quoted) \
+                    from the deposits.
                     """)
             }
             return wallet

@@ -118,7 +118,7 @@ struct OperationApprovalOptions: ParsableArguments {
         }
         if let refusal = GatewayRefusal(exchange.answer), refusal.reason == "bad_approval" {
             throw CommandFailure.failed(
-                "The approvals in \(approvals) are for a different operation, or have expired.",
+                "The approvals in the directory \(approvals.quoted) are for a different operation, or have expired.",
                 hint: "Pass a new directory to --approvals.")
         }
         guard exchange.answer.status == 403, let wanted = try? OfferedOperation(exchange.answer.body) else {
@@ -131,7 +131,7 @@ struct OperationApprovalOptions: ParsableArguments {
             try FileBatch.write(wanted.json.span, to: path, mode: 0o644, force: false, remarkingOn: session.output)
         } else if saved?.message != wanted.message {
             throw CommandFailure.failed(
-                "\(approvals) is already in use for a different operation.",
+                "The directory \(approvals.quoted) is already in use for a different operation.",
                 hint: "Use a new --approvals directory for each operation.")
         }
         throw CommandFailure.waitingForApproval(
