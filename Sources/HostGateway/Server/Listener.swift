@@ -8,7 +8,7 @@ import NIOSSL
 import ServiceLifecycle
 
 /// Accepts connections on one port. Each answers its requests on its own event loop
-/// (`docs/decisions/0001-event-loop-native-gateway.md`).
+/// (`docs/architecture.md#in-the-gateway`).
 ///
 /// On a graceful shutdown it closes the port, tells each connection to finish, and returns when all are closed.
 /// Cancelling closes them at once.

@@ -11,7 +11,7 @@ import Synchronization
 package struct NoRoomForAnswer: Error {}
 
 /// Makes requests of HTTP/1.1, and keeps connections open between them. It never follows a redirect, repeats a request
-/// or uses a proxy (`docs/decisions/0014-a-small-http-client.md`).
+/// or uses a proxy (`docs/architecture.md#in-the-gateway`).
 package final class HTTPClient: Sendable {
     private struct IdleConnection {
         let origin: HTTPOrigin

@@ -136,7 +136,8 @@ struct AuditShowCommand: ToolCommand {
 /// `renclave audit follow`
 struct AuditFollowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "follow", abstract: "Show an audit log, and keep following it as it grows or is rotated.")
+        commandName: "follow", abstract: "Show an audit log, and keep following it as it grows or is rotated.",
+        usage: "renclave audit follow [<options>] <files> ...")
 
     @OptionGroup var showing: AuditShowCommand
 
