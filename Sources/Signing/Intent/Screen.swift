@@ -77,7 +77,7 @@ package struct Screen {
     }
 
     private static func row(ofActIn use: WalletUse) -> Statement {
-        if let intent = use.intent { return ("Operation", "Sign \(intent.kind.withArticle)") }
+        if let intent = use.intent { return ("Operation", "Sign \(intent.kind.inWords)") }
         return ("Operation", "Export a wallet's \(use.isImported ? "private key" : "seed phrase") to the recipient")
     }
 
@@ -294,9 +294,9 @@ extension Action {
 }
 
 extension SigningKind {
-    /// For a screen that no one signs.
+    /// For a screen.
     fileprivate var inWords: String { self == .typedData ? "typed data" : withArticle }
 
-    /// Such as `a transaction`. It never changes: approvers sign it, and it stands in the audit log.
+    /// Such as `a transaction`. It never changes, because it stands in the audit log.
     package var withArticle: String { "\(self == .authorization ? "an" : "a") \(rawValue)" }
 }

@@ -137,7 +137,7 @@ struct AuditShowCommand: ToolCommand {
 struct AuditFollowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "follow", abstract: "Show an audit log, and keep following it as it grows or is rotated.",
-        usage: "renclave audit follow [<options>] <files> ...")
+        usage: "renclave audit follow [<options>] <file> ...")
 
     @OptionGroup var showing: AuditShowCommand
 
