@@ -8,14 +8,15 @@
 SOURCE_DATE_EPOCH sets the date, for reproducible output.
 """
 
-import json
 import os
 import re
 import subprocess
 import sys
 import time
 
-DASHES = {"long": "--", "short": "-", "longWithSingleDash": "-"}
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+from command_help import read_help
 
 
 def escaped(text):
@@ -32,59 +33,43 @@ def paragraphs(text):
 
 def spelled(argument):
     """`-o`, `--output <file>` or `<target>`, in the fonts of manual pages."""
-    value = f"\\fI{escaped(argument.get('valueName', 'value'))}\\fR"
-    if argument["kind"] == "positional":
-        return value
-    names = sorted(argument["names"], key=lambda name: name["kind"] == "long")
-    flags = ", ".join(f"\\fB{escaped(DASHES[name['kind']] + name['name'])}\\fR" for name in names)
-    return flags if argument["kind"] == "flag" else f"{flags} {value}"
+    flags = ", ".join(f"\\fB{escaped(flag)}\\fR" for flag in argument.flags)
+    value = f"\\fI{escaped(argument.value_name)}\\fR" if argument.value_name else ""
+    return f"{flags} {value}".strip()
 
 
-def synopsis(command, path):
+def synopsis(command):
     parts = []
-    for argument in command["arguments"]:
-        form = spelled(argument) + (" ..." if argument["isRepeating"] else "")
-        if not argument["isOptional"]:
+    for argument in command.arguments:
+        form = spelled(argument) + (" ..." if argument.is_repeating else "")
+        if not argument.is_optional:
             parts.append(form)
-        elif argument["kind"] == "positional":
+        elif not argument.flags:
             parts.append(f"[{form}]")
         elif "[\\fIoptions\\fR]" not in parts:
             parts.insert(0, "[\\fIoptions\\fR]")
-    return " ".join([f".br\n\\fB{escaped(' '.join(path))}\\fR", *parts])
+    return " ".join([f".br\n\\fB{escaped(' '.join(command.path))}\\fR", *parts])
 
 
 def options(command):
-    for argument in command["arguments"]:
-        text = argument.get("abstract", "")
-        if "defaultValue" in argument and argument["kind"] != "flag":
-            text += f" (default: {argument['defaultValue']})"
-        if text:
-            yield f".TP\n{spelled(argument)}\n{escaped(text)}"
-
-
-def leaves(command, path):
-    """Every command without subcommands, with the words that call it."""
-    below = [one for one in command.get("subcommands", []) if one["commandName"] != "help"]
-    if not below:
-        command["arguments"] = [one for one in command.get("arguments", []) if one["shouldDisplay"]]
-        yield command, path
-    for one in below:
-        yield from leaves(one, [*path, one["commandName"]])
+    for argument in command.arguments:
+        if argument.description:
+            yield f".TP\n{spelled(argument)}\n{escaped(argument.description)}"
 
 
 def page(name, command, version, date):
-    commands = list(leaves(command, [name]))
+    commands = command.leaves()
     yield f'.TH {name.upper()} 1 "{date}" "renclave {version}" "renclave"\n.SH NAME'
-    yield f"{escaped(name)} \\- {escaped(command['abstract'].rstrip('.'))}\n.SH SYNOPSIS"
-    yield from (synopsis(one, path) for one, path in commands)
-    if "discussion" in command:
+    yield f"{escaped(name)} \\- {escaped(command.abstract.rstrip('.'))}\n.SH SYNOPSIS"
+    yield from map(synopsis, commands)
+    if command.discussion:
         yield ".SH DESCRIPTION"
-        yield from paragraphs(command["discussion"])
+        yield from paragraphs(command.discussion)
     yield ".SH COMMANDS" if len(commands) > 1 else ".SH OPTIONS"
-    for one, path in commands:
+    for one in commands:
         if len(commands) > 1:
-            yield f".SS {escaped(' '.join(path[1:]))}\n{escaped(one['abstract'])}"
-            yield from paragraphs(one.get("discussion", ""))
+            yield f".SS {escaped(' '.join(one.path[1:]))}\n{escaped(one.abstract)}"
+            yield from paragraphs(one.discussion)
         yield from options(one)
 
 
@@ -92,7 +77,7 @@ date = time.strftime("%Y-%m-%d", time.gmtime(int(os.environ.get("SOURCE_DATE_EPO
 os.makedirs(sys.argv[1], exist_ok=True)
 for executable in sys.argv[2:]:
     name = os.path.basename(executable)
-    command = json.loads(subprocess.check_output([executable, "--experimental-dump-help"]))["command"]
+    command = read_help(executable)
     version = subprocess.check_output([executable, "--version"], text=True).strip()
     with open(os.path.join(sys.argv[1], f"{name}.1"), "w", encoding="utf-8") as file:
         print(*page(name, command, version, date), sep="\n", file=file)

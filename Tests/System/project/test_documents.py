@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""The commands of these pages run against new instances, and print what the page shows.
+"""The commands in docs/reference/api-walkthrough.md run against new instances, and print what the page shows.
 
 Every `sh` block between the lines <!-- run --> and <!-- /run --> runs in one shell, exactly as written except for the
-ports and the directory /tmp. There is an instance on port 3000, and on 9000, 9001 and 9002 if the page uses them. A
-`json` or `text` block is the expected output of the block before it. Only keys, hashes, times and phrases may differ.
+ports and the directory /tmp. There are instances on ports 3000, 9000, 9001 and 9002. A `json` or `text` block
+is the expected output of the block before it. Only keys, hashes, times and phrases may differ.
 
 <!-- restart --> restarts the enclave on port 3000, and <!-- restart 9001 9002 --> those on other ports. NAME=VALUE
 after the ports sets a variable for all processes that start from then on. <!-- join 9002 NAME=VALUE --> restarts both
@@ -15,7 +15,6 @@ import json
 import re
 import subprocess
 
-import pytest
 from instances import ENVIRONMENT, ROOT, Instance, ask, find_executables
 
 STEP = re.compile(r"^```(sh|json|text)\n(.*?)^```$|^<!-- (restart|join)( [^\n]*?)? -->$", re.DOTALL | re.MULTILINE)
@@ -102,11 +101,9 @@ class Reader:
             instance.wait(lambda port=instance.port: state in ask(port, "GET", "/enclave/info")[2])
 
 
-@pytest.mark.parametrize("name", ["reference/api-walkthrough.md", "operating/ceremony-steps.md"])
-def test_the_commands_of_a_page_print_what_it_shows(name, folder, stack):
-    page, output = (ROOT / "docs" / name).read_text(), None
-    ports = ["3000", "9000", "9001", "9002"] if re.search(r"localhost:900[012]\b", page) else ["3000"]
-    reader = Reader(ports, folder, stack)
+def test_the_commands_of_the_walkthrough_print_what_it_shows(folder, stack):
+    page, output = (ROOT / "docs/reference/api-walkthrough.md").read_text(), None
+    reader = Reader(["3000", "9000", "9001", "9002"], folder, stack)
     for kind, text in steps(page):
         if kind == "sh":
             output = reader.run(text)

@@ -106,9 +106,19 @@ def test_the_manual_page_has_every_command_and_keeps_the_lines_of_examples(comma
     assert ".nf\nExamples:\n  renclave send " in page
 
 
-def test_the_reference_names_every_command_and_option(commands):
-    pages = "".join(page.read_text() for page in (ROOT / "docs/reference").glob("cli*.md"))
-    options = {name["name"] for command in commands.values() for each in command["arguments"]
-               for name in each.get("names", []) if name["kind"] == "long"}
-    assert not [name for name in commands if f"`{name}" not in pages]
-    assert not options - set(re.findall(r"--([a-z0-9-]+)", pages))
+def test_the_command_reference_matches_the_help(tmp_path):
+    subprocess.run([sys.executable, "-B", ROOT / "scripts/docs/commands.py", find_executables(), tmp_path / "cli.md"],
+                   check=True)
+    assert (ROOT / "docs/reference/cli.md").read_text() == (tmp_path / "cli.md").read_text(), (
+        f"the page is outdated; to regenerate it, run: scripts/docs/commands.py {find_executables()}")
+
+
+def test_the_command_reference_has_every_command_with_its_options(commands):
+    """Checks the generator against the raw help: an option is in its command's section, or linked from there."""
+    page = (ROOT / "docs/reference/cli.md").read_text()
+    sections = dict(re.findall(r"(?ms)^#+ `renclave (.+?)`$(.*?)(?=^#|\Z)", page))
+    assert set(sections) == set(commands) - {""}
+    for name, command in commands.items():
+        options = {f"--{flag['name']}" for each in command["arguments"] if each["shouldDisplay"]
+                   for flag in each.get("names", []) if flag["kind"] == "long"} - {"--help", "--version"}
+        assert "subcommands" in command or options <= set(re.findall(r"--[a-z0-9-]+", sections[name])), name
