@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A proposal is short by default, and hides no permission (docs/guides/proposals.md)."""
+"""A proposal is short by default, and hides no permission (docs/guides/everyday-rules.md)."""
 
 import json
 import re

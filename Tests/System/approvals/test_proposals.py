@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A change of rules travels through the inbox (docs/guides/proposals.md)."""
+"""A change of rules travels through the inbox (docs/guides/everyday-rules.md)."""
 
 import hashlib
 import json

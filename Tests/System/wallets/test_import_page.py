@@ -21,7 +21,7 @@ def test_the_page_leads_from_a_keystore_to_a_mined_payment_under_a_daily_limit(t
     trial.write("keystore.json", Account.encrypt(SECRET, "open up", iterations=2**12))
     trial.write("password.txt", "open up\n")
     commands = marked_commands("docs/guides/import.md", instance.url)
-    assert "jq" not in commands and "{" not in commands
+    assert "jq" not in commands and "{" not in commands.replace("[0-9a-f]{32}", "")
     shown = trial.run(instance.url, f"NODE={base.url}\n{commands}").stdout
     _, paid = base.mined()
     assert (paid.sender, paid.to, paid.signed.chain_id) == (ETHEREUM.address.lower(), USDC.lower(), BASE)
