@@ -24,6 +24,7 @@ from mkdocs.exceptions import Abort
 from pymdownx.slugs import slugify
 
 SETTINGS = pathlib.Path(__file__).with_name("mkdocs.yml")
+STYLE = SETTINGS.with_name("site.css")
 INDEX = pathlib.Path("docs/index.md")
 # Their messages, alerts and comments name pages by their path in the project.
 WITH_MESSAGES = "Sources", "packaging", "docker", "scripts", "examples", "clients/python/src"
@@ -92,6 +93,7 @@ def build_site(project: pathlib.Path, site: pathlib.Path) -> bool:
         for path in reachable(project):
             (source / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(project / path, source / path)
+        shutil.copy(STYLE, source)
         sections = [{title: pages} for title, pages in menu(project).items()]
         navigation = [{"renclave": "README.md"}, {"The manual": INDEX.as_posix()}, *sections]
         try:

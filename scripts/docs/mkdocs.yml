@@ -16,6 +16,7 @@ theme:
   palette:
     - {media: "(prefers-color-scheme: light)", scheme: default, primary: black}
     - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: black}
+extra_css: [site.css]
 plugins: [search]
 markdown_extensions:
   - tables
