@@ -217,7 +217,10 @@ extension Refusal {
             case .timedOut:
                 (
                     .enclaveTimeout,
-                    "The enclave did not respond in time. Try again; if this keeps happening, check the enclave's log.",
+                    """
+                    The enclave did not respond in time, and may still have processed the request. Retry only with \
+                    the same request. If this keeps happening, check the enclave's log.
+                    """,
                     nil
                 )
             case .busy: (.busy, "Too many requests are waiting for the enclave; try again soon.", nil)

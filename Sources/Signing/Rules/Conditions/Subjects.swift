@@ -154,7 +154,7 @@ struct OnNetwork: ShownCondition {
         if case .sign(let kind) = subject, rule.kind.network?.signs.contains(kind) == true { return }
         if subject == .deploy, rule.family?.readsDeployments == true { return }
         throw node.refusal(
-            .badRules, "specifies a chain that doesn't support signing a \(subject.word)",
+            .badRules, "specifies a chain that doesn't support the operation \"\(subject.word)\"",
             hint: #"use "allows" to specify what may be signed"#)
     }
 

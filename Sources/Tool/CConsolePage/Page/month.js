@@ -175,7 +175,7 @@ function markDoubts(payments) {
   }
   for (const namesakes of groupsBy(payments, idOf).values()) {
     if (new Set(namesakes.map((payment) => payment.nonce || payment.identity)).size < 2) continue;
-    for (const payment of namesakes) payment.warning = "Same id as another payment: the chain can execute both.";
+    for (const payment of namesakes) payment.warning = "Same ID as another payment: the chain can execute both.";
   }
   for (const payment of payments.filter(({ times }) => times.size > 1)) {
     payment.warning = `May be paid ${payment.times.size} times: it was signed for as many nonces, and counts once.`;

@@ -174,7 +174,8 @@ package struct GrantExchange: Sendable {
         try proof.require(.grant, "The grant", reporter: session.reporter)
         guard let holder = proof.runs.holder else {
             throw CommandFailure.failed(
-                "No running enclave holds the grant for the budgets.", hint: "For details, run: renclave budget show")
+                "None of the enclaves that responded reports holding the grant. Another one may still hold it.",
+                hint: "For details, run: renclave budget show")
         }
         return .held(holder)
     }
@@ -194,7 +195,7 @@ package struct GrantExchange: Sendable {
         case .waiting(let count):
             "The grant for the budgets has \(count) of \(manifest.manifestSet.neededForGrant) approvals. "
                 + "Members run: renclave budget grant"
-        case .stored(let keeper): "The budgets continue without a new grant: \(keeper.words)."
+        case .stored(let keeper): "No new grant is needed for now: \(keeper.words)."
         case .split(let sides):
             "Members have approved the grant for different enclaves: \(sides.joined(separator: "; ")). An "
                 + "approval can't be withdrawn while its enclave is running. Restart all but one of these enclaves. "

@@ -167,8 +167,7 @@ extension SignerError {
         let history =
             payment.wasDropped
             ? """
-            The node dropped that transaction at one point, but the signer rebroadcasts dropped transactions \
-            automatically
+            The node dropped that transaction at one point, so check on-chain whether it was mined
             """ : "The client that sent it never received the response"
         return SignerError(
             .outcomeUnknown,

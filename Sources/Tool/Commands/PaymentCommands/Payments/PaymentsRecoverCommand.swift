@@ -66,8 +66,8 @@ struct PaymentsRecoverCommand: ToolCommand {
             }
             obstacles += conflicts.sorted().map {
                 """
-                The audit log and the journal have different payments with the ID \($0.shown). Check both on-chain \
-                before you pay that ID again.
+                The audit log and the journal have different payments with the ID \($0.shown). Either or both may have \
+                been paid. Check both on-chain, and don't repeat one that was mined or can still be mined.
                 """
             }
             if obstacles.isEmpty {

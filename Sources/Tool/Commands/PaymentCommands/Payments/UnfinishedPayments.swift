@@ -3,11 +3,16 @@
 
 package import CommandKit
 package import Operations
+import Session
 import Signer
 
 extension UnfinishedPayments {
-    /// Reads the journal that `renclave send` uses on this machine.
+    /// Reads the journal that `renclave send` uses on this machine. A running signer continues its payments itself.
     package init(in session: CommandSession) async {
+        guard session.environment(SignerURLOptions.variable)?.isEmpty != false else {
+            self = .ids([])
+            return
+        }
         do {
             let open = try await JournalOptions.location(named: nil, in: session)?.unfinishedPayments() ?? []
             self = .ids(open.compactMap(\.handle))
