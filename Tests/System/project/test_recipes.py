@@ -1,23 +1,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A reader follows each page of docs/recipes on one trial. The chain's own code then checks what was signed.
+"""A reader follows each page of docs/recipes on one trial. The chain's own code then checks what was signed."""
 
-A comment above a block of a page says what the reader does with it:
-
-    <!-- run -->        types it, and it succeeds
-    <!-- run funded --> first funds the address in the file "address", on the node in NODE
-    <!-- refused -->    types it, and its last command ends with the status 1
-    <!-- save NAME -->  saves it as a file
-    <!-- output -->     sees it after the block before. "…" stands for any text, and line breaks do not count
-    <!-- rules NAME --> finds these fields in examples/rules/NAME.json
-"""
-
-import contextlib
 import json
-import os
-import re
-import signal
-import subprocess
 
 import pytest
 from embit import ec, script
@@ -27,6 +12,7 @@ from evm import DOLLAR, ETHER, NOBODY, Chain, compiled, parts
 from evm_chain import decoded, unhex
 from geth_node import GethNode
 from instances import ROOT
+from page_reader import PageReader
 from payer import call_data
 from safe_eth.eth.contracts import get_multi_send_call_only_V1_4_1_contract, get_safe_V1_4_1_contract
 from solana_cluster import SOL
@@ -34,73 +20,9 @@ from solana_node import SolanaNode
 from tron_account import USDT
 from tron_node import TronNode
 
-BLOCK = re.compile(r"<!-- (run|refused|save|output|rules) ?(\S*) -->\n+```\w+\n(.*?)```", re.DOTALL)
 USDC, BASE_USDC = "0xA0b86991c6218b36c1d19D4a2e9Eb0cE3606eB48", "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
 ANN, BEN, SELLER = ("0x" + digit * 40 for digit in "245")
-
-
-def blocks(page):
-    text = (ROOT / f"docs/recipes/{page}.md").read_text()
-    found = BLOCK.findall(text)
-    assert len(found) == text.count("<!--"), "a comment marks no block"
-    return found
-
-
-def fits(shown, printed):
-    pieces = " ".join(shown.split()).split("…")
-    return re.fullmatch(".*".join(re.escape(piece.strip()) for piece in pieces), " ".join(printed.split()))
-
-
-class Reader:
-    """Has one shell in an empty folder."""
-
-    def __init__(self, shared, folder):
-        self.folder = folder
-        self.environment = shared.environment(shared.instance.url) | {
-            "EXAMPLES": str(ROOT / "examples/rules"), "PYTHONPATH": str(ROOT / "clients/python/src"),
-            "PYTHONDONTWRITEBYTECODE": "1"}
-
-    def follow(self, page, fund=None):
-        commands, shown = [], {}
-        for mark, name, text in blocks("index") + blocks(page):
-            if mark == "save":
-                (self.folder / name).write_text(text)
-            elif mark == "rules":
-                example = json.loads((ROOT / f"examples/rules/{name}.json").read_text())
-                assert example | json.loads(text) == example
-            elif mark == "output":
-                shown[len(commands) - 1] = text
-            else:
-                body = text if mark == "run" else f"set +e\n(set -e\n{text})\nstatus=$?\nset -e\n[[ $status == 1 ]]\n"
-                pause = "echo; read -r\n" if name == "funded" else ""
-                commands.append(f"{pause}{{\n{body}}} </dev/null >{len(commands)}.printed 2>&1\n")
-        status = self.type("".join(commands), fund)
-        assert status == 0, self.read(f"{len([*self.folder.glob('*.printed')]) - 1}.printed")
-        for number, text in shown.items():
-            printed = self.read(f"{number}.printed")
-            assert fits(text, printed), f"The page shows:\n{text}\nBut the reader sees:\n{printed}"
-
-    def type(self, commands, fund):
-        """The shell has its own process group, so that a signer ends also if the page fails."""
-        with subprocess.Popen(["bash", "-euo", "pipefail", "-c", commands], cwd=self.folder, env=self.environment,
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0) as shell:
-            try:
-                if fund and shell.stdout.readline():
-                    fund(self.read("address"))
-                    shell.stdin.write(b"\n")
-                shell.stdin.close()
-                return shell.wait()
-            finally:
-                with contextlib.suppress(ProcessLookupError):
-                    os.killpg(shell.pid, signal.SIGTERM)
-
-    def follow_with_node(self, page, node, fund, block_seconds):
-        self.environment["NODE"] = node.url
-        with node.running(), node.mining(block_seconds):
-            self.follow(page, fund)
-
-    def read(self, name):
-        return (self.folder / name).read_text().strip()
+SOLANA_SELLER, TRX = "LbUiWL3xVV8hTFYBVdbTNrpDo41NKS6o3LHHuDzjfcY", 10**6
 
 
 @pytest.fixture(scope="module")
@@ -111,7 +33,8 @@ def shared(share, development_ceremony):
 
 @pytest.fixture
 def reader(shared, folder):
-    return Reader(shared, folder)
+    return PageReader(folder, shared.environment(shared.instance.url) | {
+        "PYTHONPATH": str(ROOT / "clients/python/src"), "PYTHONDONTWRITEBYTECODE": "1"})
 
 
 def token_at(chain, address, holder, contract="token"):
@@ -121,25 +44,44 @@ def token_at(chain, address, holder, contract="token"):
     return token
 
 
-def test_the_payment_service_pays_ether_and_dollars(reader, monkeypatch):
+def test_the_payment_service_pays_on_ethereum_and_solana_and_sweeps_on_tron(reader, stack, monkeypatch):
     for module in "evm_chain", "geth_pool", "geth_node":
         monkeypatch.setattr(f"{module}.CHAIN_ID", 1)
-    node = GethNode()
-    chain = node.chain
+    ethereum, solana, tron = GethNode(), SolanaNode(), TronNode()
+    chain = ethereum.chain
+    solana.chain.create_mint()
+    for name, node in {"ETHEREUM": ethereum, "SOLANA": solana, "TRON": tron}.items():
+        stack.enter_context(node.running())
+        reader.environment[f"{name}_NODE"] = node.url
 
-    def fund(address):
-        node.set_balance(address, 10 * ETHER)
-        with node.lock, chain.edited() as state:
+    def fund_on_ethereum(address):
+        ethereum.set_balance(address, 10 * ETHER)
+        with ethereum.lock, chain.edited() as state:
             state.set_code(unhex(USDC), chain.call(USDC, b"", code=unhex(compiled("token")["bytecode"])).output)
             chain.call(USDC, call_data("mint(address,uint256)", address, 10**6 * DOLLAR), state=state).raise_if_error()
+        stack.enter_context(ethereum.mining(0.25))
 
-    reader.follow_with_node("payment-service", node, fund, 0.25)
+    def fund_on_solana(address):
+        solana.chain.fund(address, 100 * SOL)
+        solana.chain.give_tokens(address, 10**6 * DOLLAR)
+        stack.enter_context(solana.mining(0.1))
+
+    def fund_on_tron(address):
+        tron.fund(address, 500 * TRX)
+        tron.fund_tokens(reader.read("deposit-address"), 1200 * DOLLAR)
+        stack.enter_context(tron.mining(0.25))
+
+    reader.follow("recipes/index", "recipes/payment-service", funders=[fund_on_ethereum, fund_on_solana, fund_on_tron])
+    stack.close()
     dollars = int.from_bytes(chain.call(USDC, call_data("balanceOf(address)", ANN)).output)
-    assert (chain.balance(ANN), dollars) == (ETHER // 10, 5250 * DOLLAR)
+    assert (chain.balance(ANN), dollars) == (ETHER // 10, 50_250 * DOLLAR)
+    assert (solana.chain.balance(SOLANA_SELLER), solana.chain.token_balance(SOLANA_SELLER)) == (SOL // 2, 250 * DOLLAR)
+    assert [tron.balance(reader.read(name), USDT) for name in ("deposit-address", "address")] == [0, 1200 * DOLLAR]
+    assert len(tron.mined()) == 2, "the top-up and the sweep"
 
 
 def test_the_real_safe_executes_a_payment_and_a_batch(reader):
-    reader.follow("safe-treasury")
+    reader.follow("recipes/index", "recipes/safe-treasury")
     chain, address = Chain(reader.read("address"), 1), "0x" + "11" * 20
     code = get_safe_V1_4_1_contract(chain.web3)
     chain.install(address, code.bytecode)
@@ -156,7 +98,7 @@ def test_the_real_safe_executes_a_payment_and_a_batch(reader):
 
 
 def test_a_seller_collects_what_the_agent_has_signed(reader):
-    reader.follow("agent")
+    reader.follow("recipes/index", "recipes/agent")
     payload = json.loads(reader.read("payment.json"))
     terms = payload["authorization"]
     token = token_at(Chain(terms["from"], 8453), BASE_USDC, terms["from"], "authorized")
@@ -167,14 +109,14 @@ def test_a_seller_collects_what_the_agent_has_signed(reader):
 
 
 def test_the_batcher_gets_a_transaction_with_blobs(reader):
-    reader.follow("rollup")
+    reader.follow("recipes/index", "recipes/rollup")
     batch = decoded(reader.read("batch.signed"))
     assert (batch.sender, batch.to, batch.value) == (reader.read("address").lower(), "0xff" + "00" * 18 + "42", 0)
     assert len(batch.signed.blob_versioned_hashes) == 1
 
 
 def test_the_witnesses_of_the_withdrawals_in_bitcoin_are_valid(reader):
-    reader.follow("bitcoin")
+    reader.follow("recipes/index", "recipes/bitcoin")
     for name in "small", "large":
         psbt = PSBT.from_string(reader.read(f"{name}.psbt"))
         signed = Transaction.from_string(reader.read(f"{name}.signed"))
@@ -182,26 +124,3 @@ def test_the_witnesses_of_the_withdrawals_in_bitcoin_are_valid(reader):
         key, coin = ec.PublicKey.parse(key), psbt.utxo(0)
         assert signed.txid() == psbt.tx.txid() and script.p2wpkh(key) == coin.script_pubkey and signature[-1] == 1
         assert key.verify(ec.Signature.parse(signature[:-1]), signed.sighash_segwit(0, script.p2pkh(key), coin.value))
-
-
-def test_the_creator_on_solana_gets_coins_and_dollars(reader):
-    node, creator = SolanaNode(), "LbUiWL3xVV8hTFYBVdbTNrpDo41NKS6o3LHHuDzjfcY"
-    node.chain.create_mint()
-
-    def fund(address):
-        node.chain.fund(address, 100 * SOL)
-        node.chain.give_tokens(address, 10**6 * DOLLAR)
-
-    reader.follow_with_node("solana", node, fund, 0.1)
-    assert (node.chain.balance(creator), node.chain.token_balance(creator)) == (SOL // 2, 5250 * DOLLAR)
-
-
-def test_both_sweeps_on_tron_reach_the_cold_wallet(reader):
-    node, cold, trx = TronNode(), "TBXSw8fM4jpQkGc6zZjsVABFpVN7UvXPdV", 10**6
-
-    def fund(address):
-        node.fund(address, 120 * trx)
-        node.fund_tokens(address, 1300 * DOLLAR)
-
-    reader.follow_with_node("tron", node, fund, 0.25)
-    assert (node.balance(cold), node.balance(cold, USDT), len(node.mined())) == (80 * trx, 1200 * DOLLAR, 2)

@@ -8,12 +8,18 @@ import subprocess
 
 from calls import Wallet
 from company import marked_commands
+from evm import ETHER
+from geth_node import GethNode
 from instances import ENVIRONMENT, ROOT, Quorum, Server, ask, find_executables
+from page_reader import PageReader
 
+SEPOLIA, NORTHWIND = 11155111, "0x52908400098527886E0F7030069857D2E4169EE7"
 TRIAL_KEY = "make --assume-old=build-trial trial-key"
 
 
-def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_another_key(folder):
+def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_another_key(folder, monkeypatch):
+    for module in "evm_chain", "geth_pool", "geth_node":
+        monkeypatch.setattr(f"{module}.CHAIN_ID", SEPOLIA)
     clone, empty = folder / "clone", folder / "empty"
     shutil.copytree(ROOT / "scripts", clone / "scripts")
     shutil.copy(ROOT / "Makefile", clone)
@@ -23,11 +29,12 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
     make = ["make", "-C", clone, "--assume-old=build-pair", "run"]
     server = Server("run", folder, {"make": make}, {"ENCLAVE_SOCKET": str(folder / "enclave.sock")})
     server.is_ready = lambda: ask(server.port, "GET", "/readyz")[0] == 200
+    node = GethNode()
+    environment = ENVIRONMENT | {"HOME": str(folder), "RENCLAVE_URL": server.url}
 
     def type_in(place, commands):
         ran = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=place, capture_output=True, text=True,
-                             env=ENVIRONMENT | {"HOME": str(folder), "RENCLAVE_URL": server.url}, check=False,
-                             stdin=subprocess.DEVNULL)
+                             env=environment, check=False, stdin=subprocess.DEVNULL)
         assert ran.returncode == 0, ran.stdout + ran.stderr
         return ran.stdout
 
@@ -36,9 +43,12 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
     with server.running():
         export, = re.findall(r"export .*\n", type_in(clone, TRIAL_KEY))
         type_in(clone, marked_commands("docs/start/trial.md", server.url))
-        shown = type_in(empty, export + marked_commands("docs/start/first-rules.md", server.url))
-        assert shown.count("payouts: signed the transaction") == 2 and "permitted with 2 approvals" in shown, shown
+        with node.running(), node.mining(0.25):
+            PageReader(empty, environment | {"NODE": node.url}).follow(
+                "start/first-rules", setup=export, funders=[lambda address: node.set_balance(address, ETHER // 20)])
+        assert node.chain.balance(NORTHWIND) == 21 * ETHER // 1000
+        left, = re.findall(r"0\.008\d* ETH", type_in(empty, export + "renclave budget show"))
         Wallet(server).refuses("sealed_seed_required", "/generate-seed", seed_type="hot", seed_data="1")
     with server.running():
         type_in(clone, TRIAL_KEY)
-        assert "0.98937 ETH left" in type_in(empty, export + "renclave budget show")
+        assert left in type_in(empty, export + "renclave budget show")
