@@ -99,4 +99,8 @@ package struct FileProblem: Error, Equatable, CustomStringConvertible {
     init(_ setting: Setting<String>, _ flaw: String) {
         description = "\(setting.name) \(flaw)"
     }
+
+    init(sentence: String) {
+        description = sentence
+    }
 }

@@ -24,7 +24,7 @@ extension StoredInbox: StoredLines {
     }
 
     static let suffix = ".inbox"
-    static let noun = "an inbox"
+    static let noun = "approval requests"
     static let mostBytes = 2 * Inbox.mostBytes
 
     init(salvaging lines: [[UInt8]]) {

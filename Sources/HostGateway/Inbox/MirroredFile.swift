@@ -11,7 +11,7 @@ import Synchronization
 protocol StoredLines: Equatable, Sendable {
     /// The end of the file's name, after that of `AUDIT_FILE`.
     static var suffix: String { get }
-    /// What it is, for errors, such as "an inbox".
+    /// What it is, for errors, such as "approval requests".
     static var noun: String { get }
     /// No more is read.
     static var mostBytes: Int { get }
@@ -106,7 +106,9 @@ final class MirroredFile<Content: StoredLines>: Sendable {
             return nil
         }
         guard let error else { return written.withLock { $0 = content } }
-        throw FileProblem(LockSettings.audit, "has \(Content.noun) that cannot be written: \(SystemError(error))")
+        throw FileProblem(
+            sentence: "the file AUDIT_FILE\(Content.suffix), which stores \(Content.noun), cannot be written: "
+                + "\(SystemError(error)); check that disk")
     }
 }
 

@@ -35,8 +35,12 @@ struct MirroredFileWriter<Content: StoredLines>: Sendable {
     /// - Parameter remedy: what people must do if both copies are damaged.
     func run(remedy: String, _ content: @escaping @Sendable () -> Content) async {
         if let damage = file?.damage {
-            let outcome = damage == .oneCopy ? "the other copy is intact" : remedy
-            logger.warning("the file AUDIT_FILE\(Content.suffix) or its copy is damaged; \(outcome)")
+            let name = "the file AUDIT_FILE\(Content.suffix)"
+            if damage == .oneCopy {
+                logger.warning("one of the two copies of \(name) is damaged; restoring it from the other")
+            } else {
+                logger.warning("\(name) is damaged and has no intact copy; \(remedy)")
+            }
             await save(content)
         }
         try? await gracefulShutdown()

@@ -69,7 +69,9 @@ final class SharedUploads: ServiceLifecycle.Service {
     }
 
     func run() async {
-        await writer.run(remedy: "run renclave status to see who needs to upload again") { [self] in own.withLock { $0 }
-        }
+        let remedy =
+            "keys and files that members and callers uploaded may be lost, so run renclave status to see who needs "
+            + "to upload again"
+        await writer.run(remedy: remedy) { [self] in own.withLock { $0 } }
     }
 }

@@ -60,7 +60,7 @@ struct StateWriter: Sendable {
             failure = error
             throw EnclaveError(.stateUnwritable)
         }
-        if failure.take() != nil { logger.notice("writing the state file works again") }
+        if failure.take() != nil { logger.notice("the state file is writable again") }
     }
 
     private mutating func write(_ holdings: HoldingsRecord) throws(WriteFailure) {

@@ -63,7 +63,10 @@ package struct WalletOperation: Sendable {
         else {
             throw terms.node.refusal(
                 .notSupported,
-                "is only allowed for transactions with a nonce or an expiry, and not for deploy or delegate",
+                """
+                is only allowed for transactions with a nonce or an expiry, and not for contract deployments or \
+                changes of control
+                """,
                 hint: "omit the field; approvals then cover the exact transaction bytes")
         }
         let (keys, speller) = (WalletCalls.Flexible.keys, Speller(intent, names: names))

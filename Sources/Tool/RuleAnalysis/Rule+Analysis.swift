@@ -35,7 +35,7 @@ extension Rule {
             } ?? false
         if kind.typedData.hasLimits || lifetime.milliseconds != nil, !isKnownType {
             warnings.append(
-                "has limits, but the enclave cannot read this type of typed_data, so no request will ever match")
+                "has limits, but the enclave cannot read this type of typed data, so no request will ever match")
         }
         if kind.network?.family.memos == .inCallData, !kind.transactions.isCall, !kind.isForSafe,
             shape.payees?.contains(where: { $0.memo != nil }) == true
@@ -73,12 +73,12 @@ extension Rule {
         }
         if let warning = shape.warningOfWitness { warnings.append(warning) }
         if isTyped, !kind.typedData.hasLimits, shape.arguments.isEmpty {
-            warnings.append("allows typed_data \(unguarded). A permit can give away all tokens")
+            warnings.append("allows \"typed_data\" \(unguarded). A permit can give away all tokens")
         }
         if isTyped, isKnownType, !kind.typedData.hasLimits, !shape.arguments.isEmpty {
             warnings.append(
                 """
-                has no limit for typed data that moves money. Add max_amount, unless the rule's arguments already \
+                has no limit for typed data that moves money. Add "max_amount", unless the rule's arguments already \
                 limit every amount
                 """)
         }
@@ -99,7 +99,11 @@ extension Rule {
                 """)
         }
         if shape.programs?.isEmpty != true {
-            warnings.append("allows programs to run unread \(unguarded). A program can move everything in the wallet")
+            warnings.append(
+                """
+                allows calls \(unguarded) to programs that the enclave can't decode. A program can move everything in \
+                the wallet
+                """)
         }
         return warnings
     }
@@ -116,9 +120,10 @@ extension RuleShape {
         }
         let spenders = arguments.first { $0.path == [.field("spender")] }?.choices?.filter(\.isAddress)
         guard spenders?.allSatisfy(\.isProxyOfX402) != true else { return nil }
-        return "also permits the addresses in \"to\" as spenders. If one of them is a contract that pays others, an "
-            + "unread witness can make it pay anyone. In \"arguments\", list the witness's recipients, or make "
-            + "x402's proxy the only spender"
+        return "also permits the addresses in \"to\" as spenders, and doesn't restrict the permit's extra data (its "
+            + "\"witness\" field). If one of those addresses is a contract that forwards payments, that data can "
+            + "make it pay anyone. In \"arguments\", list the allowed recipients, such as under \"witness.to\", or "
+            + "allow only x402's proxy as \"spender\" (see docs/guides/x402.md)"
     }
 
     /// Whether it is for Permit2 with a witness, and lists the addresses for none of the witness's fields.
@@ -172,7 +177,7 @@ extension SigningRules {
         let hiders = Self.hiders(among: shapes)
         for (index, rule) in rules.enumerated() {
             let cover = hiders[index].map { "\(quote($0.name)) comes first and matches all the same requests" }
-            if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
+            if let cause = rule.hasWallets ? cover : #"it has neither "seed_types" nor "wallets""# {
                 review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
                 review.areAllReachable = false
             } else if let remark = remarkOnOverlap(of: shapes[index], with: shapes[..<index], quote: quote) {

@@ -59,7 +59,7 @@ def hand_overs_with_unread_parts():
 
 
 @pytest.mark.parametrize("rules,says", [
-    ("delegate", "under a rule that has unread"), ("unread", "requires delegate"), ("both", "approv")])
+    ("delegate", 'under a rule that has "unread"'), ("unread", 'requires "delegate"'), ("both", "approv")])
 def test_a_hand_over_with_unread_parts_needs_both_words(office, rules, says):
     office.use(rules)
     for chain, transaction in hand_overs_with_unread_parts():

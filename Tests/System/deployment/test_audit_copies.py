@@ -81,7 +81,7 @@ def test_a_new_grant_counts_a_copy_only_if_members_choose_it(trial, fleet, retur
 
 def test_at_a_terminal_a_copy_needs_its_own_word_and_yes_is_not_enough(trial, fleet):
     lose_disk(fleet.first)
-    question = "Type copy to accept, no to decline, or the names of all additional files: "
+    question = 'Type "copy" to rely on the copied logs, "no" to decline, or the names of all additional files: '
     for name in "alice", "bob":
         code, shown = run_at_terminal([*GRANT.split(), "--as", name], trial.environment(fleet.second.url), trial.home,
                                       [(question, "yes"), (question, "copy")])

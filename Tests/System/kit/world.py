@@ -163,7 +163,7 @@ class World(CompanyWithHomes):
             return "yes"
         if "Name the audit logs" in text:
             return files
-        if "Type copy" in text.splitlines()[-1]:  # it could cost one more budget
+        if re.search('Type "?copy', text.splitlines()[-1]):  # it could cost one more budget
             return files if not has_named_files and self.has_copies() else ""
         asks_for_more = re.search("(additional|further) files", text)
         if asks_for_more and (has_named_files or "MISSING" not in text):

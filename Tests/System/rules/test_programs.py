@@ -124,7 +124,7 @@ def test_members_approve_any_program_and_a_change_of_authority_needs_delegate(cl
     hand_over = Instruction(TOKEN, b"\6\2\1" + bytes(ANN), [writable(cluster.wrapped), readable(cluster.payer, True)])
     cluster.load(OWN_ACCOUNTS)
     cluster.run(cluster.create_wrapped())
-    assert "requires delegate" in cluster.refusal(hand_over)
+    assert 'requires "delegate"' in cluster.refusal(hand_over)
     cluster.load({"programs": ["*"], "approvals": 2})
     cluster.run(approve, approved=True)
     cluster.load({"allows": ["delegate"], "also": ["accounts"], "approvals": 2})
@@ -218,7 +218,7 @@ def test_what_gives_an_account_away_in_the_runtime_is_a_hand_over_in_the_intent(
 def test_no_list_of_programs_and_no_unread_stands_for_delegate(cluster, rule):
     cluster.load(rule)
     for instructions, _, _ in hand_overs(cluster.payer):
-        assert "requires delegate" in cluster.refusal(*instructions)
+        assert 'requires "delegate"' in cluster.refusal(*instructions)
 
 
 def test_delegate_and_a_program_permit_its_unread_hand_over_only_with_transaction(cluster):

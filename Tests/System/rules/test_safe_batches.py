@@ -300,7 +300,7 @@ def test_the_refusal_says_why_a_list_of_calls_is_no_batch(safe):
 
 @pytest.mark.parametrize("rule", [BATCHES, PAYROLL | HAND_OVER, BATCHES | {"primary_type": "Permit", "to": [ANN]}])
 def test_the_word_needs_a_rule_that_judges_the_calls_of_a_safe(safe, rule):
-    assert "batches only in a Safe rule" in safe.tool("check", rule, code=1)
+    assert '"batches" only in a Safe rule' in safe.tool("check", rule, code=1)
 
 
 def test_the_fields_of_a_safetx_cannot_limit_the_calls_of_a_batch(safe):

@@ -137,9 +137,9 @@ def test_another_authority_or_a_lock_up_needs_delegate(staker):
     changes = [{"staker": THIEF}, {"withdrawer": THIEF}, {"staker": THIEF, "withdrawer": THIEF}, {"time": 2**40},
                {"epoch": 9}, {"custodian": THIEF}]
     for initialize in *(staker.initialize("a", **change) for change in changes), staker.initialize_checked("a", THIEF):
-        assert "requires delegate" in staker.refusal(staker.create("a", SOL), initialize)
+        assert 'requires "delegate"' in staker.refusal(staker.create("a", SOL), initialize)
     of_cosigner = call(9, writable(staker.account("a")), readable(RENT), *[readable(THIEF, True)] * 2)
-    assert "requires delegate" in staker.refusal(of_cosigner)
+    assert 'requires "delegate"' in staker.refusal(of_cosigner)
 
 
 def test_staking_is_shown_but_not_signed_without_its_word(staker):

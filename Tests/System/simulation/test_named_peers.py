@@ -73,7 +73,7 @@ def named(homes, stack):
 
 @pytest.mark.parametrize(("names", "words"), [
     (("one", "two"), "did not send its log"),
-    (("fleet", "fleet"), "No audit log shows which run accepted the last grant"),
+    (("fleet", "fleet"), "No audit log shows which enclave accepted the last grant"),
 ], ids=["a name each", "one name"])
 def test_a_holder_that_left_the_dns_has_not_spent_nothing(named, names, words):
     world = named(*names)

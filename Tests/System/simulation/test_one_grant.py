@@ -97,7 +97,7 @@ def test_two_holders_after_a_false_answer_are_reported(fleet):
     fleet.mend()
     for options in [], ["--json"]:
         ran = fleet.carol.run(fleet.first, "budget", "show", "--quorum", FILE, *options, code=1)
-        assert "2 runs hold a grant" in ran.stderr
+        assert "2 enclaves hold a grant" in ran.stderr
     assert "limits ARE NOT ENFORCED" in fleet.carol.run(fleet.first, "status", code=None).stdout
 
 

@@ -98,8 +98,9 @@ package struct ApprovalTerms: Equatable, Sendable {
         requiresOutsider = names.map { $0.count - outsiders < kind.approvals } ?? false
         guard !kind.allowed.isDisjoint(with: [.export, .delegate]), namesOutsider || mostPasskeys > 0 else { return }
         throw try object.required(namesOutsider ? "approvers" : "passkeys").refusal(
-            .badRules, "can't be used with export or delegate, which only members can approve, using their own keys",
-            hint: "move export and delegate to a separate rule")
+            .badRules,
+            #"can't be used with "export" or "delegate", which only members can approve, using their own keys"#,
+            hint: #"move "export" and "delegate" to a separate rule"#)
     }
 
     /// Whether they count no further people.

@@ -41,13 +41,14 @@ package struct Features: ContentCondition {
         guard let node = rule[name] else { return }
         guard rule.kind.allowed == [.sign(.typedData)], rule.kind.typedData.judgesCallOfSafe else {
             throw node.refusal(
-                .badRules, "can include batches only in a Safe rule that has limits or a method",
-                hint: #"set "allows":["typed_data"] and "primary_type":"SafeTx", and move delegate to a separate rule"#)
+                .badRules, #"can include "batches" only in a Safe rule that has limits or a method"#,
+                hint:
+                    #"set "allows":["typed_data"] and "primary_type":"SafeTx", and move "delegate" to a separate rule"#)
         }
         // Without a method, the entries are for the fields of the SafeTx, and would limit none of its calls.
         guard rule.kind.transactions.isCall || !rule.has(.arguments) else {
             throw node.refusal(
-                .badRules, #"can include batches together with "arguments" only if the rule has a method"#,
+                .badRules, #"can include "batches" together with "arguments" only if the rule has a method"#,
                 hint: "add \"method\", or limit the calls with \"to\", \"max_value\" and \"max_amount\"")
         }
     }

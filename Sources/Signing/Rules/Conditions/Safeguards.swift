@@ -29,7 +29,7 @@ struct Delegations: Safeguard {
         let subject = delegation.instruction?.place ?? "This request"
         return """
             \(TheRule.opening) doesn't permit a change of control. \(subject) \(delegation.words), which requires \
-            delegate in "allows"\(way)
+            "delegate" in "allows"\(way)
             """
     }
 }
@@ -53,7 +53,7 @@ package struct Understood: Safeguard {
             if case .everything = unread.reach {
                 let way =
                     intent.kind == .transaction
-                    ? #". Members can approve it under a rule that has unread in "allows""# : ""
+                    ? #". Members can approve it under a rule that has "unread" in "allows""# : ""
                 return """
                     The limits of \(TheRule.inline) can't be enforced, because the enclave can't read all of this \
                     request: \(unread.why)\(way)

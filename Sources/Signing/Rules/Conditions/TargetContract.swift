@@ -81,7 +81,7 @@ package struct TargetContract: ContentCondition {
         if contract == nil, intent.network.family.hasCoinObjects, !kind.permitsUnread {
             let way = """
                 Pay with 0x2::coin::send_funds, which specifies the type, or have members approve it under a rule that \
-                allows unread
+                has "unread" in "allows"
                 """
             return """
                 The limits of \(TheRule.inline) can't be enforced for the coin object in \

@@ -39,7 +39,10 @@ package enum Limit: Hashable, Sendable {
     func objection(toCoins coins: Amount, of intent: Intent, subject: String, verb: String) -> Wording? {
         guard let quantity else { return nil }
         guard let most = quantity.amount(on: intent.chainID) else {
-            return "The \(quantity.text) limit of \(TheRule.inline) only covers other chains"
+            return """
+                The \(quantity.text) limit of \(TheRule.inline) is for a different chain. It doesn't permit any amount \
+                on this request's chain
+                """
         }
         if coins <= most { return nil }
         return quantity.excess(of: subject, over: Money(most, .coin), "\(verb) \(Money(coins, .coin))")

@@ -22,16 +22,25 @@ extension WrittenRule {
     func requireSoundKinds() throws {
         if kind.handOver != nil {
             _ = try object.required(
-                "approvals", hint: "delegate hands over control of the account, so members must approve each request")
+                "approvals",
+                hint: """
+                    a rule that allows "delegate" can hand over control of the account, so members must approve each \
+                    request
+                    """)
         }
         if kind.permitsUnread {
             _ = try object.required(
-                "approvals", hint: "no limits apply to unread, so members must approve each request")
+                "approvals",
+                hint: #"no limits apply to a rule that allows "unread", so members must approve each request"#)
         }
         if kind.handOver != nil, kind.isForSafe, method?.signature != nil {
             throw try object.required(Method.name.rawValue).refusal(
-                .badRules, "can't be enforced for a Safe's delegate calls and owner changes",
-                hint: "move delegate to a separate rule")
+                .badRules,
+                """
+                can't be enforced for a Safe's delegate calls and owner changes, which this rule permits with \
+                "delegate" in "allows"
+                """,
+                hint: #"move "delegate" to a separate rule that has no "method""#)
         }
         let isSpecific = has(.arguments) || has(.domain) || namesOtherMethod
         guard isSpecific, kind.allowsTransactions, kind.allowsTypedData else { return }
@@ -67,7 +76,9 @@ extension WrittenRule {
             return "it only applies to permits and authorizations in typed data; a Safe's signature never expires"
         default: break
         }
-        if kind.permitsUnread { return #"unread already permits every call, program, memo and "also" value"# }
+        if kind.permitsUnread {
+            return #"a rule that allows "unread" already permits every call, program, memo and "also" value"#
+        }
         guard family?.tokens == .byMethod, kind.allowsTransactions else { return nil }
         guard method != nil else { return "a rule for tokens needs \"contract\" and \"method\"" }
         guard namesOtherMethod, [.receivers, .tokenLimit].contains(ConditionName(rawValue: field)) else { return nil }

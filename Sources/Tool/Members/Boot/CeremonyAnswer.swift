@@ -68,7 +68,9 @@ package struct CeremonyAnswer: Sendable {
         do {
             commitments = try commitmentsText.map(ShareCommitments.decode)
         } catch {
-            throw .failed("Can't read share_commitments in the response: \(error.words).")
+            throw .failed(
+                "The field \"share_commitments\" in the gateway's response is invalid: \(error.words).",
+                hint: "Don't use this response. Get an undamaged copy from whoever ran the ceremony.")
         }
         try checkAgreement()
     }

@@ -99,7 +99,7 @@ extension [ProvenRun] {
         let holders = rivalHolders.sorted { $0.status.grant?.since ?? 0 < $1.status.grant?.since ?? 0 }
         guard !holders.isEmpty else { return }
         throw .failed(
-            "\(holders.count) runs hold a grant, and each can spend the budgets in full: "
+            "\(holders.count) enclaves hold a grant, and each can spend the budgets in full: "
                 + holders.map(\.words).joined(separator: "; ") + ".",
             hint: "Kill these enclaves instead of stopping them normally, which would hand over their grants. "
                 + "\(GrantOnServer.erasing). Then have the members run renclave budget grant, or renclave unlock if "

@@ -32,20 +32,22 @@ enum GrantRefusal: Sendable {
     /// Completes "You approve no grant: …".
     var words: String {
         switch self {
-        case .rivals: "more than one run holds a grant. For details, run: renclave budget show"
+        case .rivals: "more than one enclave holds a grant. For details, run: renclave budget show"
         case .stored(let keeper): keeper.words
-        case .replaced: "a run still holds a grant that you have replaced. Stop its machine. \(GrantOnServer.erasing)"
+        case .replaced:
+            "an enclave still holds a grant that you have replaced. Stop its machine. \(GrantOnServer.erasing)"
         case .pending:
-            "you approved a different grant in the last seven days, which a run could still accept. Ask other "
-                + "members to renew this one"
-        case .moving(let run): "a grant may be in the middle of a handover to \(run.words). Try again in a minute"
+            "you approved a different grant in the last seven days, which an enclave could still accept. Ask "
+                + "other members to renew this one"
+        case .moving(let run):
+            "a grant may be in the middle of a handover to another enclave (\(run.words)). Try again in a minute"
         case .split(let runs):
             "more than one enclave has an expired grant or your approval: "
                 + "\(runs.map(\.words).joined(separator: "; ")). Kill all but one, and try again. "
                 + "\(GrantOnServer.erasing)"
         case .unreached: "no enclave that has the key could be reached"
         case .waitingUnproven:
-            "the grant would go to a different run, and the enclave that you are unlocking can't prove yet "
+            "the grant would go to a different enclave, and the enclave that you are unlocking can't prove yet "
                 + "that it has no grant. Once that enclave has the key, run: renclave budget grant"
         case .unconfirmed(let doubt): doubt.words
         case .staleEvidence:

@@ -35,7 +35,8 @@ extension GatewayClient {
         object.write(keys.proposer, name)
         object.write(keys.note, note)
         let changes = current.map { Self.summary(of: rules.changes(from: $0, quote: \.quoted)) }
-        let allNew = RulesProposal.Change("No earlier rules are proven, so all of this is new", permitsMore: true)
+        let allNew = RulesProposal.Change(
+            "No earlier rules could be verified, so all of this is new", permitsMore: true)
         object.write(keys.changes, changes ?? [allNew]) { $1.write(to: &$0) }
         object.write(keys.needed, manifest.manifestSet.threshold)
         return try await send(object.finished(), to: ProposalCalls.propose)

@@ -71,9 +71,11 @@ struct GrantTrail {
         let missingRecipients = given.keys.filter { !knownRuns.contains($0) }.sorted()
         let withoutSender = receipts.filter { $0.value > given[$0.key, default: 0] }.keys.sorted()
         var gaps = missingRecipients.map {
-            "The grant was handed over to the run \($0.quoted), whose audit log is missing."
+            "The grant was handed over to another enclave (the run \($0.quoted)), whose audit log is missing."
         }
-        gaps += withoutSender.map { "The run \($0.quoted) received the grant from a run whose audit log is missing." }
+        gaps += withoutSender.map {
+            "An enclave (the run \($0.quoted)) received the grant from another enclave whose audit log is missing."
+        }
         if let gap = missingHolder(of: grant) { gaps.append(gap) }
         return gaps
     }
@@ -87,14 +89,14 @@ struct GrantTrail {
         case .known(let identifier, let start, _) where start >= since:
             guard !takenGrants.contains(Self.name(of: identifier)) else { return nil }
             return """
-                No audit log shows which run accepted the last grant. Either none did, or its instance is no longer \
-                listed in DNS.
+                No audit log shows which enclave accepted the last grant. Either none did, or its instance is no \
+                longer listed in DNS.
                 """
         case .known, .unknown:
             guard !hasSeenHolder else { return nil }
             return """
-                No audit log shows which run held the grant. Either that run made no payments, or its instance is no \
-                longer listed in DNS.
+                No audit log shows which enclave held the grant. Either that enclave made no payments, or its instance \
+                is no longer listed in DNS.
                 """
         }
     }

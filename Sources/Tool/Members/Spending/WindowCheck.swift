@@ -170,7 +170,10 @@ struct WindowCheck {
             return "\(place) isn't covered by a signature because its batch is incomplete."
         }
         guard let key = keys[receipt.run] else {
-            return "\(place) is not from one of this quorum's enclaves, or the start of its run is missing."
+            return """
+                \(place) is not from one of this quorum's enclaves, or the entry that its enclave wrote at startup is \
+                missing.
+                """
         }
         return receipt.isSigned(by: key) ? nil : "\(place), or an earlier entry, has been modified."
     }

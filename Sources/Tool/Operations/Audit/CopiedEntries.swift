@@ -72,8 +72,8 @@ struct CopiedEntries {
             if numbers.count > 1 {
                 gaps.append(
                     """
-                    The audit log from \(run.peer) and its copies are missing entries from the run that was active \
-                    at \(start).
+                    The audit log from \(run.peer) and its copies are missing entries from the enclave that was \
+                    running at \(start).
                     """)
             }
             if ends[run.last.run] == run.last, !followed.contains(run.last.hash) {

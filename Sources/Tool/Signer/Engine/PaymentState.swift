@@ -134,8 +134,14 @@ extension Payment {
     private var stateWhileCancelling: PaymentState {
         guard attempts.contains(where: \.expires) else {
             // The audit log shows a signature, but the signer has no bytes to send or to outbid.
-            let end = "another transaction with the same nonce, such as the next new payment, is final"
-            return .sent(Sending(isStuck: true, problem: "This payment can still be mined until \(end)."))
+            let end = "another transaction with the same nonce is final"
+            return .sent(
+                Sending(
+                    isStuck: true,
+                    problem: """
+                        This payment can still be mined until \(end). To finish cancelling it, make any new \
+                        payment from this wallet on this chain.
+                        """))
         }
         let explanation =
             "The payment will be cancelled once its transaction expires. Until then, it can still be mined."

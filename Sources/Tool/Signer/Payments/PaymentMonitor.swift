@@ -75,10 +75,12 @@ final class PaymentMonitor: Sendable {
         switch confirmation {
         case .byOperator(let lacking):
             logger.warning(
-                "an operator has confirmed the journal",
-                metadata: ["reset": "\(lacking == .reset)", "cause": "\(cause)"])
+                "an operator has confirmed the journal, which resolves an earlier problem",
+                metadata: ["reset": "\(lacking == .reset)", "resolved_problem": "\(cause)"])
         case .byAuditLog:
-            logger.warning("the journal has been recovered from the audit log", metadata: ["cause": "\(cause)"])
+            logger.warning(
+                "the journal has been recovered from the audit log, which resolves an earlier problem",
+                metadata: ["resolved_problem": "\(cause)"])
         }
     }
 

@@ -145,7 +145,7 @@ struct BootAttestedTests {
                     """
                     Saved: \(path("trial"))
                     Attested: the ephemeral key, according to \(KnownRoot.development.meaning)
-                    Decrypted, checked and sealed: the shares of "alice", "bob"
+                    Decrypted, verified and re-encrypted for the enclave: the key shares of "alice", "bob"
                     """))
             #expect(
                 stub.requests.map(\.path) == [

@@ -173,9 +173,9 @@ struct BootGenesisTests {
                     Genesis: quorum key \(quorum.fingerprint)
                     Compared: the genesis matches the request and is consistent
                     Saved: \(output)
-                    Decrypted, checked and sealed: the shares of "alice", "bob"
-                    Injected: "alice"  accepted
-                    Injected: "bob"  accepted
+                    Decrypted, verified and re-encrypted for the enclave: the key shares of "alice", "bob"
+                    Key share sent to the enclave: "alice"  accepted
+                    Key share sent to the enclave: "bob"  accepted
                     ApplicationReady: quorum key \(quorum.fingerprint), key check 0102030405060708
 
                     """)

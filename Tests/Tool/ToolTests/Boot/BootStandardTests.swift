@@ -97,9 +97,9 @@ struct BootStandardTests {
             #expect(run.status == .done)
             #expect(
                 run.output == booted + """
-                    Decrypted, checked and sealed: the shares of "alice", "carol"
-                    Injected: "alice"  accepted
-                    Injected: "carol"  accepted
+                    Decrypted, verified and re-encrypted for the enclave: the key shares of "alice", "carol"
+                    Key share sent to the enclave: "alice"  accepted
+                    Key share sent to the enclave: "carol"  accepted
                     ApplicationReady: quorum key \(quorum.fingerprint), key check 0102030405060708
                     Compared: the key check matches the saved one
 

@@ -36,7 +36,7 @@ struct GrantDecisionTests {
             does: "ask beyond [1]", "assume everything", "prove", newGrant),
         Case(
             "a replaced one is not renewed", .of(8, until: 150), sees: active,
-            does: "a run still holds a grant that you have"
+            does: "an enclave still holds a grant that you have"
         ),
         Case(
             "none is renewed while an approval is open", .of(8, since: 40, until: 150, lapses: 101), sees: active,
@@ -49,7 +49,9 @@ struct GrantDecisionTests {
         Case(
             "one that outlasted the approval is", .of(8, since: 40, until: 150, lapses: 90), sees: ended,
             does: renewal),
-        Case("two are reported", sees: active.run(2, holding: 8, until: 150), does: "more than one run holds a grant"),
+        Case(
+            "two are reported", sees: active.run(2, holding: 8, until: 150), does: "more than one enclave holds a grant"
+        ),
     ]
 
     private static let unseenGrants: [Case] = [
@@ -108,14 +110,14 @@ struct GrantDecisionTests {
             does: "ask beyond [2]", "assume", "prove", newGrant),
         Case(
             "no other while that one is left out of the question", lost, sees: .waiting(2).run(1).approved(1),
-            does: "the grant would go to a different run"),
+            does: "the grant would go to a different enclave"),
         Case(
             "another if it has proved that it holds none", lost, sees: .waiting(2).run(1).run(2).approved(1),
             does: "ask beyond [1, 2]", "assume", "prove", newGrant),
         Case("or if there is no question", sees: .waiting(2).run(1).approved(1), does: "assume", "prove", newGrant),
         Case(
             "none during a handover", sees: one.run(2, .expected),
-            does: "a grant may be in the middle of a handover to the run 02"),
+            does: "a grant may be in the middle of a handover to another enclave (the run 02"),
         Case(
             "none if two could come to hold one", .of(2, since: 95, until: 150, lapses: 105), sees: ended.run(2),
             does: "more than one enclave has an expired grant or your approval: the run 01010101; the run 02020202"),

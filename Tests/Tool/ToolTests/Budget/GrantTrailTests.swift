@@ -36,7 +36,7 @@ struct GrantTrailTests {
     func recipient() {
         #expect(
             trail(of: [Self.first: [gave]]).gaps(after: .none)
-                == [#"The grant was handed over to the run "bbbbbbbb", whose audit log is missing."#])
+                == [#"The grant was handed over to another enclave (the run "bbbbbbbb"), whose audit log is missing."#])
     }
 
     @Test("a handover that never arrived is no gap if the recipient's log is there")
@@ -46,7 +46,8 @@ struct GrantTrailTests {
 
     @Test("the log of each run that gave the grant away is required")
     func sender() {
-        let gap = #"The run "bbbbbbbb" received the grant from a run whose audit log is missing."#
+        let gap =
+            #"An enclave (the run "bbbbbbbb") received the grant from another enclave whose audit log is missing."#
         #expect(trail(of: [Self.second: [received]]).gaps(after: .none) == [gap])
         #expect(trail(of: [Self.first: [gave], Self.second: [received, received]]).gaps(after: .none) == [gap])
     }
@@ -59,7 +60,7 @@ struct GrantTrailTests {
             trail(of: [Self.first: [paid(at: 3050)]]).gaps(after: grant)
                 == [
                     """
-                    No audit log shows which run accepted the last grant. Either none did, or its instance is no \
+                    No audit log shows which enclave accepted the last grant. Either none did, or its instance is no \
                     longer listed in DNS.
                     """
                 ])
@@ -73,7 +74,8 @@ struct GrantTrailTests {
         for grant in [LastGrant.Identity.known([0xCC], since: 500, until: 9000), .unknown] {
             let found = trail(of: [Self.first: payments.map(paid)]).gaps(after: grant)
             #expect(
-                found.count == gaps && found.allSatisfy { $0.hasPrefix("No audit log shows which run held the grant") })
+                found.count == gaps
+                    && found.allSatisfy { $0.hasPrefix("No audit log shows which enclave held the grant") })
         }
     }
 

@@ -124,7 +124,11 @@ struct UnfreezeCommand: ToolCommand {
                 ? "No rules have been loaded yet." : "Signing will resume under version \(rules.version) of the rules.")
         let approved = try memory.highestWithProposals
         if approved > rules.version {
-            session.output.remark("Warning: You have approved version \(approved), which is NOT loaded.")
+            session.output.remark(
+                """
+                Warning: You have approved version \(approved), which is NOT loaded. If signing should resume under \
+                that version, don't end the freeze until it's loaded.
+                """)
         }
         let key = try member.read(for: manifest.manifestSet, in: session)
         try Confirmation.ask("END THE FREEZE, and let callers move money again?", isGiven: yes, in: session)

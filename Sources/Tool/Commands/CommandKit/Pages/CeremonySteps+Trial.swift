@@ -29,10 +29,14 @@ extension CeremonySteps {
                     share, alias: key.alias, pair: key.pair, ephemeralKey: ephemeralKey, manifest: manifest, in: session
                 ))
         }
-        try tell("Decrypted, checked and sealed: the shares of \(keys.map(\.alias.quoted).joined(separator: ", "))")
+        try tell(
+            """
+            Decrypted, verified and re-encrypted for the enclave: the key shares of \
+            \(keys.map(\.alias.quoted).joined(separator: ", "))
+            """)
 
         let delivery = try await ShareDelivery(shares, under: manifest, with: client)
-        for verdict in delivery.verdicts { try tell("Injected: \(verdict.line)") }
+        for verdict in delivery.verdicts { try tell("Key share sent to the enclave: \(verdict.line)") }
         let injection = try delivery.injection.get()
         guard let report = delivery.report, injection.state == Phase.applicationReady.rawValue else {
             throw CommandFailure.failed(

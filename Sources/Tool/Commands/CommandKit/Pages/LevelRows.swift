@@ -72,7 +72,11 @@ package struct ManifestDifference {
             lines.append("the enclave gets a different build. Before: \(before.qosCommit.quoted)")
         }
         if old.manifestSet.set != new.manifestSet.set, new.manifestSet.set != new.shareSet.set {
-            lines.append("THE KEYS OR THE THRESHOLD FOR APPROVING RELEASES CHANGE")
+            lines.append(
+                """
+                RELEASES WILL NEED DIFFERENT KEYS OR A DIFFERENT NUMBER OF APPROVALS. Check this with the other \
+                members
+                """)
         }
         if old.manifest.resolvers != new.manifest.resolvers || old.manifest.patchSet != new.manifest.patchSet {
             lines.append("the enclave gets different resolvers or a different patch set")

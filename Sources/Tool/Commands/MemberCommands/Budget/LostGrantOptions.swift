@@ -45,9 +45,16 @@ struct GrantDialogue: GrantQuestions {
     func areOthersGone(because doubt: GrantDoubt, beyond proof: GrantProof) -> Bool {
         guard let lost, lost.machinesGone || session.input.isTerminal else { return false }
         let output = session.output
-        output.remark("The budgets need a new grant, but \(doubt.words).")
+        output.remark(
+            """
+            The budgets need a new grant, but \(doubt.words). Before you approve a new grant, make sure that no \
+            enclave can still use an earlier one.
+            """)
         for run in proof.runs {
-            let finding = run.status.grant == nil ? "Proven to hold no grant" : "Expired grant will be replaced"
+            let finding =
+                run.status.grant == nil
+                ? "This enclave can keep running, because it has confirmed that it holds no grant"
+                : "This enclave can keep running, and its expired grant will be replaced"
             output.remark("\(finding): \(run.words).")
         }
         let hasServers = !(proof.machines + proof.unprovenMachines).isEmpty
@@ -55,16 +62,20 @@ struct GrantDialogue: GrantQuestions {
         // A key that has moved from servers to Nitro needs both.
         if exchange.manifest.machines.isEmpty {
             output.remark(
-                "Every other enclave with this key must be stopped NOW, even if its gateway is down. So must "
-                    + "any other enclave that you started to unlock, even if it still appears to be locked. An "
-                    + "earlier restart proves nothing, because a grant can move between enclaves. Check this in your "
-                    + "cloud provider's console.")
+                "Every other enclave with this key must be stopped NOW, even if its gateway is down. This "
+                    + "includes any other enclave that you have sent your share to, even if it still appears to be "
+                    + "locked. An earlier restart isn't enough, because a grant can move between enclaves. Check "
+                    + "that they are stopped in your cloud provider's console.")
         }
         if case .otherMembers = doubt {
             output.remark(
-                "If the previous members started to approve a grant in the last seven days, stop that grant's run too.")
+                """
+                If the previous members started to approve a grant in the last seven days, also stop the enclave \
+                that it was meant for.
+                """)
         }
-        output.remark("Any run that you miss can spend one extra budget in every window, until its grant expires.")
+        output.remark(
+            "Any enclave that you overlook can spend one extra budget in every window, until its grant expires.")
         let question =
             hasServers
             ? "Have they all been wiped with renclave server forget, or been off or locked for more than an hour?"
@@ -74,8 +85,13 @@ struct GrantDialogue: GrantQuestions {
 
     private func remarkOnServers(_ proof: GrantProof) {
         let output = session.output
-        if !proof.machines.isEmpty { output.remark("Proven to store no other grant: \(proof.machines.names).") }
-        if !proof.unprovenMachines.isEmpty { output.remark("NO PROOF from: \(proof.unprovenMachines.names).") }
+        if !proof.machines.isEmpty {
+            output.remark("These machines have confirmed that they store no other grant: \(proof.machines.names).")
+        }
+        if !proof.unprovenMachines.isEmpty {
+            output.remark(
+                "NO PROOF from: \(proof.unprovenMachines.names). Any machine listed here may still store a grant.")
+        }
         output.remark(
             "A server keeps its grant when it stops or restarts. Every other machine that has ever had this "
                 + "key, including removed machines and copies, must have been wiped (renclave server forget), or "

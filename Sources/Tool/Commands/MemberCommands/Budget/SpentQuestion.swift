@@ -38,8 +38,8 @@ struct SpentOptions: ParsableArguments {
         guard areGiven else { return }
         output.remark(
             """
-            Note: The spending figures you provided have no effect, because a run already holds the grant and has its \
-            own totals.
+            Note: The spending figures you provided have no effect, because an enclave already holds the grant and has \
+            its own totals.
             """)
         output.remark(SpentQuestion.repair)
     }
@@ -159,11 +159,15 @@ struct SpentQuestion {
         if figures.obstacle == nil, figures.doubtOfCopies != nil {
             if figures.cutCopies.isEmpty || !figures.gapsBesideCopies.isEmpty {
                 output.remark(
-                    "Warning: A log may be missing, with no usable copy. If so, NONE of its payments are counted.")
+                    """
+                    Warning: An enclave's audit log may be missing, with no usable copy. If so, NONE of that \
+                    enclave's payments are counted. If you have such a log, enter its file name below.
+                    """)
             }
             output.remark(
                 "Do you accept these incomplete figures, even though one extra budget could be spent as a result?")
-            output.prompt("Type copy to accept, no to decline, or the names of all additional files: ")
+            output.prompt(
+                #"Type "copy" to rely on the copied logs, "no" to decline, or the names of all additional files: "#)
         } else if figures.obstacle == nil {
             let since = Moment(milliseconds: figures.since).text
             output.remark("Do these logs contain everything that any instance has signed since \(since)?")

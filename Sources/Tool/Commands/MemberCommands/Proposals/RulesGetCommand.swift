@@ -71,7 +71,10 @@ struct RulesGetCommand: ToolCommand {
                     """)
         }
         session.output.remark(
-            "Warning: Can't verify that any rules are active. Using the last rules that you saw active.")
+            """
+            Warning: Can't verify that any rules are active. Using the last rules that you saw active, which may \
+            be outdated. To check the enclave, run: renclave status
+            """)
         return (last, "version \(last.version) of the rules")
     }
 }

@@ -85,7 +85,7 @@ struct RulesProposeCommand: ToolCommand {
             session.output.remark(
                 """
                 Warning: The proposal \(other.name) is also pending. Whichever rules are loaded last replace all \
-                others.
+                others, so agree with the other members on which proposal to approve.
                 """)
         }
         try await review.show(proposal)

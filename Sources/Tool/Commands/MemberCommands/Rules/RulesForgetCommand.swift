@@ -40,9 +40,15 @@ struct RulesForgetCommand: ToolCommand {
         }
         let known = try? memory.approved(version: version) // Forgetting is also the way to remove a damaged draft.
         if try memory.wasInForce(version) {
-            session.output.remark("Warning: Version \(version) has already been active, so it is not a draft.")
+            session.output.remark(
+                """
+                Warning: Version \(version) has already been active, so it is not a draft. Check with the other \
+                members first.
+                """)
         } else if let known, manifests.contains(where: known.isComplete) {
-            session.output.remark("Warning: Enough members have approved version \(version), so it is not a draft.")
+            session.output.remark(
+                "Warning: Enough members have approved version \(version), so it is not a draft. Check with them first."
+            )
         } else {
             session.output.remark(
                 "Warning: Other members may have finished approving version \(version). Check with them first.")

@@ -55,7 +55,8 @@ extension ReportedPayment {
             let stop = goesOn ? "\(open) To cancel it, run \(cancel)" : nil
             guard let request = inboxRequest else { return stop }
             return (stop.map { "\($0). " } ?? "") + "Approvers run: renclave inbox approve \(request.shellWord)"
-        case .stuck where isCancelling: return "It can still be mined. Do not pay again until its state is cancelled."
+        case .stuck where isCancelling:
+            return #"Do not pay again until its state is "cancelled", or you could pay twice."#
         case .stuck where hasExpiredTooOften: return "To retry three more times, run the same command again."
         case .stuck where chain?.network != .ethereum:
             return "It may still be paid, so do not pay it under another ID."

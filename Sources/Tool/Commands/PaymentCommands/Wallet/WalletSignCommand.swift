@@ -138,7 +138,9 @@ struct WalletSignCommand: ToolCommand {
             default: "The enclave would refuse this: \(decision)."
             }
         let reasons = try [run[keys.explanation], run[WaitingCause.field].map { try WaitingCause($0).text }]
-        try format.json ? output.json(run.answer.json ?? "") : output.lines([line] + reasons.compactMap(\.self))
+        var lines: [String] = [line] + reasons.compactMap(\.self)
+        if decision == Reason.noGrant.rawValue { lines.append("Ask the members to run: renclave budget grant") }
+        try format.json ? output.json(run.answer.json ?? "") : output.lines(lines)
         return decision == "sign" ? .done : .failed
     }
 
