@@ -155,7 +155,7 @@ extension TwoProcesses {
             try Workplace.with { workplace in
                 let (end, words) = try Self.failure(workplace, [name: "1"], .enclave)
                 #expect(end == .exited(71))
-                #expect(words.contains("unset \(name)"))
+                #expect(words.contains("unset them: \(name)"))
             }
         }
 

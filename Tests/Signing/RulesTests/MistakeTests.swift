@@ -66,7 +66,7 @@ struct MistakeTests {
             #""rules":[]"#, with: #""rules":[\#(rule)]"#)
         let refusal = try #require(throws: RequestError.self) { try SigningRules(Array(text.utf8)) }
         #expect(refusal.message.contains(says), "\(refusal)")
-        #expect(refusal.message.hasSuffix(#"The error is in the rule "the one"."#))
+        #expect(refusal.message.hasSuffix(#"This is in the rule "the one"."#))
     }
 
     @Test(

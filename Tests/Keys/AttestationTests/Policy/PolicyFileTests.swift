@@ -123,7 +123,7 @@ struct PolicyFileTests {
             (#"{"roots":[]}"#, "roots must be a list [ ] with at least one element"),
             (#"{"roots":["\#(rootDigits)","ab"]}"#, "roots[1] must be a string of 64 hexadecimal digits"),
             (#"{"max_age_seconds":-1}"#, "max_age_seconds must be a whole number from 0 to 18446744073709551"),
-            (#"{"measurements":[\#(set),{"pcr0":"\#(ones)","pcr1":"\#(ones)"}]}"#, "measurements[1] has no pcr2"),
+            (#"{"measurements":[\#(set),{"pcr0":"\#(ones)","pcr1":"\#(ones)"}]}"#, "measurements[1] is missing pcr2"),
             (#"{"measurements":[{"pcr0":"\#(ones)","PCR0":"\#(ones)"}]}"#, "measurements[0].PCR0 occurs twice"),
             (#"{"measurements":[{"PCR0":"00"}]}"#, "measurements[0].PCR0 must be a string of 96 hexadecimal digits"),
             (

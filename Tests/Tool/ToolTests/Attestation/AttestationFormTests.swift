@@ -44,8 +44,8 @@ struct AttestationFormTests {
         "any other file is refused with the reason",
         arguments: [
             ("", "The file is empty."), (" \n", "The file is empty."),
-            ("{}", "The JSON has no attestation_doc."),
-            (#"{"attestation_doc":null}"#, "The JSON has no attestation_doc."),
+            ("{}", "The JSON has no attestation_doc field."),
+            (#"{"attestation_doc":null}"#, "The JSON has no attestation_doc field."),
             ("[256]", "The attestation document is not a list of integers from 0 to 255."),
             ("[1,", "The file is not valid JSON: unexpected end of input (line 1, column 4)."),
             (#"{"attestation_doc":7}"#, "The attestation document is not a list of integers from 0 to 255."),

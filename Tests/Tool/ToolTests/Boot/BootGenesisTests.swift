@@ -231,7 +231,7 @@ struct BootGenesisTests {
         let consent = ["--insecure-development"]
         let cases: [([String], CommandStatus, String)] = [
             (["--keys", all], .misuse, "--keys requires --output with a directory"),
-            (["--keys", all] + output, .failed, "No verified attestation document"),
+            (["--keys", all] + output, .failed, "key hasn't been verified by an attestation document"),
             (
                 ["--keys", folder.path(of: "few")] + output + consent, .failed,
                 "contains only 1 of the 2 required member keys"

@@ -165,7 +165,7 @@ struct BootStandardTests {
             (manifest + kept, .misuse, "Specify either --manifest or --directory."),
             (manifest + ["--commitments", "c", "--answer", "a"], .misuse, "Use only one of --commitments, --answer"),
             (manifest + ["--keys", keys], .misuse, "--keys requires --directory"),
-            (kept + ["--keys", keys], .failed, "No verified attestation document"),
+            (kept + ["--keys", keys], .failed, "key hasn't been verified by an attestation document"),
             (
                 manifest + ["--commitments", foreign], .failed,
                 "The share commitments do not belong to this manifest's quorum key"

@@ -225,7 +225,7 @@ struct ForwardTests {
             (try quorum.manifest(nonce: 6), "has nonce 6, which must be greater than 7"),
             (try quorum.manifest(nonce: 7, arguments: ["x"]), "has nonce 7, which must be greater than 7"),
             (approvers, "has a different manifest set"), (share, "has a different share set"),
-            (try quorum.manifest(nonce: 8), "has 0 of the 2 valid approvals that it needs"),
+            (try quorum.manifest(nonce: 8), "has only 0 of the 2 valid approvals that it needs"),
         ]
         try await source.with([StubEnclave.fresh(quorum)]) { from, to, stubs in
             for (manifest, reason) in cases {

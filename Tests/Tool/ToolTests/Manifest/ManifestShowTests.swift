@@ -233,7 +233,7 @@ struct ManifestShowTests {
             (#"{"version":"v3"}"#, "Error: This is not a manifest: a field is missing, unknown or of the wrong type."),
             (
                 #"{"manifest_envelope":{}}"#,
-                "Error: This is not a valid gateway response. The field \"manifest_envelope\" is wrong: a "
+                "Error: This is not a valid gateway response. The field \"manifest_envelope\" is invalid: a "
                     + "field is missing, unknown or of the wrong type."
             ),
             (#"{"manifest_envelope":null}"#, "Error: The response has no manifest: manifest_envelope is null."),

@@ -94,7 +94,7 @@ struct ManifestVerifyTests {
         #expect(answer.member("flaw") == .null)
         #expect(answer.member("quorum_os") == .string("InvalidManifestApproval"))
         let page = await RecordedSession.run(["manifest", "verify", manifest, "--approval"] + files)
-        #expect(page.output.contains("Valid      1, needed 2\n"))
+        #expect(page.output.contains("Valid      1 (2 required)\n"))
         #expect(
             page.output.contains(
                 "INVALID: it is for a different manifest or signed with a different key; ask this member to approve "
@@ -112,7 +112,7 @@ struct ManifestVerifyTests {
         let bob = try folder.write(quorum.approval("bob").encoded(), "bob.approval")
         let run = await RecordedSession.run(["manifest", "verify", file, "--approval", alice, bob])
         #expect(run.status == .done)
-        #expect(run.output.contains("Valid      2, needed 2\n"))
+        #expect(run.output.contains("Valid      2 (2 required)\n"))
         #expect(run.output.contains("QuorumOS   accepts it\nApproved   yes\n"))
     }
 

@@ -199,7 +199,7 @@ struct NetworkCommandTests {
         (
             .tableOfOthers("renclave_tap0"),
             """
-            Error: The packet filter already has a table renclave_tap0, which another program created.
+            Error: The packet filter already has a table named renclave_tap0, which another program created.
               hint: To see it: nft list table inet renclave_tap0
 
             """

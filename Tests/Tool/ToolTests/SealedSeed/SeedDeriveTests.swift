@@ -66,7 +66,7 @@ struct SeedDeriveTests {
             #expect(first.errors.contains(path("request/operation.json")))
             #expect(await approve("alice").status == .done)
             let second = await derive(url)
-            #expect(second.status == .failed && second.errors.contains("; 1 have."))
+            #expect(second.status == .failed && second.errors.contains("manifest set (1 so far)."))
             #expect(await approve("carol").status == .done)
             let third = await derive(url)
             #expect(third.status == .done, "\(third.errors)")
@@ -88,7 +88,7 @@ struct SeedDeriveTests {
             #expect(!MemberFiles.exists(path("request")))
             // An approval that is not enough is kept with the request.
             let one = await derive(url, ["--yes", "--member-key", path("alice.secret")])
-            #expect(one.status == .failed && one.errors.contains("; 1 have."))
+            #expect(one.status == .failed && one.errors.contains("manifest set (1 so far)."))
             #expect(await approve("bob").status == .done)
             #expect(await derive(url).status == .done)
             let stranger = await derive(url, ["--yes", "--member-key", path("mallory.secret")])

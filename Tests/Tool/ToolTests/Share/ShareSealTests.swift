@@ -142,7 +142,7 @@ struct ShareSealTests {
             (
                 #"{"ephemeral_key":[1]}"#,
                 "Error: This is not a valid gateway response. The field \"ephemeral_key\" has the wrong "
-                    + "length: a public key has 130 bytes, this has 1.\n"
+                    + "length: a public key must be 130 bytes, but got 1.\n"
             ),
         ]
     )
