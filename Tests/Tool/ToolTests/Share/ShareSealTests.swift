@@ -238,7 +238,10 @@ struct ShareSealTests {
         let source = ["--answer", path("genesis.json")]
         let alias = await RecordedSession.run(arguments(source, alias: "mallory"))
         let key = await RecordedSession.run(arguments(source, key: "mallory"))
-        #expect(alias.errors == "Error: This manifest's share set has no member named \"mallory\".\n")
+        #expect(
+            alias.errors
+                == "Error: \"mallory\" isn't a member of the share set. To see the members, run: "
+                + "renclave manifest show FILE\n")
         #expect(
             key.errors
                 == "Error: Your key doesn't match the key for \"bob\" in the share set. Check --key and --alias.\n")
