@@ -89,7 +89,7 @@ package enum WalletCalls {
             "Which of your own wallets the transaction pays, for [rules that refer to it](guides/deposits.md).")
         package let flexible = Field(
             "flexible", Object(Flexible.keys).optional,
-            "Keeps [approvals valid when the nonce changes](guides/flexible.md).")
+            "Keeps [approvals valid when the nonce changes](guides/waiting.md#keep-approvals-when-the-nonce-changes).")
         package let dryRun = Field(
             "dry_run", Truth().optional, "If true, nothing is signed, and the response reports the decision.")
 

@@ -15,7 +15,8 @@ from terminal import converse
 
 STEPS = [
     ["$ renclave-enclave-dev &", "$ renclave-host ", "$ renclave ceremony start ", "The key is loaded"],
-    ["$ renclave rules new ", "payouts may pay up to 20000 USDC per 24h", "The new rules are active"],
+    ["$ renclave rules new ", "payouts may pay up to 20000 USDC per 24h", "Anything else  requires",
+     "The new rules are active"],
     ["--transaction invoice.json", '1200 USDC to 0x5290…9EE7 ("Northwind")', "Signed."],
     ["--transaction theft.json", "has 18800 USDC left, but this request needs 500000 USDC",
      "Waiting for approval: ", 'Rejected as "alice"'],
@@ -112,7 +113,7 @@ def test_a_tool_that_is_installed_alone_looks_in_path_and_names_what_is_missing(
     gateway.chmod(0o755)
     with running_demo(folder, tool=tool, PATH=str(shared_folder / "bin")) as demo:
         shown, errors = demo.communicate(timeout=PATIENCE)
-        assert demo.returncode == 1 and "This one is broken." in shown and "renclave-host has ended" in errors
+        assert demo.returncode == 1 and "This one is broken." in shown and "renclave-host exited unexpectedly" in errors
 
 
 def test_a_visitor_approves_in_the_console_with_a_passkey(folder, browser):

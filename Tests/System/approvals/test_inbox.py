@@ -60,7 +60,7 @@ def test_without_flexible_an_approval_covers_the_exact_bytes(office, change):
 @pytest.mark.parametrize(("flaw", "words"), [
     ({"origin": "https://console.example.evil.example"}, "a page other than"),
     ({"origin": "http://console.example"}, "a page other than"), ({"site": "example"}, "a site other than"),
-    ({"flags": PRESENT}, "without verifying"), ({"flags": VERIFIED}, "without verifying"),
+    ({"flags": PRESENT}, "without user verification"), ({"flags": VERIFIED}, "without user verification"),
     ({"type": "webauthn.create"}, "webauthn.get"), ({"challenge": "AAAA"}, "a different message"),
     ({"crossOrigin": True}, "frame"), ({"crossOrigin": "false"}, "frame"), ({"topOrigin": ORIGIN}, "frame")])
 def test_a_flawed_assertion_does_not_count(office, flaw, words):

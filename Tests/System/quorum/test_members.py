@@ -175,7 +175,7 @@ def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(co
     log = newer.settings["AUDIT_FILE"]
     alice.run(newer, "audit", "verify", log, "--quorum", bob.file)
     ran = alice.run(newer, "audit", "verify", log, "--quorum", "proposed.quorum", code=1)
-    assert "not from one of this quorum's enclaves" in ran.stderr
+    assert "is not from an enclave of this quorum" in ran.stderr
 
 
 @pytest.mark.parametrize("last", ["alice", "bob", "carol"])

@@ -56,7 +56,7 @@ package struct GatewayRefusal: Equatable, Sendable {
     package var sentence: String {
         if let rejection { return rejection }
         guard lacksApprovals, let inboxRequest else { return error }
-        return "\(error) It's waiting in the inbox as \(inboxRequest)."
+        return "\(error) It is waiting in the inbox as \(inboxRequest)."
     }
 
     /// The same with the hint, if that names a command which people must run before any call can pass.

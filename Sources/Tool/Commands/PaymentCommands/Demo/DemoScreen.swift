@@ -80,10 +80,11 @@ struct DemoScreen {
         for line in lines { try write("    " + line) }
     }
 
-    /// Cuts addresses and ids, and keeps only the first sentence of an error.
+    /// Cuts addresses and ids, and keeps only the first sentence of an error or a wait.
     private static func shortened(_ line: String) -> String {
         var line = line
-        if line.hasPrefix("Error: "), let end = line.firstRange(of: ". ") { line = String(line[...end.lowerBound]) }
+        let isOutcome = line.hasPrefix("Error: ") || line.hasPrefix("Waiting for approval: ")
+        if isOutcome, let end = line.firstRange(of: ". ") { line = String(line[...end.lowerBound]) }
         for word in line.split(whereSeparator: { !$0.isHexDigit }) where word.count >= shortestCut {
             line = line.replacing(word, with: "\(word.prefix(4))…\(word.suffix(4))")
         }

@@ -67,7 +67,8 @@ struct DemoStory {
         try shell.export(["RENCLAVE_QUORUM": "demo.quorum"])
         try await shell.renclave("wallet new hot.wallet")
         try await shell.renclave(
-            "rules new --chain base --token USDC --daily 20000 --wallet hot.wallet", showing: ["Limit ", "Otherwise "])
+            "rules new --chain base --token USDC --daily 20000 --wallet hot.wallet",
+            showing: ["Limit ", "Anything else "])
         try await shell.renclave("rules add receiver Northwind", DemoPayment.supplier)
         try await approveRules()
     }
