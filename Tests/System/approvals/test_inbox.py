@@ -177,8 +177,8 @@ def refusal_of(document, office):
 
 
 @pytest.mark.parametrize(("change", "words"), [
-    (lambda office: {"people": [office.dora, office.dora]}, "twice"),
-    (lambda office: {"people": [office.dora.entry | {"name": "twin"}, office.dora]}, "twice"),
+    (lambda office: {"people": [office.dora, office.dora]}, "duplicate name or key"),
+    (lambda office: {"people": [office.dora.entry | {"name": "twin"}, office.dora]}, "duplicate name or key"),
     (lambda _: {"people": [{"name": "dora"}]}, "public_key"),
     (lambda _: {"people": [PasskeyHolder("fay", "http://console.example")]}, "origin"),
     (lambda _: {"people": [PasskeyHolder("fay", "https://console.example/")]}, "origin"),

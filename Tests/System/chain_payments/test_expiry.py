@@ -176,7 +176,7 @@ def test_after_a_lost_disk_a_recovery_and_the_same_list_pay_each_id_once(office,
     payer.start()
     with chain.mining(), other.mining():
         recovered = payer.run("payments recover --json")
-        assert "have expired" in recovered.stderr
+        assert "from before the restore to expire" in recovered.stderr
         assert [each["id"] for each in json.loads(recovered.stdout)["unsettled"]] == ["dropped"]
         assert "4 of 4 mined" in payer.run("send --file list.csv --yes").stdout
     assert (chain.dollars(chain.ann), other.dollars(other.stranger)) == (28 * DOLLAR, 7 * DOLLAR)

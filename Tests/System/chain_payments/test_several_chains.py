@@ -152,7 +152,7 @@ def test_a_recovery_waits_on_a_signer_that_has_run_for_long_and_frees_no_id_that
     with funded.solana.mining(), funded.tron.mining():
         funded.run("payments recover")
         funded.signer.ask("sign", signing(funded, 1))
-        assert "have expired" in funded.run("payments recover").stderr
+        assert "from before the restore to expire" in funded.run("payments recover").stderr
     assert funded.order("invoice", "0.001 SOL")["reason"] == "id_conflict"
 
 

@@ -22,7 +22,7 @@ TOKENS = SUBJECTS | {"name": "tokens", "chain_ids": [1], "contract": "USD", "met
                      "max_fee": "1", "budgets": ["quick"]}
 LIMITS = {"ETH": (10 * ETHER, 86_400), "USD": (100 * 10**6, 10)}  # with the window in seconds
 QUESTION = re.compile(r"(to confirm|(additional|further) files|Enter to skip|or nothing|count all as spent): $")
-ARE_ALL_GONE = re.compile("Are they all|Have they all been wiped")
+ARE_ALL_GONE = re.compile("Are they all|Are all the other enclaves|Have they all been wiped")
 
 
 class World(CompanyWithHomes):

@@ -177,7 +177,7 @@ def logs(share, ceremony, development_ceremony):
     ("sed '3s/time_ms.:1/time_ms\":2/'", "Line 3 of copy has been modified"), ("sed 3d", "removed"),
     ("sed 3p", "duplicates"), ("sed '3{h;d};4G'", "moved"), ("head -c -5", "is truncated"),
     ("head -n 5", "is missing or doesn't match the receipt"),
-    ("cat foreign.jsonl", "not from one of this quorum's enclaves")])
+    ("cat foreign.jsonl", "is not from an enclave of this quorum")])
 def test_verify_names_what_was_changed(logs, change, words):
     assert words in logs.run("", f"{change} first.jsonl >copy; renclave audit verify copy --receipt answer.json",
                              1).stderr

@@ -179,7 +179,7 @@ def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
 
 @pytest.mark.parametrize("options,code,words", [
     ("--chain-id noble-1", 2, "must be a number for ethereum"),
-    (NOBLE, 2, "rules-cosmos.md"), (f"{NOBLE} --daily 7", 2, "rules-cosmos.md"),
+    (NOBLE, 2, "rules-chains.md"), (f"{NOBLE} --daily 7", 2, "rules-chains.md"),
     (f"{NOBLE} --daily 7 {NOBLE_USDC} --daily-fees 1", 2, "fees are paid in USDC"),
     ("--chain base --token USDT --daily 1", 1, 'recognize the token "USDT" on this chain, only USDC'),
     ("--chain base --token USDC --daily 20,000", 2, "--daily must not contain a comma"),

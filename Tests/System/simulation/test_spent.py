@@ -43,7 +43,7 @@ def test_unlock_fetches_and_shows_the_figures_over_several_pages_and_a_rotation(
 def test_enter_counts_no_budget_as_spent_and_the_repair_of_a_confirmed_pause_is_named(single):
     crash_and_unlock_without_a_grant(single)
     truth = single.answer
-    single.answer = lambda person, machine, text, _: "yes" if "Are they all" in text else ""
+    single.answer = lambda person, machine, text, _: "yes" if "Are all the other" in text else ""
     assert "haven't accepted any figures" in single.grant(single.first, single.alice)
     single.answer = lambda person, machine, text, _: "yes" if "to confirm" in text else ""
     for person in single.alice, single.bob:

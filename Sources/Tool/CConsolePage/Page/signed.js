@@ -88,8 +88,7 @@ function showSigned(approval) {
   const head = payment ? paymentHead(payment, chainOf(approval.summary)) : el("h2.deed", headlineOf(approval));
   return {
     context: long.length > 0 && el("div.card.context",
-      el("p.muted", "You’re signing this along with the request below. The caller can choose these labels and values."),
-      long),
+      el("p.muted", "You also sign these details. The caller can choose their labels and values."), long),
     decision: el("div.summary", { id: "summary" }, head,
       el("div.terms", el("dl.facts", payerRow(approval), further.map(summaryRow)), extras.filter(isShort)),
       warningsOf(approval)),
@@ -103,7 +102,7 @@ function detailsOf(approval, routine) {
   const identity = [["Request", approval.id], ["Quorum key", approval.quorum_key], ["Hash", approval.hash],
     ...(approval.flexible ? [["Run", approval.flexible.run]] : [])].map(([label, text]) => ({ label, texts: [text] }));
   return el("div.card.about",
-    el("dl.facts", row("Requested by", foreign(approval.caller)), row("Rule", foreign(approval.rule)),
+    el("dl.facts", row("Caller", foreign(approval.caller)), row("Rule", foreign(approval.rule)),
       row(end, moment(approval.valid_until_ms)),
       approval.flexible && row("Pays", "at most once. Only the fee and the nonce or blockhash can change.")),
     el("details.details", el("summary", "Details"), rawLines(summary), routine.length > 0 && rawLines(routine),

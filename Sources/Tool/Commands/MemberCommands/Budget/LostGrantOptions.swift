@@ -79,7 +79,7 @@ struct GrantDialogue: GrantQuestions {
         let question =
             hasServers
             ? "Have they all been wiped with renclave server forget, or been off or locked for more than an hour?"
-            : "Are they all stopped now?"
+            : "Are all the other enclaves stopped now?"
         return (try? Confirmation.ask(question, isGiven: lost.machinesGone, in: session)) != nil
     }
 
