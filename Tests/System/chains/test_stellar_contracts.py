@@ -102,7 +102,7 @@ def test_the_end_of_every_random_contract_and_of_its_fee_bump_is_found(wallet):
         assert is_unread(wallet, transaction)
         content = base64.b64decode(transaction)
         refuses(wallet, STELLAR, to_base64(content + bytes(4)), "trailing_bytes")
-        refuses(wallet, STELLAR, to_base64(content[:rng.randrange(1, len(content))]), "bad_transaction", "too early")
+        refuses(wallet, STELLAR, to_base64(content[:rng.randrange(1, len(content))]), "bad_transaction", "is truncated")
     for kind in (xdr.SCValType, xdr.SCAddressType, xdr.HostFunctionType, xdr.SorobanCredentialsType,
                  xdr.SorobanAuthorizedFunctionType, xdr.ContractExecutableType, xdr.LedgerEntryType):
         assert chosen[kind] == {case.name for case in kind}
@@ -139,7 +139,7 @@ def nested(kind, depth):
 @pytest.mark.parametrize("kind", ["lists", "maps", "calls", "delegates"])
 def test_the_depth_is_limited(wallet, kind):
     assert wallet.call("/sign", chain="stellar", transaction=nested(kind, DEEPEST))["signature"]
-    refuses(wallet, STELLAR, nested(kind, DEEPEST + 1), "bad_transaction", "64 deep")
+    refuses(wallet, STELLAR, nested(kind, DEEPEST + 1), "bad_transaction", "more than 64 levels deep")
 
 
 def bad_transactions():
@@ -150,12 +150,12 @@ def bad_transactions():
         "an unknown value": (replaced(content, b"\x0e\0\0\0\5hello", b"\x63\0\0\0\5hello"), "unknown", "operations[0]"),
         "a truth value of 2": (replaced(content, truth, truth[:-1] + b"\2"), "boolean value"),
         "padding that is not zero": (replaced(content, b"hello\0\0\0", b"hello\0\0\1"), "padding"),
-        "four billion arguments": (replaced(content, b"swap\0\0\0\2", b"swap" + b"\xff" * 4), "too early"),
-        "an unknown extension": (content[:-5] + b"\2" + bytes(4), "unknown", "resource extension"),
+        "four billion arguments": (replaced(content, b"swap\0\0\0\2", b"swap" + b"\xff" * 4), "is truncated"),
+        "an unknown extension": (content[:-5] + b"\2" + bytes(4), "unknown extension", "in the resources"),
         "a payment beside a contract": (base64.b64decode(two.build().to_xdr()), "with other operations"),
         "a fee bump in a fee bump": (bump[:48] + bump + bytes(8), "envelope type", "the inner transaction"),
         "an unknown extension of a fee bump": (bump[:-5] + b"\1" + bytes(4), "unknown extension"),
-        "21 inner signatures": (bump[:-84] + b"\0\0\0\x15" + bump[-80:-8] * 21 + bytes(8), "longer than 20")}
+        "21 inner signatures": (bump[:-84] + b"\0\0\0\x15" + bump[-80:-8] * 21 + bytes(8), "maximum length of 20")}
 
 
 BAD = bad_transactions()
