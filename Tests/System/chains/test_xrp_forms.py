@@ -87,7 +87,7 @@ def bad_forms():
         ({"Amount": 5}, "wrong_type", "Amount"), ({"DestinationTag": 2**32}, "out_of_range", "DestinationTag"),
         *(({"Paths": paths}, "bad_transaction", "Paths")
           for paths in ([], [[]], [[{}]], [[{"account": FRIEND, "type": 16}]])),
-        ({"Fee": None}, "bad_transaction", "Fee"), ({"TxnSignature": "30"}, "already_signed", "signature")]
+        ({"Fee": None}, "bad_transaction", "Fee"), ({"TxnSignature": "30"}, "already_signed", "already signed")]
 
 
 def test_bad_json_is_refused_by_name(wallet, subtests):

@@ -58,7 +58,7 @@ def test_members_need_no_variable_from_the_invitation_to_a_verified_address(fold
     alice.run("approve", FILE, "--words", words)
     shutil.copy(alice.home / FILE, bob.home)
     bob.run("approve", FILE, "--words", "abandon " * 7 + "zoo", code=None)
-    assert "Specify your quorum file" in bob.run(*address, code=2).stderr
+    assert "quorum file is required" in bob.run(*address, code=2).stderr
     bob.run("approve", FILE, "--words", words)
     for person in bob, alice:
         person.run("unlock", FILE)
@@ -118,7 +118,7 @@ def test_the_quorum_file_counts_only_for_its_gateways_and_with_its_key(user, lis
     shutil.copy(homes / "alice" / FILE, user.home)
     user.take(invitation(listeners[0].url), "treasury", "--quorum", FILE)
     for command in ["freeze"], ["wallet", "address", "--type", "a", "--data", "1", "--chain", "ethereum"]:
-        assert "Specify your quorum file" in user.run(*command, "--url", listeners[1].url, code=2).stderr
+        assert "quorum file is required" in user.run(*command, "--url", listeners[1].url, code=2).stderr
     shutil.copy(ceremony.folder / "trial.quorum", user.home / FILE)
     assert "replaced with a file for a different quorum key" in user.run("freeze", code=1).stderr
     (user.home / FILE).unlink()
@@ -176,7 +176,7 @@ def test_an_invitation_is_read_as_an_editor_on_windows_saves_it(user):
 @pytest.mark.parametrize(("change", "cause"), [
     ({"renclave_invitation": 2}, "newer version"), ({"renclave_invitation": None}, "wrong kind of file"),
     ({"url": "http://signer.example"}, "must begin with https://"),
-    ({"url": "https://a:rt1_@b"}, "can't contain a user name"),
+    ({"url": "https://a:rt1_@b"}, "no user name"),
     ({"token": "rt1_\r\nHost: a"}, "with no spaces"), ({"token": None}, '"token" is missing'),
     ({"certificate": ""}, "isn't in PEM format"), ({"name": "../alice"}, "letters, digits"),
     ({"quorum_file": "/theirs.quorum"}, "an unknown field"), (None, "truncated, modified or not valid JSON")])

@@ -39,6 +39,16 @@ NAMES = {"assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": CHAIN_ID}
                        for name, address in (("Ann", ANN), ("Ben", BEN))]}
 
 
+def reworded(payment):
+    """A report of an earlier release, with today's wording of the explanations that a journal doesn't store."""
+    if "explanation" not in payment:
+        return payment
+    text = payment["explanation"].replace("It was mined, but reverted. Only its fee was paid.",
+                                          "The transaction was mined but reverted. Only the fee was paid.")
+    text = re.sub(r"^The transaction (\w+) of another payment was", r"Transaction \1, from another payment, was", text)
+    return payment | {"explanation": text}
+
+
 def call_data(method, address, *numbers):
     return keccak(text=method)[:4] + b"".join(each.to_bytes(32) for each in (int(address, 16), *numbers))
 

@@ -16,7 +16,7 @@ from evm import DOLLAR, ETHER
 from evm_chain import GWEI, decoded
 from imported_keys import Importer
 from instances import ROOT
-from payer import ANN, APPROVED, BEN, DOLLARS, FUNDS, MAX_FEE, SUBJECTS, Payer, PayoutOffice, transfer
+from payer import ANN, APPROVED, BEN, DOLLARS, FUNDS, MAX_FEE, SUBJECTS, Payer, PayoutOffice, reworded, transfer
 from signer_process import running_signer
 
 FILES = ROOT / "Tests/Vectors/files"
@@ -108,7 +108,7 @@ def test_each_payment_is_reported_as_the_earlier_release_did(payer, version, sub
     reported, content = restore(payer, version=version), payer.journal.read_bytes()
     found = payer.listed()
     assert payer.journal.read_bytes() == content
-    for new, old in zip(found, reported, strict=True):
+    for new, old in zip(found, map(reworded, reported), strict=True):
         with subtests.test(old.get("id")):
             changed = {name for name in new | old if new.get(name) != old.get(name)} - {"final", "chain"}
             if old["state"] == "outcome_unknown":

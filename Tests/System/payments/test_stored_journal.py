@@ -10,7 +10,7 @@ import shutil
 import sqlite3
 
 from instances import ROOT
-from payer import ANN, BEN
+from payer import ANN, BEN, reworded
 
 SAMPLE = ROOT / "Tests/Vectors/files/12/signer"
 SENDER = "0x0768113A760B13dB519651348595Db2dDe95c471"
@@ -40,7 +40,7 @@ def test_a_signers_folder_of_version_12_opens_whole(office, payer):
     assert [tuple(map(each.get, FIELDS)) for each in found] == PAYMENTS
     assert {each["number"]: each["transaction_id"] for each in found if "transaction_id" in each} == HASHES
     assert {(each["chain_id"], each["from"]) for each in found} == {("1337", SENDER)}
-    assert found[0]["explanation"] == 'The node refused the call. It responded with "txpool is full".'
+    assert found[0]["explanation"] == 'The node refused the call. It says "txpool is full".'
     assert (found[4]["request"], found[4]["created"]) == ("d17109818e5cf75d858800305b04aa75",
                                                           "2026-12-29T05:33:51.153Z")
 
@@ -66,7 +66,7 @@ def test_a_journal_of_version_18_opens_whole(payer):
     shutil.copy(source / "payments.sqlite", payer.journal)
     found = payer.start().signer.ask("payments")[1]["payments"]
     for new, old in zip(found, json.loads((source / "payments.json").read_text())["payments"], strict=True):
-        assert old.items() <= new.items() and new.keys() - old.keys() <= {"chain", "reason"}
+        assert reworded(old).items() <= new.items() and new.keys() - old.keys() <= {"chain", "reason"}
     assert payer.refusal("mined")["reason"] == "id_conflict"
     payer.pay("new", 9)
     assert payer.paid() == [9]

@@ -152,7 +152,7 @@ def test_a_dry_run_names_the_request_that_waits_and_its_progress(own_payer):
     assert dry_run() == ("approval_required", request, None)
     office.inbox.approve(request, office.dora)
     decision, named, progress = dry_run()
-    assert (decision, named) == ("approval_required", request) and "2 approvals" in progress and " 1" in progress
+    assert (decision, named) == ("approval_required", request) and "2 approvals (1 so far)" in progress
     in_batch, = office.wallet.call("/sign/batch", requests=[asked | {"dry_run": True}])["results"]
     assert (in_batch["request"], in_batch["progress"]) == (request, progress)
     office.inbox.approve(request, office.erik)

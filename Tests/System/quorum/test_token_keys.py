@@ -91,7 +91,7 @@ def test_a_missing_token_or_pin_is_named(bob):
     assert "not in the file" in bob.run(None, "key", "passphrase", bob.key, "--remove", code=1).stderr
     shutil.rmtree(next(bob.tokens.iterdir()))
     assert re.search('The token "bob" .* was not found', use(bob))
-    assert "is missing" in bob.join("--renew", code=1).stderr
+    assert "didn't find a hardware token" in bob.join("--renew", code=1).stderr
 
 
 def test_a_file_alone_does_not_choose_the_module(bob):

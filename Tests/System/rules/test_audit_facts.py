@@ -81,7 +81,7 @@ def test_what_is_signed_again_counts_once_also_in_a_later_period(share, developm
         return shared.run("", f"renclave audit show first.jsonl {options}").stdout
 
     shown = " ".join(show().split())
-    assert "Signed 0.0002 BTC on bitcoin Signed 2 ETH on Ethereum" in shown and shown.count("signed before") == 3
+    assert "Signed 0.0002 BTC on bitcoin Signed 2 ETH on Ethereum" in shown and shown.count("already signed") == 3
     assert sum(row["action"] == "pay" for row in csv.DictReader(io.StringIO(show("--csv")))) == 22
     activity = json.loads(ask(shared.instance.port, "GET", "/activity")[2])
     assert [each.get("earlier_actions") for each in activity["signatures"]] == [None, 16, None]

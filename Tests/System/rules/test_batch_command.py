@@ -63,7 +63,7 @@ def test_a_refused_request_keeps_its_place_and_fails_the_command(ruled, run):
     assert 'did you mean "message"?' in ran.stderr and "Not signed: 4 of 6" in ran.stderr
     results = json.loads(run(requests, "--yes --json", 1).stdout)["results"]
     assert [each["status"] for each in results] == [403, 400, 200, 400, 403, 200]
-    assert f"It is waiting in the inbox as {results[4]['request']}" in ran.stderr
+    assert f"renclave inbox approve {results[4]['request']}" in ran.stderr
 
 
 @pytest.mark.parametrize(("requests", "options", "code", "words"), [

@@ -173,7 +173,7 @@ def test_spent_counts_a_batch_only_with_its_signature(trial, instance, members):
     crash(instance)
     unlock(trial, instance)
     grant = "renclave budget grant --yes --machines-gone --spent"
-    assert "not covered by a signature" in trial.run(instance.url, f"{grant} cut --as alice", code=1).stderr
+    assert "isn't covered by a signature" in trial.run(instance.url, f"{grant} cut --as alice", code=1).stderr
     for name in "alice", "bob":
         trial.run(instance.url, f"{grant} first.jsonl --as {name}")
     assert left(instance) == ["3 ETH"]

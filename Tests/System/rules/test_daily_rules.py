@@ -80,7 +80,7 @@ def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, ins
     assert "Warning" not in said(trial, LOAD, url=instance.url).replace("Warning: These rules permit MORE", "")
     own = wallet.call("/derive-address", chain="ethereum")["address"]
     fund(base, own)
-    assert "is mined" in send(trial, instance, base, f"19999 USDC --to {ANN} --id first")
+    assert "was mined" in send(trial, instance, base, f"19999 USDC --to {ANN} --id first")
     with signer_for(trial, instance, base) as signer:
         signer.ask("payments", {"id": "last", "to": BEN, "amount": "1 USDC"})
         wait_until("it is sent", base.pooled)
@@ -97,7 +97,7 @@ def test_the_coin_is_mined_up_to_the_limit_with_its_fees_and_only_for_listed_rec
     trial.run(instance.url, f"renclave rules new --chain base --daily 2 --wallet hot.wallet --to Ann={ANN}; {LOAD}")
     assert exposure(trial)["total"] == 'at most 2 ETH per 24h ("daily ETH")'
     base.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 100 * ETHER)
-    assert "is mined" in send(trial, instance, base, "1.99 ETH --to Ann --id first")
+    assert "was mined" in send(trial, instance, base, "1.99 ETH --to Ann --id first")
     assert base.chain.balance(ANN) == 199 * ETHER // 100
     with signer_for(trial, instance, base) as signer:
         for to, amount, forecast in [("Ann", "0.001", "permitted"), ("Ann", "0.01", "approval_required"),
@@ -247,7 +247,7 @@ def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance
     assert "no limit" not in exposure(trial)["total"]
     trial.run(instance.url, LOAD)
     fund(base, wallet.call("/derive-address", chain="ethereum")["address"])
-    assert "is mined" in send(trial, instance, base, f"0.01 ETH --to {ANN} --id coin")
+    assert "was mined" in send(trial, instance, base, f"0.01 ETH --to {ANN} --id coin")
     with running_signer(trial, instance.url, "hot", "--caller", "agent.pem", "--node", base.url) as agent:
         assert forecasts(agent, (ANN, "100 USDC"), (ANN, "1 USDC")) == ["permitted", "approval_required"]
         assert forecasts(agent, (ANN, "0.001 ETH")) == ["approval_required"]

@@ -64,7 +64,7 @@ def test_a_name_that_looks_like_another_is_refused(author):
 
 
 def test_a_token_or_the_zero_address_is_refused_as_a_recipient(author):
-    for address, words in (ZERO, "zero address"), (USDC.lower(), "the token USDC"), (USDT, "the token USDT"):
+    for address, words in (ZERO, "zero address"), (USDC.lower(), "the USDC token contract"), (USDT, "the token USDT"):
         assert words in author.refuses(f"add receiver Ben {address}")
         assert words in author.refuses(f"add limit --chain base --daily 1 --to {address}")
     for chain, zero in ("solana", "1" * 32), ("tron", "T9yD14Nj9j7xAB4dbGeiX9h8unkKHxuWwb"), ("base", ZERO):
@@ -77,7 +77,7 @@ def test_rules_with_such_names_and_recipients_still_load_and_change_with_a_warni
     document["rules"][0]["to"] += ["Northwind ", ZERO, USDC]
     author.trial.write("rules.json", document)
     shown = author.says("check rules.json")
-    for words in 'Warning: The names "Northwind" and "Northwind " look', "zero address", "the token USDC":
+    for words in 'Warning: The names "Northwind" and "Northwind " look', "zero address", "the USDC token contract":
         assert words in shown
     author.says(f"budget 5 USDC; renclave rules remove receiver 'Northwind '; renclave rules remove receiver {ZERO}")
     assert author.lists("to")[0] == ["Northwind", USDC]

@@ -252,7 +252,7 @@ def test_a_webhook_is_ok_only_after_it_took_an_event(user, members, instance, st
     for status, result in (500, "failure"), (200, "ok"):
         receiver.answer = lambda *_, status=status: (status, b"")
         wait_until(result, lambda result=result: "webhook" in Report(user, "--url", instance.url).points(result), 0.2)
-    Report(user, "--url", instance.url).says("rules", "failure", "frozen").says("webhook", "ok", "format standard")
+    Report(user, "--url", instance.url).says("rules", "failure", "frozen").says("webhook", "ok", "format: standard")
 
 
 def test_rules_must_exist_last_and_have_limits(user, members, instance, trial, stack):

@@ -32,11 +32,11 @@ def test_a_swapped_public_key_stops_the_ceremony_and_an_invitation_alone_makes_n
     assert 'Still waiting for "carol"' in team.start(*MEMBERS, code=1)
     team.join("carol", "eve")
     team.swap("member_key", "bob", team.content("member_key", "eve"))
-    assert 'the words of the key of "bob"' in team.start("bob", "alice", code=1)
+    assert 'has for the key of "bob"' in team.start("bob", "alice", code=1)
     keys = {name: team.content("member_key", name) for name in MEMBERS}
     team.show([each | {"content": keys[{"alice": "bob", "bob": "alice"}[each["name"]]]}
                for each in team.uploads() if each["name"] in MEMBERS[:2]])
-    assert 'the words of the key of "alice"' in team.start("alice", "bob", code=1), "words count only for their owner"
+    assert 'has for the key of "alice"' in team.start("alice", "bob", code=1), "words count only for their owner"
     team.show(None)
     start = "ceremony", "start", "treasury", "--need", 2, "--machine", team.instance.machine_file
     assert "there is no terminal" in team.run("root", *start, *MEMBERS, code=2)
@@ -85,12 +85,12 @@ def test_a_swapped_caller_or_wallet_does_not_get_into_the_rules(team, stranger):
     compared = words_option(caller, ETHEREUM.address)
 
     team.swap("caller_key", "payouts", team.run("eve", "caller", "create", "payouts").splitlines()[0])
-    assert 'the words of the caller "payouts"' in team.run("alice", *LIMIT, *compared, code=1)
+    assert 'has for the caller "payouts"' in team.run("alice", *LIMIT, *compared, code=1)
     other, own = (json.loads(team.content("wallet", name)) for name in ("other", "hot"))
-    for content, finding in ((other, 'the address of the wallet "hot"'),
+    for content, finding in ((other, 'address that the gateway has for the wallet "hot"'),
                              (other | {"public_key": own["public_key"]}, "damaged wallet"),
                              (own | {"public_key": own["public_key"][:-4] + "00" + own["public_key"][-2:]}, "damaged"),
-                             (other | {"public_key": None}, 'the words of the wallet "hot"')):
+                             (other | {"public_key": None}, 'words that the gateway has for the wallet "hot"')):
         team.swap("wallet", "hot", json.dumps(content))
         assert finding in team.run("alice", *LIMIT, *compared, code=1)
     assert not (team.people["alice"].home / "rules.json").exists()
@@ -118,7 +118,7 @@ def test_a_change_that_no_member_has_approved_is_never_shown_or_saved(team):
 
     team.join("dave")
     team.swap("member_key", "dave", team.content("member_key", "eve"))
-    assert 'the words of the key of "dave"' in team.run(
+    assert 'has for the key of "dave"' in team.run(
         "alice", "ceremony", "members", "--add", "dave", "--words", team.words["dave"], "--yes", code=1)
 
 

@@ -98,7 +98,7 @@ def test_no_setting_gives_a_server_the_rules_of_development(server):
     ("STATE_DIRECTORY", "state", 2, "an absolute path"),
     ("AUTO_UNLOCK", "perhaps", 2, "true or false"),
     ("DEV_ATTESTATION_ROOT_FILE", "{identity_file}", 71, "works only with renclave-enclave-dev"),
-    ("OPENSSL_CONF", "/dev/null", 71, "unset OPENSSL_CONF"),
+    ("OPENSSL_CONF", "/dev/null", 71, "unset them: OPENSSL_CONF"),
 ])
 def test_a_server_does_not_start_with_an_unsafe_setting(server, setting, value, code, words):
     refuses(server, code, words, **{setting: value and value.format(**vars(server))})
@@ -108,7 +108,7 @@ def test_a_server_refuses_a_gateway_of_its_own_user(server, folder, stack):
     server.commands["gateway"][:0] = ["setpriv", f"--reuid={server.uid}", f"--regid={server.uid}", "--clear-groups"]
     stack.callback(server.stop)
     server.start()
-    server.wait(lambda: re.search(rf"enclave-server .*refused.*={server.uid}", (folder / "sample.log").read_text()))
+    server.wait(lambda: re.search(rf"enclave-server .*rejected a connection.*={server.uid}", (folder / "sample.log").read_text()))
     assert not server.is_ready()
 
 

@@ -167,7 +167,7 @@ struct SendCommand: ToolCommand {
     {
         guard obstacle.needsConfirmation, session.input.isTerminal, !yes else { throw obstacle }
         let risk =
-            "If the journal was lost or restored, or another signer has paid from this wallet, an ID could be "
+            "If its records were lost or restored, or another signer has paid from this wallet, an ID could be "
             + "paid twice. Run renclave payments recover to find paid IDs in the audit log. Confirm only if none "
             + "of the IDs you are about to send was paid without this signer."
         for line in [obstacle.sentence, risk] { session.output.remark(line) }
