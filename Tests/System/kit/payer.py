@@ -37,16 +37,21 @@ NAMES = {"assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": CHAIN_ID}
                     {"symbol": "USD", "chain": "ethereum", "chain_id": CHAIN_ID, "contract": TOKEN, "decimals": 6}],
          "addresses": [{"name": name, "chain": "ethereum", "address": address}
                        for name, address in (("Ann", ANN), ("Ben", BEN))]}
+REWORDED = {
+    "It was mined, but reverted. Only its fee": "The transaction was mined but reverted. Only the fee",
+    r"The transaction (\w+) of another payment was": r"Transaction \1, from another payment, was",
+    "Its nonce is used, but the node shows no transaction of the journal with it. The signer keeps looking":
+        "This payment's nonce has been used, but the node doesn't show any of the journal's transactions with that "
+        "nonce. The signer is still looking",
+    "no longer follows its transaction": "is no longer tracking this payment's transaction"}
 
 
 def reworded(payment):
     """A report of an earlier release, with today's wording of the explanations that a journal doesn't store."""
-    if "explanation" not in payment:
-        return payment
-    text = payment["explanation"].replace("It was mined, but reverted. Only its fee was paid.",
-                                          "The transaction was mined but reverted. Only the fee was paid.")
-    text = re.sub(r"^The transaction (\w+) of another payment was", r"Transaction \1, from another payment, was", text)
-    return payment | {"explanation": text}
+    text = payment.get("explanation")
+    for old, new in REWORDED.items():
+        text = text and re.sub(old, new, text)
+    return payment | {"explanation": text} if text else payment
 
 
 def call_data(method, address, *numbers):

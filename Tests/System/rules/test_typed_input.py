@@ -64,7 +64,7 @@ def test_a_name_that_looks_like_another_is_refused(author):
 
 
 def test_a_token_or_the_zero_address_is_refused_as_a_recipient(author):
-    for address, words in (ZERO, "zero address"), (USDC.lower(), "the USDC token contract"), (USDT, "the token USDT"):
+    for address, words in (ZERO, "zero address"), (USDC.lower(), "USDC token contract"), (USDT, "USDT token contract"):
         assert words in author.refuses(f"add receiver Ben {address}")
         assert words in author.refuses(f"add limit --chain base --daily 1 --to {address}")
     for chain, zero in ("solana", "1" * 32), ("tron", "T9yD14Nj9j7xAB4dbGeiX9h8unkKHxuWwb"), ("base", ZERO):

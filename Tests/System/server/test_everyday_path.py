@@ -131,7 +131,7 @@ def pay_first_invoice(company, node):
 def leave_payment_open(company, node):
     """The caller's status reminds them of it, with hints that lead to its cancellation."""
     access = f"--node {node.url} --wallet hot"
-    company.type("payouts", f"! renclave send 30000 USDC --to Northwind --id BIG --yes --timeout 0 {access}")
+    company.type("payouts", f"renclave send 30000 USDC --to Northwind --id BIG --yes --timeout 0 {access}", code=1)
     company.expect("payouts", "renclave payments show BIG")
     shown = company.type("payouts", "renclave payments show BIG")
     assert "is waiting for approval" in shown and "renclave payments cancel --node URL --wallet WALLET BIG" in shown
@@ -148,7 +148,12 @@ class Signer:
         process = stack.enter_context(subprocess.Popen(
             command, env=company.environment("payouts"), cwd=company.home("payouts"), stdout=subprocess.PIPE))
         stack.callback(process.terminate)
+        self._process = process
         assert process.stdout.readline()
+
+    def stop(self):
+        self._process.terminate()
+        self._process.wait()
 
     def pay(self):
         self._count += 1
@@ -235,6 +240,7 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
 
     upgrade(company, signer, chat)
     company.end_task(4, [])
+    signer.stop()
     leave_payment_open(company, node)
     with node.lock:
         assert int.from_bytes(node.chain.call(USDC, call_data("balanceOf(address)", NORTHWIND)).output) == 2800 * DOLLAR

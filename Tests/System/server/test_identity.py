@@ -108,7 +108,8 @@ def test_a_server_refuses_a_gateway_of_its_own_user(server, folder, stack):
     server.commands["gateway"][:0] = ["setpriv", f"--reuid={server.uid}", f"--regid={server.uid}", "--clear-groups"]
     stack.callback(server.stop)
     server.start()
-    server.wait(lambda: re.search(rf"enclave-server .*rejected a connection.*={server.uid}", (folder / "sample.log").read_text()))
+    rejection = rf"enclave-server .*rejected a connection.*={server.uid}"
+    server.wait(lambda: re.search(rejection, (folder / "sample.log").read_text()))
     assert not server.is_ready()
 
 

@@ -132,7 +132,7 @@ def test_a_link_to_the_console_has_its_own_token_and_admits_that_page(one):
     assert [one.get(path, alice | {"token": token})[0] for path in ("/inbox", "/info")] == [200, 403]
     assert "CONSOLE_URL=https://console.example/\0" in one.run("cat /proc/$(</run/renclave-host)/environ")
     one.refuses(invite, "add --renew")
-    one.refuses(f"{invite} --role member", "excludes", 2)
+    one.refuses(f"{invite} --role member", "can't be used with", 2)
     one.run("renclave server invite alice.console --revoke")
     wait_until("it has ended", lambda: one.get("/inbox", alice | {"token": token})[0] == 401, 0.1)
     assert one.get("/inbox", alice)[0] == 200 and one.information()["enclave_id"] == enclave

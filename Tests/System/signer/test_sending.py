@@ -118,7 +118,7 @@ def test_a_transaction_for_another_chain_is_refused(sender, node, gateway, metho
     assert sender.reason(method, payment(sender, chainId="0x1", nonce="0x0", gasPrice="0x1")) == (-32602,
                                                                                                   "bad_chain_id")
     body = {"chain": "ethereum", "transaction": payment(sender, chainId=1, nonce=0, gasPrice=1)}
-    assert sender.ask("sign", body)[1]["reason"] == "bad_chain_id" and not gateway.bodies
+    assert sender.ask("sign", body)[1]["reason"] == "bad_chain_id" and "/sign" not in dict(gateway.bodies)
 
 
 def test_it_does_not_start_with_a_node_on_another_chain_than_its_option(bench, node):
@@ -185,7 +185,8 @@ def test_a_node_whose_count_lags_causes_no_second_use_of_a_nonce(sender, node, f
 @pytest.mark.parametrize("count", ["many", None, hex(2**64), {"a": 1}])
 def test_a_count_that_is_no_nonce_is_refused_before_anything_is_signed(sender, node, gateway, count):
     node.faults["eth_getTransactionCount"] = lambda _: count
-    assert sender.reason("eth_sendTransaction", payment(sender)) == (-32000, "node_unavailable") and not gateway.bodies
+    assert sender.reason("eth_sendTransaction", payment(sender)) == (-32000, "node_unavailable")
+    assert "/sign" not in dict(gateway.bodies)
 
 
 def test_a_forged_signature_never_reaches_the_node(sender, node, gateway, first):

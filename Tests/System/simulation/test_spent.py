@@ -35,7 +35,7 @@ def test_unlock_fetches_and_shows_the_figures_over_several_pages_and_a_rotation(
     crash(single)
     for person in single.alice, single.bob:
         shown = single.unlock(single.first, person)
-        assert all(words in shown for words in ('4.4 ETH of "daily"', "last entry 20",
+        assert all(words in shown for words in ('4.4 ETH from "daily"', "last entry 20",
                                                 "compromised gateway can truncate"))
     assert left(single.first)[0] == "5.6 ETH"
 
@@ -161,7 +161,7 @@ def test_figures_for_the_shorter_window_of_older_rules_are_not_enough(homes, sta
     world.load_without_grant(world.first, world.carol)
     world.pay(world.first, 4 * ETHER)
     crash(world)
-    assert '4 ETH of "daily"' in world.unlock(world.first, world.alice, world.carol)
+    assert '4 ETH from "daily"' in world.unlock(world.first, world.alice, world.carol)
 
 
 def test_a_payment_counts_whose_first_entry_was_lost_to_a_full_disk(fleet):

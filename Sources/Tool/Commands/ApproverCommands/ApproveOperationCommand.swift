@@ -23,8 +23,8 @@ struct ApproveOperationCommand: ToolCommand {
             FILE is the operation file from renclave wallet sign, wallet export or seed derive, or a gateway response \
             with approval_required. It may have been tampered with in transit, so confirm what you see with the \
             requester, in person or by phone.
-            Whoever receives a seed phrase gets all of the wallet's money. Pass --recipient to check the recipient's \
-            fingerprint.
+            Anyone who receives a seed phrase gets all of the wallet's money. Pass --recipient to check the \
+            recipient's fingerprint.
             If you don't hold a share, pass your key from renclave key generate with --key.
             Prints the approval. If --output is a directory, the approval is saved there as ALIAS.approval.
             """

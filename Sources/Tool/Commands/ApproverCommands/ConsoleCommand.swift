@@ -16,7 +16,7 @@ struct ConsoleCommand: ToolCommand {
         commandName: "console", abstract: "Serve the web console for passkey approvals and fleet monitoring.",
         discussion: """
             Open the printed URL in a browser on this machine. If you use --write, host the file where only people you \
-            trust can change it: whoever serves the page can get anything approved.
+            trust can change it: anyone who serves the page can get anything approved.
             """,
         examples: ["renclave console", "renclave console --write index.html --url https://vault1.example.com:3000"])
 

@@ -70,7 +70,7 @@ package struct CeremonyAnswer: Sendable {
         } catch {
             throw .failed(
                 "The field \"share_commitments\" in the gateway's response is invalid: \(error.words).",
-                hint: "Don't use this response. Get an undamaged copy from whoever ran the ceremony.")
+                hint: "Don't use this response. Get an undamaged copy from the person who ran the ceremony.")
         }
         try checkAgreement()
     }
