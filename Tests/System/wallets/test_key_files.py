@@ -149,7 +149,7 @@ def test_a_key_and_a_password_can_be_typed_and_are_not_shown(shared, importer):
         assert code == 0 and ADDRESSES["ethereum"] in shown and answer not in shown, shown
 
     typed("typed.wallet", "-", "key", HEX)
-    typed("asked.wallet", importer.write(SCRYPT), "keystore", "open up")
+    typed("asked.wallet", importer.write(SCRYPT), "Keystore password", "open up")
 
 
 def test_a_key_can_come_from_a_variable(shared):
@@ -213,9 +213,9 @@ def test_a_keystore_that_does_not_give_its_key_gets_its_own_message(offline, key
 def test_options_that_do_not_fit_a_key_are_refused(offline):
     assert "not for solana" in offline.refusal(SCRYPT, "solana")
     assert "--password-file" in offline.refusal(SCRYPT, code=2)
-    assert "every EVM chain" in offline.refusal(HEX, "gnosis", code=2)
+    assert "any EVM chain" in offline.refusal(HEX, "gnosis", code=2)
     assert "--chain solana" in offline.refusal(HEX, options="--secret-seed", code=2)
-    for options, words in (("--passphrase-file none", "can't have a passphrase"),
+    for options, words in (("--passphrase-file none", "has no passphrase"),
                            ("--language czech", "only to a seed phrase"),
                            ("--phrase-file none", "only to a seed phrase"),
                            ("--insecure-development", "verified enclave")):

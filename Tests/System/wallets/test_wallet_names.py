@@ -210,7 +210,7 @@ def test_an_imported_key_signs_without_a_chain_and_shows_no_path(company, wallet
 @pytest.mark.parametrize(("command", "code", "words"), [
     ("wallet address old --chain tron", 1, "imported for ethereum"),
     ("wallet address old.wallet --path m/44h/60h/0h/0/0", 1, "has no derivation paths"),
-    ("wallet address old --count 2", 1, "only a single address"),
+    ("wallet address old --count 2", 1, "only one address"),
     ("wallet account old", 1, "no account or extended public key"),
     ("bitcoin-signer old enumerate", 1, "no account or extended public key"),
     ("wallet address old.wallet --passphrase-file phrase", 2, "imported key can't have a passphrase"),
