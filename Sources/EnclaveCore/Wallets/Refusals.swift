@@ -76,7 +76,10 @@ extension RefusalMessage {
 }
 
 extension OverBudget {
-    var sentence: String { "The budget \"\(budget.name)\" has \(budget.left) left, but this request needs \(needed)." }
+    var sentence: String {
+        "The budget \"\(budget.name)\" has \(budget.left.withThousands) left, "
+            + "but this request needs \(needed.withThousands)."
+    }
 }
 
 /// What the gateway gets for a call.

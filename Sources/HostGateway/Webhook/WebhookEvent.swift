@@ -145,7 +145,7 @@ extension WebhookEvent {
         let state = isSpent ? "is used up" : "is running low"
         return WebhookEvent(
             isSpent ? "budget.spent" : "budget.low",
-            lines: ["The budget \"\(name)\" \(state). It has \(left.withLeadingAmountGrouped) left."],
+            lines: ["The budget \"\(name)\" \(state). It has \(left.withThousands) left."],
             data: ["budget": .string(name), "left": .string(left)])
     }
 

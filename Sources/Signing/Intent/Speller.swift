@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Networks
+import TextFormats
 
 /// Puts the values of one intent into words, with the symbols and names of the rules.
 package struct Speller {
@@ -65,11 +66,13 @@ package struct Speller {
     }
 
     /// Words with their values.
-    package func text(_ words: Wording) -> String {
+    ///
+    /// - Parameter groupsThousands: for refusals. The text that approvers sign has no separators.
+    package func text(_ words: Wording, groupsThousands: Bool = false) -> String {
         words.pieces.map { piece in
             switch piece {
             case .value(let value): value.description
-            case .money(let money): text(money)
+            case .money(let money): groupsThousands ? text(money).withThousands : text(money)
             case .address(let address): text(address)
             }
         }.joined()

@@ -5,6 +5,7 @@ import ABI
 import Contract
 import Intent
 import Networks
+import TextFormats
 
 // A rule in short. It leaves out wallets, fees and details, but no way to pay or to lose the account.
 extension Rule {
@@ -152,8 +153,9 @@ extension Rule {
         switch coins.limit.quantity {
         case nil: return anyAmount + (isPlain ? coin.symbol : "coins")
         case .units(let amount):
-            return "up to \(amount.text(decimals: coin.decimals)) \(isPlain ? coin.symbol : "of the chain's coin")"
-        case let quantity?: return "up to \(quantity.text)"
+            let number = amount.text(decimals: coin.decimals).withThousands
+            return "up to \(number) \(isPlain ? coin.symbol : "of the chain's coin")"
+        case let quantity?: return "up to \(quantity.words)"
         }
     }
 
@@ -162,8 +164,8 @@ extension Rule {
         let token = named.map(names.shortText) ?? (budgets.isEmpty ? "ANY token" : "tokens")
         switch tokens.limit.quantity {
         case nil: return anyAmount + token
-        case .units(let amount): return "up to \(amount) of the smallest unit of \(token)"
-        case let quantity?: return "up to \(quantity.text)"
+        case .units(let amount): return "up to \(amount.description.withThousands) of the smallest unit of \(token)"
+        case let quantity?: return "up to \(quantity.words)"
         }
     }
 

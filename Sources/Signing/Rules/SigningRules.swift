@@ -242,7 +242,7 @@ package final class SigningRules: Sendable {
 
     /// An objection to an operation, with the symbols and names of these rules.
     package func text(_ objection: Wording, to use: WalletUse) -> String {
-        use.intent.map { Speller($0, names: names).text(objection) } ?? objection.plainText
+        use.intent.map { Speller($0, names: names).text(objection, groupsThousands: true) } ?? objection.plainText
     }
 
     /// Whether any rule permits transactions with a feature.

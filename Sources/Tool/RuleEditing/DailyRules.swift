@@ -259,13 +259,14 @@ package struct DailyRules {
         let title = terms.chainID?.knownName(on: terms.network) ?? terms.network.name
         let chain = title + (terms.chainID.map { " (chain \($0))" } ?? "")
         let fees =
-            limits.count == 1 ? "included" : "up to \(limits[1].text) per \(Self.window); --daily-fees sets this"
+            limits.count == 1
+            ? "included" : "up to \(limits[1].text.withThousands) per \(Self.window); --daily-fees sets this"
         let listed = receivers.map { $0.name?.quoted ?? $0.address }.joined(separator: ", ")
         return [
             ("Chain", chain), ("Wallet", terms.wallet?.name ?? "every derived wallet of the type \"hot\""),
-            ("Limit", "\(caller) may pay up to \(limits[0].text) per \(Self.window)"),
+            ("Limit", "\(caller) may pay up to \(limits[0].text.withThousands) per \(Self.window)"),
             ("Recipients", receivers.isEmpty ? "ANYONE" : listed),
-            ("Fees", "\(fees); at most \(mostFee) per transaction"),
+            ("Fees", "\(fees); at most \(mostFee.withThousands) per transaction"),
             ("Anything else", "requires approvals from \(approvals) members, including payments above the limit"),
         ]
     }

@@ -13,8 +13,8 @@ struct SentenceTests {
     private static let examples: [String: [String]] = [
         "payment-service": [
             "On Ethereum, payouts may pay up to 0.5 ETH to ANYONE, and cancel transactions, within 5 ETH per 24h.",
-            "On Ethereum, payouts may pay up to 2000 USDC to ANYONE, and cancel transactions, "
-                + "within 20000 USDC per 24h and 5 ETH per 24h.",
+            "On Ethereum, payouts may pay up to 2,000 USDC to ANYONE, and cancel transactions, "
+                + "within 20,000 USDC per 24h and 5 ETH per 24h.",
             "On Ethereum, payouts may make ANY call to ANY contract with ANY amount of coins, "
                 + "and deploy ANY code with ANY amount of coins, with 2 approvals.",
         ],
@@ -24,15 +24,15 @@ struct SentenceTests {
         ],
         "solana": [
             "On solana, payouts may pay up to 2 SOL to ANYONE, within 10 SOL per 24h.",
-            "On solana, payouts may pay up to 2000 USDC to ANYONE, within 10 SOL per 24h and 20000 USDC per 24h.",
+            "On solana, payouts may pay up to 2,000 USDC to ANYONE, within 10 SOL per 24h and 20,000 USDC per 24h.",
             "On solana, payouts may pay ANY amount of SOL and ANY amount of ANY token to ANYONE, "
                 + "and run programs UNREAD, with 2 approvals.",
         ],
         "safe-treasury": [
-            #"On Ethereum, treasury may have the Safe pay up to 5 ETH and up to 50000 USDC to "Ann" or "Ben", "#
-                + "including in batches, within 10 ETH per 7d and 100000 USDC per 7d.",
+            #"On Ethereum, treasury may have the Safe pay up to 5 ETH and up to 50,000 USDC to "Ann" or "Ben", "#
+                + "including in batches, within 10 ETH per 7d and 100,000 USDC per 7d.",
             #"On Ethereum, treasury may have the Safe call supply on "Lending pool", WHATEVER that does, "#
-                + "within 250000 USDC per 24h.",
+                + "within 250,000 USDC per 24h.",
             "On Ethereum, treasury may have the Safe make ANY call to ANY contract with ANY amount of coins, "
                 + "with 2 approvals.",
             "On Ethereum, treasury may HAND OVER control of the Safe, and make payments in the same request, "

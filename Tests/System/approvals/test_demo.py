@@ -15,14 +15,14 @@ from terminal import converse
 
 STEPS = [
     ["$ renclave-enclave-dev &", "$ renclave-host ", "$ renclave ceremony start ", "The key is loaded"],
-    ["$ renclave rules new ", "payouts may pay up to 20000 USDC per 24h", "Anything else  requires",
+    ["$ renclave rules new ", "payouts may pay up to 20,000 USDC per 24h", "Anything else  requires",
      "The new rules are active"],
-    ["--transaction invoice.json", '1200 USDC to 0x5290…9EE7 ("Northwind")', "Signed."],
-    ["--transaction theft.json", "has 18800 USDC left, but this request needs 500000 USDC",
+    ["--transaction invoice.json", '1,200 USDC to 0x5290…9EE7 ("Northwind")', "Signed."],
+    ["--transaction theft.json", "has 18,800 USDC left, but this request needs 500,000 USDC",
      "Waiting for approval: ", 'Rejected as "alice"'],
-    ["--transaction large.json", "has 18800 USDC left, but this request needs 125000 USDC",
+    ["--transaction large.json", "has 18,800 USDC left, but this request needs 125,000 USDC",
      'Approved as "alice"', "Signed."],
-    ["$ renclave freeze --as carol", "Frozen", "9000 USDC", "Error: The enclave is frozen"],
+    ["$ renclave freeze --as carol", "Frozen", "9,000 USDC", "Error: The enclave is frozen"],
     ["$ renclave audit verify ", "form an unbroken sequence", "Signatures      2", "removed its directory"],
 ]
 

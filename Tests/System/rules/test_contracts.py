@@ -42,7 +42,7 @@ def test_arguments_in_a_tuple_are_judged_and_what_they_spend_is_in_the_intent(tr
     treasury.load(APPROVE, SUPPLY)
     treasury.run(chain.call(chain.token, "approve", chain.vault.address, 9000 * DOLLAR))
     assert treasury.run(supply())[chain.token.address] == 250 * DOLLAR
-    assert "order.amount. The value is 5000.000001 USD, but the limit is 5000 USD" in \
+    assert "order.amount. The value is 5,000.000001 USD, but the limit is 5,000 USD" in \
         treasury.refusal(transaction=supply(5000 * DOLLAR + 1))
     assert "this value for order.asset." in treasury.refusal(transaction=supply(asset=treasury.THIEF))
     assert "but the paying account is" in treasury.refusal(transaction=supply(receiver=treasury.THIEF))
@@ -111,7 +111,7 @@ def test_members_see_symbols_names_and_arguments_from_their_own_rules(treasury):
     treasury.load(SUPPLY, ANYTHING)
     screen = treasury.screen(note="for \x1b[2Jbob", transaction=chain.call(
         chain.vault, "supply", (chain.token.address, 250_000 * DOLLAR), treasury.ANN, "big"))
-    assert f'Pay 250000 USD to {chain.vault.address} ("Vault")' in screen
+    assert f'Pay 250,000 USD to {chain.vault.address} ("Vault")' in screen
     assert f'argument onBehalfOf {treasury.ANN} ("Ann")' in screen
     assert "WARNING the enclave can read the arguments, but not" in screen and r"for \u{1B}[2Jbob" in screen
     other = chain.call(chain.vault, "supply", (treasury.THIEF, 250_000 * DOLLAR), chain.owner, "another asset")

@@ -123,7 +123,7 @@ def test_new_recipients_on_solana_and_tron_are_paid_up_to_the_limit(trial, insta
 
 def test_the_page_runs(trial, instance, members):
     new_wallet(trial, instance, members)
-    assert "30000 USDC" in trial.follow(instance.url, "docs/guides/everyday-rules.md")
+    assert "30,000 USDC" in trial.follow(instance.url, "docs/guides/everyday-rules.md")
     trial.run(instance.url, LOAD)
     members.caller(instance, "refunds", wallet_name="hot").call("/derive-address", chain="ethereum")
 

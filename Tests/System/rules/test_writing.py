@@ -262,7 +262,7 @@ def test_members_see_whether_the_limit_names_the_token(ruled, most, shown):
 
 def test_exposure_names_the_asset_that_no_budget_counts(ruled):
     assert ('In total no limit for fees in ETH on Ethereum, which no budget covers under the rule "small" '
-            'for everything else, at most 20000 USDC per 24h ("daily")') in said_of(
+            'for everything else, at most 20,000 USDC per 24h ("daily")') in said_of(
                 ruled, "exposure", USDC | {"budgets": ["daily"]}, budgets=[DAILY])
 
 

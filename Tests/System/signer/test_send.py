@@ -188,7 +188,7 @@ def test_a_payment_that_waits_is_listed_and_cancelled(books):
     assert "renclave inbox approve" in books.run(send, 1).stdout
     for source in "", "--state state/renclave/signer":
         listed = books.run(f"payments --only waiting {source}").stdout
-        assert f'"{name}"' in listed and '7000 USDC  "Northwind"' in listed
+        assert f'"{name}"' in listed and '7,000 USDC  "Northwind"' in listed
         assert json.loads(books.run(f"payments show '{name}' --json {source}").stdout)["note"] == note
         books.run(f"payments show unknown {source}", 1)
     assert "was cancelled" in books.run(f"payments cancel '{name}' --yes").stdout

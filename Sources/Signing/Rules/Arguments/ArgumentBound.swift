@@ -63,6 +63,11 @@ package enum ArgumentNumber: Hashable, Sendable {
         case .amount(let quantity): quantity.text
         }
     }
+
+    /// For a refusal. A plain number can be an ID or a time, so it gets no separators.
+    var words: String {
+        if case .amount(let quantity) = self { quantity.words } else { text }
+    }
 }
 
 /// The entry of one argument. One without any test is `"any"`.
@@ -150,10 +155,10 @@ package struct ArgumentBound: Equatable, Sendable {
             return "which isn't a valid amount"
         }
         if let lowest, lowest.value(on: intent.chainID).map({ number >= $0 }) != true {
-            return "but the minimum is \(lowest.text)"
+            return "but the minimum is \(lowest.words)"
         }
         if let highest, highest.value(on: intent.chainID).map({ number <= $0 }) != true {
-            return "but the limit is \(highest.text)"
+            return "but the limit is \(highest.words)"
         }
         return nil
     }

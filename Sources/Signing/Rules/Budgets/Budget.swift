@@ -43,8 +43,11 @@ package struct Budget: Sendable {
 
     package var name: String { identity.name }
 
-    /// Such as `10 ETH per 24h`.
-    package var words: String { "\(identity.text(limit)) per \(window)" }
+    /// For JSON and stored texts, such as `20000 USDC per 24h`.
+    package var plainWords: String { "\(identity.text(limit)) per \(window)" }
+
+    /// For people, such as `20,000 USDC per 24h`.
+    package var words: String { plainWords.withThousands }
 
     init(_ node: JSONNode, names: Names) throws {
         let object = try node.object(["name", "limit", "window"])

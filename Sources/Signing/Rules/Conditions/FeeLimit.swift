@@ -70,14 +70,14 @@ package struct FeeLimit: ContentCondition, ShownCondition {
                 let most = inToken.entries.first(where: { $0.asset.matches(fee.money.asset, chainID: intent.chainID) })
             else {
                 return """
-                    The fee must be paid within the \(inToken.text) limit of \(TheRule.inline). This request pays it \
+                    The fee must be paid within the \(inToken.words) limit of \(TheRule.inline). This request pays it \
                     in another token: \(fee.money)
                     """
             }
             sum = sum + fee.money.amount
             if sum > most.amount {
                 return """
-                    The fee exceeds the \(inToken.text) limit of \(TheRule.inline). This request's fee is \
+                    The fee exceeds the \(inToken.words) limit of \(TheRule.inline). This request's fee is \
                     \(Money(sum, fee.money.asset))
                     """
             }

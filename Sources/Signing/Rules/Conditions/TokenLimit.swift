@@ -66,7 +66,7 @@ package struct TokenLimit: ContentCondition, ShownCondition {
         // The symbol may be all that keeps a rule for calls to its chains, and it must not cancel on others.
         guard !tokens.isEmpty || kind.transactions.isCall && intent.isCancellation else { return nil }
         guard let most = limit.amount(on: intent.chainID) else {
-            return "The \(limit.text) limit of \(TheRule.inline) only covers other chains"
+            return "The \(limit.words) limit of \(TheRule.inline) only covers other chains"
         }
         guard let first = tokens.first else { return nil }
         if let other = tokens.first(where: { !isFor($0.money.asset, limit, in: intent) }) {

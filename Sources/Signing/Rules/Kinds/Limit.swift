@@ -40,8 +40,8 @@ package enum Limit: Hashable, Sendable {
         guard let quantity else { return nil }
         guard let most = quantity.amount(on: intent.chainID) else {
             return """
-                The \(quantity.text) limit of \(TheRule.inline) is for a different chain. It doesn't permit any amount \
-                on this request's chain
+                The \(quantity.words) limit of \(TheRule.inline) is for a different chain. It doesn't permit any \
+                amount on this request's chain
                 """
         }
         if coins <= most { return nil }
@@ -53,7 +53,7 @@ extension Quantity {
     /// Says that something exceeds this limit. Without a symbol, the limit is too long for the first sentence.
     func excess(of subject: String, over most: Money, _ detail: Wording) -> Wording {
         switch self {
-        case .named: return "\(subject) exceeds the \(text) limit of \(TheRule.inline). \(detail)"
+        case .named: return "\(subject) exceeds the \(words) limit of \(TheRule.inline). \(detail)"
         case .units: return "\(subject) exceeds the limit of \(TheRule.inline). \(detail), but the limit is \(most)"
         }
     }

@@ -70,6 +70,9 @@ package enum Quantity: Hashable, Sendable {
         guard let entry = entries.first else { return "\(amount(on: nil) ?? .zero)" }
         return "\(entry.amount.text(decimals: entry.asset.decimals)) \(entry.asset.symbol)"
     }
+
+    /// With thousands separators, for sentences. A rule's statements are hashed, so they use ``text``.
+    var words: String { text.withThousands }
 }
 
 extension JSONNode {

@@ -121,8 +121,8 @@ struct BudgetUse: Sendable {
                 excess = Finding(
                     .unexplained,
                     "At \(Moment(milliseconds: spent.time).text), \(budget.text(sum)) was signed within the "
-                        + "window of the budget \(budget.name.quoted), which allows \(active.words). Check whether "
-                        + "the members approved a new grant based on a truncated audit log.")
+                        + "window of the budget \(budget.name.quoted), which allows \(active.plainWords). Check "
+                        + "whether the members approved a new grant based on a truncated audit log.")
             }
         }
         let unknown = lastWithoutLimit.map {

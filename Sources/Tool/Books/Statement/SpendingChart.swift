@@ -43,7 +43,7 @@ struct SpendingChart {
                 let level = min(level(of: spent), base - 1)
                 shapes +=
                     "<rect x=\"\(left + step / 8)\" y=\"\(level)\" width=\"\(0.75 * step)\" height=\"\(base - level)\">"
-                shapes += "<title>\(date(day)): \(use.budget.text(spent).html)</title></rect>"
+                shapes += "<title>\(date(day)): \(use.budget.text(spent).withThousands.html)</title></rect>"
             }
             limit = use.days[day]?.limit ?? limit
             guard let level = limit.map(level) else { continue }

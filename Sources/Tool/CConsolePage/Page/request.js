@@ -12,7 +12,8 @@ const CAUSES = {
 
 // An amount in a sentence of the enclave or the tool. The word before it tells it from a chain id or a version.
 const BEFORE_AMOUNT = "to|from|with|within|and|most|moves|pays|sends|spend|reach|covers|the|is|has|needs";
-const AMOUNT = new RegExp(String.raw`(?<=^|(?:"|limit): |\b(?:${BEFORE_AMOUNT}) )\d+(?:\.\d+)?(?= [A-Za-z])`);
+const AMOUNT = new RegExp(
+  String.raw`(?<=^|(?:"|limit): |\b(?:${BEFORE_AMOUNT}) )\d+(?:,\d{3})*(?:\.\d+)?(?= [A-Za-z])`);
 // A name in quotation marks stays as it is.
 const withGroupedAmounts = (text) => withoutRepeats(text).replace(new RegExp(`"[^"]*"|${AMOUNT.source}`, "g"), grouped);
 

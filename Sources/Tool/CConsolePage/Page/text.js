@@ -59,7 +59,7 @@ function paragraphs(lines) {
 }
 
 // "125000.5 USDC" as "125,000.50 USDC". No digit is rounded.
-const grouped = (amount) => amount.replace(/^\d+\.\d(?!\d)/, (number) => `${number}0`)
+const grouped = (amount) => amount.replace(/^\d[\d,]*\.\d(?!\d)/, (number) => `${number}0`)
   .replace(/^\d{1,100}/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ","));
 const counted = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 const listed = (names) => names.map((name, place) => [place > 0 && ", ", foreign(name)]);

@@ -112,10 +112,10 @@ extension [ProvenRun] {
     package func budgetRows(keeper: GrantOnServer?) -> [Statement] {
         guard let status = (holder ?? first)?.status else { return [] }
         var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
-            let limit = "\(Self.grouped(budget.limit)) per \(budget.window)"
+            let limit = "\(budget.limit.withThousands) per \(budget.window)"
             let head = (
                 "Budget",
-                "\(budget.name.quoted): " + (budget.left.map { "\(Self.grouped($0)) left of \(limit)" } ?? limit)
+                "\(budget.name.quoted): " + (budget.left.map { "\($0.withThousands) left of \(limit)" } ?? limit)
             )
             guard let amount = budget.returning, let next = budget.returnsIn, let full = budget.fullIn else {
                 return [head]
@@ -127,7 +127,7 @@ extension [ProvenRun] {
                 head,
                 (
                     "",
-                    "\(Self.grouped(amount)) becomes available again at \(time(next))"
+                    "\(amount.withThousands) becomes available again at \(time(next))"
                         + (full == next ? "" : ", and the full limit by \(time(full))")
                 ),
             ]
@@ -144,11 +144,5 @@ extension [ProvenRun] {
             rows.append(("Grant", "ANOTHER grant is held by \(rival.words), so the limits ARE NOT ENFORCED"))
         }
         return rows + filter(\.status.isFrozen).map { ("Frozen", "\($0.words): \($0.status.freezes.words)") }
-    }
-
-    /// Turns `20000 USDC` into `20,000 USDC`.
-    private static func grouped(_ amount: String) -> String {
-        let number = amount.prefix { $0.isNumber }
-        return String(number).withThousands + String(amount.dropFirst(number.count))
     }
 }

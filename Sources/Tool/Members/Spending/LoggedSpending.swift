@@ -156,8 +156,8 @@ extension GrantTerms.Loss {
         case .everything: return "the full amount of every budget, for one window starting now"
         case .logged(let charges):
             let sums = Dictionary(charges.map { ($0.charge.budget, $0.charge.amount) }, uniquingKeysWith: +)
-            let parts = sums.map { "\($0.text($1)) from \($0.name.quoted)" }.sorted()
-            return "according to the audit log: " + (parts.isEmpty ? "nothing" : parts.joined(separator: ", "))
+            let parts = sums.map { "\($0.text($1).withThousands) from \($0.name.quoted)" }.sorted()
+            return (parts.isEmpty ? "nothing" : parts.joined(separator: ", ")) + " (according to the audit log)"
         }
     }
 }

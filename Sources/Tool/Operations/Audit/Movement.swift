@@ -73,6 +73,7 @@ package struct Movement: Sendable {
 
     /// For people.
     package var words: String {
+        let money = self.money?.withThousands
         let ofOwner = owner.map { " of \($0)" } ?? ""
         let target = receiver.map { $0 + ofOwner + (name.map { " (\"\($0)\")" } ?? "") }
         if paysNothingToItself { return "cancel: pay nothing to \(target ?? ""), the sender itself" }
@@ -126,6 +127,13 @@ extension AuditEntry {
         guard let intent = event.facts.intent, case .array(let actions) = intent.member("actions") else { return [] }
         return actions.map { Movement($0, nil, of: intent) }
             + (intent.member("fee").map { [Movement($0, "fee", of: intent)] } ?? [])
+    }
+
+    /// Its first line for people. The log's text says `ethereum` for every EVM chain, so this names the chain.
+    package var headline: String {
+        guard let movement = movements.first, movement.chain == Network.ethereum.name else { return words }
+        return words.replacing(
+            " on \(movement.chain) with the wallet ", with: " on \(movement.placeWords) with the wallet ")
     }
 
     /// The chain id in its intent.
@@ -189,7 +197,7 @@ package struct MovementTotals: Sendable {
 
     /// One line for each sum.
     package var rows: [Statement] {
-        sums.values.map { ($0.label, "\($0.sum.money ?? "") on \($0.sum.placeWords)") }.sorted {
+        sums.values.map { ($0.label, "\($0.sum.money?.withThousands ?? "") on \($0.sum.placeWords)") }.sorted {
             ($1.0, $0.1) < ($0.0, $1.1)
         }
     }

@@ -160,23 +160,24 @@ extension EVMFamily {
             balance < tokens + transfer.amount
         {
             throw shortage(
-                "\(balance) units of the token \(transfer.token)", needs: "\(transfer.amount)", inFlight: tokens,
-                mayPass: false)
+                "\(balance) units of the token \(transfer.token)", needs: transfer.amount.description.withThousands,
+                inFlight: tokens, mayPass: false)
         }
         let cost = transaction.unsigned.value + transaction.highestFee
         guard let balance = reading.balances[nil], balance < cost + coins + fees else { return }
         // The earlier payments will cost less than their highest fees.
         throw shortage(
-            "\(balance) wei", needs: "up to \(cost) wei including the fee", inFlight: coins + fees,
-            mayPass: balance >= cost + coins)
+            "\(balance) wei", needs: "up to \(cost.description.withThousands) wei including the fee",
+            inFlight: coins + fees, mayPass: balance >= cost + coins)
     }
 
     private func shortage(_ balance: String, needs: String, inFlight: Amount, mayPass: Bool) -> SignerError {
-        let earlier = inFlight == .zero ? "" : " Payments that haven't been mined yet may use \(inFlight) of that."
+        let pending = inFlight.description.withThousands
+        let earlier = inFlight == .zero ? "" : " Payments that haven't been mined yet may use \(pending) of that."
         // Libraries know this error by its first words.
         return SignerError(
             .insufficientFunds,
-            "insufficient funds: \(address) has \(balance), but this payment needs \(needs).\(earlier)",
+            "insufficient funds: \(address) has \(balance.withThousands), but this payment needs \(needs).\(earlier)",
             hint: "fund that address, then send the payment again with the same ID", mayPass: mayPass)
     }
 

@@ -182,7 +182,7 @@ extension SignerError {
 
     /// - Parameter account: such as "0x… on chain 1".
     static func conflict(with payment: Payment<some ChainTypes>, of account: String) -> SignerError {
-        let amount = payment.summary.amount.map { "\($0) " } ?? ""
+        let amount = payment.summary.amount.map { "\($0.withThousands) " } ?? ""
         return SignerError(
             .idConflict,
             "The ID \((payment.id ?? "").quoted) belongs to another payment: \(amount)to "

@@ -194,11 +194,12 @@ extension SignerError {
         of address: String, has balance: Amount, needs: Amount, inFlight: Amount, _ words: (Amount) -> String
     ) -> SignerError? {
         guard balance < needs + inFlight else { return nil }
-        let earlier =
-            inFlight == .zero ? "" : " Payments that haven't been mined yet may use \(words(inFlight)) of that."
+        let (has, wanted) = (words(balance).withThousands, words(needs).withThousands)
+        let pending = words(inFlight).withThousands
+        let earlier = inFlight == .zero ? "" : " Payments that haven't been mined yet may use \(pending) of that."
         return SignerError(
             .insufficientFunds,
-            "insufficient funds: \(address) has \(words(balance)), but this payment needs \(words(needs)).\(earlier)",
+            "insufficient funds: \(address) has \(has), but this payment needs \(wanted).\(earlier)",
             hint: "fund that address, then send the payment again with the same ID", mayPass: balance >= needs)
     }
 }

@@ -61,7 +61,7 @@ struct RulesForecast {
                     return nil
                 }
                 return .object([
-                    ("name", .text(budget.name)), ("limit", .text(budget.words)),
+                    ("name", .text(budget.name)), ("limit", .text(budget.plainWords)),
                     ("left", atStart[budget.name].map { .text(budget.identity.text($0)) }),
                     ("needed", .text(budget.identity.text(needed))),
                 ])

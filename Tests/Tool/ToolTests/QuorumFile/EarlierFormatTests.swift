@@ -59,7 +59,7 @@ struct EarlierFormatTests {
         let log = [file("4/audit.jsonl"), "--quorum", file("4/trial.quorum")]
         let verified = await RecordedSession.run(["audit", "verify"] + log + ["--receipt", file("4/answer.json")])
         #expect(verified.status == .done, "\(verified.errors)")
-        #expect(await RecordedSession.run(["audit", "show"] + log).output.contains("pay 100000 USDC"))
+        #expect(await RecordedSession.run(["audit", "show"] + log).output.contains("pay 100,000 USDC"))
     }
 
     @Test("approvals that were saved still count")

@@ -3,6 +3,8 @@
 
 import ArgumentParser
 import Chains
+import Contract
+import GatewayAPI
 package import GatewayAccess
 package import Intent
 import Members
@@ -24,6 +26,8 @@ package struct ScreenOptions: ParsableArguments {
     ) {
         let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
         var rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
+        let use = WalletUse(origin: nil, walletID: nil, .sign(read))
+        rows = Screen.withThousands(rows, of: use, names: rules?.names ?? .none)
         if wallet?.isImportedKey == true, let place = rows.firstIndex(where: { $0.label == "Path" }) {
             rows[place] = Screen.importedKey
         }
@@ -36,14 +40,27 @@ package struct ScreenOptions: ParsableArguments {
     package init() {}
 }
 
+extension Screen {
+    /// The rows with thousands separators in the summary's amounts. A caller can give other rows the same labels.
+    fileprivate static func withThousands(_ rows: [Statement], of use: WalletUse, names: Names) -> [Statement] {
+        let summary: Set<[String]> = Set(parts(of: use, names: names).summary.map { [$0.label, $0.text] })
+        return rows.map { (row: Statement) -> Statement in
+            guard summary.contains([row.label, row.text]) else { return row }
+            return (row.label, ApprovalText.Line(label: row.label, text: row.text).withThousands.text)
+        }
+    }
+}
+
 extension OfferedOperation {
     /// For a person. It has only what a member signs, and so not the number of approvals.
     ///
     /// - Parameter rules: the member's own copy, for symbols, names and methods. The file is not trusted with those.
     package func lines(by rules: SigningRules? = nil, isWhole: Bool = false) -> [String] {
         let head = [("Quorum key", Hex.encode(quorumKey)), ("Expires", end.text)]
-        let rows =
+        let plain =
             rules?.screen(of: operation.use, isWhole: isWhole) ?? Screen.rows(of: operation.use, isWhole: isWhole)
+        let use = rules?.explained(operation.use) ?? operation.use
+        let rows = Screen.withThousands(plain, of: use, names: rules?.names ?? .none)
         return LabelledLines(screen: head + rows).lines
     }
 }

@@ -37,7 +37,7 @@ package struct InboxPage {
         var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
         // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
         rows += text.details.prefix { Self.walletLabels.contains($0.label) }.map { ($0.label, $0.text) }
-        rows += text.summary.map { ($0.label, $0.text) }
+        rows += text.withThousands.summary.map { ($0.label, $0.text) }
         if !text.details.isEmpty { rows.append(("Details", "not shown here; see renclave inbox show ID")) }
         if let identifier = text.paymentID { rows.append(("Payment id", ForeignText.quoted(identifier))) }
         if let note = text.note { rows.append(("Caller's note", ForeignText.quoted(note))) }
@@ -60,7 +60,7 @@ package struct InboxPage {
     /// Adds what an approver needs: first what is paid to whom, and no hashes. It ends as the whole text does, so
     /// neither a long detail nor one with the label `Pay` stands between the real amount and the question.
     package mutating func addBrief(_ entry: InboxEntry) {
-        let (text, headline) = (entry.text, PaymentHeadline(of: entry.text))
+        let (text, headline) = (entry.text, PaymentHeadline(of: entry.text.withThousands))
         let lead: [Statement] = headline.map { [("Pay", $0.words)] } ?? []
         let more: Statement = ("Not shown", "hashes and other technical details; add --whole to see them")
         add(
@@ -77,7 +77,7 @@ package struct InboxPage {
         let rows = Screen.rows(ofNote: text.note, paymentID: text.paymentID) + details.map { ($0.label, $0.text) }
         if !rows.isEmpty { add("Details (the caller can choose these labels)", rows) }
         if let cause = entry.because { add("Why it needs approval, reported by the gateway", [("", cause.text)]) }
-        add("What it does", text.summary.map { ($0.label, $0.text) })
+        add("What it does", text.withThousands.summary.map { ($0.label, $0.text) })
         if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
     }
 

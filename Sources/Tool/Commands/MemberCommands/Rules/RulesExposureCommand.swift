@@ -67,13 +67,16 @@ struct RulesExposureCommand: ToolCommand {
     }
 
     private static func totalAsJSON(of exposures: [Exposure]) -> JSONValue {
-        .string(exposures.isEmpty ? "0" : total(of: exposures) ?? "no limit")
+        .string(exposures.isEmpty ? "0" : total(of: exposures, isPlain: true) ?? "no limit")
     }
 
     /// nil unless budgets count everything. The budgets of one rule all hold, and those of different rules add up.
-    private static func total(of exposures: [Exposure]) -> String? {
+    private static func total(of exposures: [Exposure], isPlain: Bool = false) -> String? {
         guard exposures.allSatisfy({ !$0.budgets.isEmpty }) else { return nil }
-        let limits = exposures.map { $0.budgets.map { "\($0.words) (\($0.name.quoted))" }.joined(separator: " and ") }
+        let limits: [String] = exposures.map { exposure in
+            exposure.budgets.map { "\(isPlain ? $0.plainWords : $0.words) (\($0.name.quoted))" }
+                .joined(separator: " and ")
+        }
         return "at most " + Set(limits).sorted().joined(separator: ", plus ")
     }
 
@@ -153,8 +156,10 @@ extension Exposure {
         case (.uncounted, _): return "no limit on \(chain) for anything that isn't counted"
         case (.coin, nil): return "no limit for the native coin on \(chain)"
         case (.token(let token), nil): return "no limit for \(token.map(speller.text) ?? "any token") on \(chain)"
-        case (.token(nil), let most?): return "at most \(most) base units of any token on \(chain)"
-        case (_, let most?): return "at most \(speller.text(Money(most, stake.asset ?? .coin))) on \(chain)"
+        case (.token(nil), let most?):
+            return "at most \(most.description.withThousands) base units of any token on \(chain)"
+        case (_, let most?):
+            return "at most \(speller.text(Money(most, stake.asset ?? .coin)).withThousands) on \(chain)"
         }
     }
 

@@ -116,9 +116,10 @@ struct PayoutPlan {
     /// Refuses to begin what the wallet cannot finish. The fees are only an upper bound, so they give a warning.
     func requireBalance() throws(CommandFailure) {
         guard let short = checked.json.list("totals").first(where: Self.isShort) else { return }
+        let needed = short.text("amount")?.withThousands ?? "more"
+        let balance = short.text("balance")?.withThousands ?? "less"
         throw .failed(
-            "This needs \(short.text("amount") ?? "more"), but the wallet has \(short.text("balance") ?? "less"). "
-                + "Nothing was paid.",
+            "This needs \(needed), but the wallet has \(balance). Nothing was paid.",
             hint: "Fund \(short.text("from") ?? senders.joined(separator: " or ")), then run the command again.")
     }
 
@@ -131,7 +132,7 @@ struct PayoutPlan {
         guard isList else { return [] }
         let rows = items.map { item in
             let state = item.isDue ? item.entry.forecast : item.entry.payment?.state.rawValue
-            let amount = chains.count > 1 ? "\(item.entry.amount) on \(item.entry.chain)" : item.entry.amount
+            let amount = item.entry.amount.withThousands + (chains.count > 1 ? " on \(item.entry.chain)" : "")
             return [item.row.id.quoted, amount, item.receiver, state ?? "", item.row.note?.quoted ?? ""]
         }
         return ([["ID", "AMOUNT", "TO", "STATE", "NOTE"]] + rows).inColumns + [""]
@@ -142,10 +143,9 @@ struct PayoutPlan {
         if isList { addList(to: &page) } else if let item = items.first { add(item, to: &page) }
         for chain in chains { add(chain: chain, to: &page) }
         for budget in checked.json.list("budgets") {
-            let left = budget.text("left").map { "\(Self.grouped($0)) left of" } ?? "NO GRANT for"
-            let (limit, needed) = (
-                Self.grouped(budget.text("limit") ?? "?"), Self.grouped(budget.text("needed") ?? "?")
-            )
+            let left = budget.text("left").map { "\($0.withThousands) left of" } ?? "NO GRANT for"
+            let limit = budget.text("limit")?.withThousands ?? "?"
+            let needed = budget.text("needed")?.withThousands ?? "?"
             page.add(
                 "Budget",
                 "\((budget.text("name") ?? "").quoted): \(left) \(limit); this needs \(needed)")
@@ -159,8 +159,8 @@ struct PayoutPlan {
         page.add("From", "\(chain.text("from") ?? "?") on \(name?.description ?? "an unknown chain")")
         let totals = checked.json.list("totals").filter { $0.text("chain") == chain.text("chain") }
         for total in totals {
-            let amount = Self.grouped(total.text("amount") ?? "?")
-            let balance = Self.grouped(total.text("balance") ?? "?")
+            let amount = total.text("amount")?.withThousands ?? "?"
+            let balance = total.text("balance")?.withThousands ?? "?"
             let text = isList ? "\(amount) (balance: \(balance))" : balance
             page.add(isList ? "Total" : "Balance", text + (Self.isShort(total) ? ": NOT ENOUGH" : ""))
         }
@@ -168,9 +168,9 @@ struct PayoutPlan {
     }
 
     private func add(_ item: Item, to page: inout LabelledLines) {
-        page.add("Pay", Self.grouped(item.entry.amount))
+        page.add("Pay", item.entry.amount.withThousands)
         page.add("To", item.receiver)
-        page.add("Id", item.row.id.quoted)
+        page.add("ID", item.row.id.quoted)
         if let note = item.row.note { page.add("Note", note.quoted) }
         if let earlier = item.entry.payment { page.add("Before", "it \(earlier.words)") }
     }
@@ -183,18 +183,13 @@ struct PayoutPlan {
         if !otherColumns.isEmpty { page.add("Ignored columns", otherColumns.map(\.shown).joined(separator: ", ")) }
     }
 
-    /// Adds thousands separators to the number with which a text such as `20000 USDC` begins.
-    private static func grouped(_ amount: String) -> String {
-        let whole: Substring = amount.prefix { $0.isASCII && $0.isNumber }
-        return String(whole).withThousands + String(amount[whole.endIndex...])
-    }
-
     private static func fees(on chain: JSONValue) -> String {
         guard let fees = chain.member("fees"), let amount = fees.text("amount") else {
             return "unknown: the node expects a payment to fail"
         }
-        let warning = Self.isShort(fees) ? ", but ONLY \(fees.text("balance") ?? "less") is left for fees" : ""
-        return "up to about \(amount)\(warning)"
+        let balance = fees.text("balance")?.withThousands ?? "less"
+        let warning = Self.isShort(fees) ? ", but ONLY \(balance) is left for fees" : ""
+        return "up to about \(amount.withThousands)\(warning)"
     }
 
     /// The rows that will not be signed at once, by their cause.

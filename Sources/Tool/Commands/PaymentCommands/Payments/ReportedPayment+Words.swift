@@ -83,7 +83,7 @@ extension ReportedPayment {
         add("ID", json.text("id")?.quoted)
         add("State", state.rawValue)
         add("", [.sent, .mined, .cancelled].contains(state) && !isCancelling ? nil : "It \(words)")
-        add("Amount", json.text("amount"))
+        add("Amount", json.text("amount")?.withThousands)
         add("To", receiver)
         add("From", "\(json.text("from") ?? "?") on \(chain?.description ?? "an unknown chain")")
         add("Note", json.text("note")?.quoted)
@@ -102,7 +102,7 @@ extension ReportedPayment {
     var cells: [String] {
         [
             "\(number)", json.text("created") ?? "", state.rawValue + (isCancelling ? ", cancelling" : ""),
-            json.text("amount") ?? "-",
+            json.text("amount")?.withThousands ?? "-",
             json.text("name")?.quoted ?? json.text("to") ?? "-", json.text("id")?.quoted ?? transaction ?? "-",
         ]
     }

@@ -175,7 +175,7 @@ struct SweepCommand: ToolCommand {
 
     /// nil for an empty deposit among many.
     private func line(for result: SweepResult, isAlone: Bool) -> String? {
-        let amount = result.move?.json.text("amount") ?? symbol
+        let amount = result.move?.json.text("amount")?.withThousands ?? symbol
         let transaction = result.move?.transaction.map { " in \($0)" } ?? ""
         let words: String
         switch result.state {

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import TextFormats
+
+extension ApprovalText {
+    /// A copy for display, with thousands separators in the summary's amounts. Approvers sign the original.
+    package var withThousands: ApprovalText {
+        var copy = self
+        copy.summary = summary.map(\.withThousands)
+        return copy
+    }
+}
+
+extension ApprovalText.Line {
+    /// The summary lines that begin with an amount.
+    private static let amountLabels: Set<String> = ["Pay", "Allow", "Change", "Stake", "In all", "Largest", "Total"]
+
+    /// A summary line for display. Don't use it for a detail, whose label a caller can choose.
+    package var withThousands: ApprovalText.Line {
+        Self.amountLabels.contains(label) ? ApprovalText.Line(label: label, text: text.withThousands) : self
+    }
+}
