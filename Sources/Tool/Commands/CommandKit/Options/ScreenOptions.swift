@@ -42,7 +42,7 @@ package struct ScreenOptions: ParsableArguments {
 
 extension Screen {
     /// The rows with thousands separators in the summary's amounts. A caller can give other rows the same labels.
-    fileprivate static func withThousands(_ rows: [Statement], of use: WalletUse, names: Names) -> [Statement] {
+    package static func withThousands(_ rows: [Statement], of use: WalletUse, names: Names) -> [Statement] {
         let summary: Set<[String]> = Set(parts(of: use, names: names).summary.map { [$0.label, $0.text] })
         return rows.map { (row: Statement) -> Statement in
             guard summary.contains([row.label, row.text]) else { return row }

@@ -78,7 +78,9 @@ struct RulesCheckCommand: ToolCommand {
                 verifies that.
                 """)
         }
-        var (rows, isPermitted) = (file.rules.screen(of: use, isWhole: true), false)
+        let screen = file.rules.screen(of: use, isWhole: true)
+        var rows = Screen.withThousands(screen, of: file.rules.explained(use), names: file.rules.names)
+        var isPermitted = false
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
             let deciding = file.rules.rule(for: use, by: name)
             let verdict = deciding.map { rule in
