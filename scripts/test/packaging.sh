@@ -151,11 +151,11 @@ test_users() {
     make_users "a user who can log in is not used for the gateway" \
         "${there}host already exists and can log in; rename that user or set its shell to nologin" \
         'renclave-host:x:5:6::/:/bin/sh' 'renclave:x:6:'
-    there+='enclave already exists with another group than renclave; rename that user first'
+    there+='enclave already exists, but its primary group is not renclave; rename that user first'
     make_users "nor a user with another group for the enclave" "$there" "$stranger" 'renclave:x:6:'
     make_users "nor if the group renclave does not exist" "$there" "$stranger" ''
     make_users "nor a person's group for the services" \
-        'make-users: the group renclave already exists, with the user renclave; rename that group first' \
+        'make-users: the group renclave already exists and contains the user renclave; rename that group first' \
         'renclave:x:1000:1000::/home/renclave:/bin/bash' 'renclave:x:1000:'
     make_users "correct users are accepted" 'changed: /dev/null' \
         'renclave-host:x:5:6::/:/usr/sbin/nologin' 'renclave:x:6:'

@@ -8,7 +8,10 @@ package enum BudgetCalls {
     /// The signed statuses of runs.
     package static let runs = Field(
         "runs", List(Object(SignedText.Keys.keys), 0...256),
-        "The status of each run, signed by the quorum key: this instance first, then its peers.")
+        """
+        The status of each run (an enclave process, from start to stop), signed by the quorum key: this instance \
+        first, then its peers.
+        """)
 
     /// The approvals of a grant.
     package static let approvals = Field(
@@ -40,7 +43,10 @@ package enum BudgetCalls {
     /// `POST /budgets/grant`.
     package static let grant = Call(
         .post, "/budgets/grant",
-        "Gives a run the budget grant, or renews it. A grant for another run is forwarded to the peers.",
+        """
+        Gives an enclave process the budget grant, or renews it. A grant for another enclave process is forwarded \
+        to the peers.
+        """,
         body: .required(Fields([approvals, rules])), sample: "@grant.json", answer: status,
         reasons: [
             .wrongState, .unknownMember, .badApproval, .notEnoughApprovals, .otherRun, .grantUsed, .grantEnded,

@@ -72,12 +72,15 @@ extension MachineStatus {
         package static let keys = Keys()
 
         let time = Field("time_ms", Whole<Int64>(), "The enclave's current time.")
-        let run = Field("run", Digits(16).optional, "The run ID. Absent while the enclave is locked.")
+        let run = Field(
+            "run", Digits(16).optional,
+            "The ID of this run: the enclave process, from start to stop. Absent while the enclave is locked.")
         let stored = Field(
             "stored", Object(StoredKeys.keys).optional, "The stored state. Absent if there is no readable state.")
         let grant = Field("grant", Choice<Grant>(), "`none`, `held`, or `stored` while the enclave is locked.")
         let autoUnlock = Field("auto_unlock", Truth(), "The value of the `AUTO_UNLOCK` setting.")
-        let hasUnlockedItself = Field("unlocked_itself", Truth(), "Whether this run loaded the key from disk.")
+        let hasUnlockedItself = Field(
+            "unlocked_itself", Truth(), "Whether this enclave process loaded the key from disk.")
         let awaitsFloor = Field(
             "awaits_floor", Truth(), "Whether the enclave is refusing to sign with `floor_unknown`.")
         let isWritable = Field("writable", Truth(), "Whether the last write succeeded.")

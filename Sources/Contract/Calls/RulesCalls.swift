@@ -105,7 +105,7 @@ package enum RulesCalls {
         option: ("nonce", "Required: 16 to 64 fresh random bytes in hex."),
         answer: .object(
             Fields([
-                Field("run", Digits(16), "Identifies this run of the enclave."),
+                Field("run", Digits(16), "Identifies this run: the enclave process, from start to stop."),
                 Field("number", Whole<Int64>(), "The number of the last entry."),
                 Field("hash", Digits(32), "The hash of the last entry."),
                 Field("nonce", Digits(Limits.headNonceBytes), "The nonce from the request."),

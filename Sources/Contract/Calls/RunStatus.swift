@@ -125,21 +125,22 @@ extension RunStatus {
         /// The fields.
         package static let keys = Keys()
 
-        let run = Field("run", Digits(16), "The run that this status describes.")
+        let run = Field(
+            "run", Digits(16), "The run (an enclave process, from start to stop) that this status describes.")
         let nonce = BudgetCalls.nonce
         let time = Field("time_ms", Whole<Int64>(), "The enclave's current time.")
-        let rulesVersion = Field("rules_version", Whole<Int64>(0...(1 << 54)), "The version of the run's rules.")
+        let rulesVersion = Field("rules_version", Whole<Int64>(0...(1 << 54)), "The version of the enclave's rules.")
         let rulesValidUntil = Field("rules_valid_until_ms", Whole<Int64>().optional, "When the rules expire.")
         let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
         let lastActive = Field(
             "last_active", Object(RulesMark.Keys.keys).optional, "The most recently active rules.")
         let freezes = Field(
-            "freeze_log", Object(FreezeLog.Keys.keys).optional, "Everything the run knows about freezes.")
+            "freeze_log", Object(FreezeLog.Keys.keys).optional, "Everything the enclave knows about freezes.")
         let ticket = Field("ticket", Digits(32), "Identifies the next grant or handover.")
         let custody = Field(
             "custody", Choice<Custody>(),
-            "Whether this run holds the grant, is expecting it, or has one that has expired.")
-        let grant = Field("grant", Object(GrantKeys.keys).optional, "The grant. Absent if no run holds it.")
+            "Whether this enclave process holds the grant, is expecting it, or has one that has expired.")
+        let grant = Field("grant", Object(GrantKeys.keys).optional, "The grant. Absent if no enclave holds it.")
         let budgets = Field("budgets", List(Object(BudgetKeys.keys)), "The budgets in the active rules.")
     }
 
@@ -147,9 +148,9 @@ extension RunStatus {
         static let keys = GrantKeys()
 
         let identifier = Field("id", Digits(32), "The grant ID. It stays the same across renewals and handovers.")
-        let run = Field("run", Digits(16), "The run that holds the grant.")
+        let run = Field("run", Digits(16), "The run (enclave process) that holds the grant.")
         let since = Field(
-            "since_ms", Whole<Int64>(), "When a run first accepted the grant, in milliseconds since 1970.")
+            "since_ms", Whole<Int64>(), "When an enclave first accepted the grant, in milliseconds since 1970.")
         let validUntil = Field("valid_until_ms", Whole<Int64>(), "When the grant expires.")
     }
 

@@ -66,7 +66,7 @@ package enum FreezeCalls {
     /// What gateways keep for enclaves that restart.
     package static let kept = Field(
         "freezes", List(Object(SignedText.Keys.keys)).optional,
-        "Freeze orders, and the statuses of runs that know about freezes. Not verified.")
+        "Freeze orders, and the statuses of enclaves that know about freezes. Not verified.")
 
     /// What gateways keep for the member who resumes last.
     package static let keptResumptions = Field(

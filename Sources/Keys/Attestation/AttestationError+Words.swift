@@ -5,7 +5,7 @@ extension AttestationError {
     /// What is wrong, as the end of a sentence.
     public var words: String {
         switch self {
-        case .malformed(let part): "it is not a valid Nitro attestation document: \(part.words)"
+        case .malformed(let part): "it is not a valid Nitro attestation document (\(part.words))"
         case .badSignature: "its signature is invalid"
         case .untrusted(let flaw): flaw.words
         case .expired: "a certificate had expired at the verification time"
@@ -32,7 +32,7 @@ extension AttestationError.Part {
         case .moduleID: "module_id is missing or empty"
         case .digest: "digest is not SHA384"
         case .timestamp: "timestamp is missing or zero"
-        case .registers: "pcrs are missing or invalid"
+        case .registers: "its PCR measurements are missing or invalid"
         case .certificate: "certificate is missing or has the wrong length"
         case .certificateBundle: "cabundle is missing, or the number or length of its certificates is wrong"
         case .publicKey: "public_key must be null or 1 to 1024 bytes"

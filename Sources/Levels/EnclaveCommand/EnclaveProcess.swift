@@ -222,7 +222,11 @@ package enum EnclaveProcess {
         }
         let error = Sandbox.confine()
         guard error == 0 else {
-            throw StartFailure("the sandbox could not be started: \(SystemError(error))", .protectionMissing)
+            throw StartFailure(
+                """
+                the sandbox could not be started: \(SystemError(error)); if the enclave runs in a container, allow it \
+                to install a seccomp filter
+                """, .protectionMissing)
         }
     }
 
@@ -233,7 +237,10 @@ package enum EnclaveProcess {
                 return try VsockEntrance(port: port, host: host.context)
             } catch {
                 throw StartFailure(
-                    "this machine cannot listen on vsock port \(port): \(SystemError(error.errno))", .socketBlocked)
+                    """
+                    this machine cannot listen on vsock port \(port): \(SystemError(error.errno)); to use a Unix \
+                    socket instead, set ENCLAVE_SOCKET to a path
+                    """, .socketBlocked)
             }
         }
         let path = settings.socket.description

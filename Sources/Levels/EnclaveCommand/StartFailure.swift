@@ -19,7 +19,10 @@ package struct StartFailure: Error {
 
     /// The executable could not be hashed.
     package static let executableUnreadable = StartFailure(
-        "the running executable could not be read", .internalFailure)
+        """
+        the running executable could not be read; check that /proc is mounted, and that this user can read the \
+        executable
+        """, .internalFailure)
 
     init(_ failure: EnclaveSocket.Failure, path: String) {
         switch failure {
@@ -68,9 +71,17 @@ package struct StartFailure: Error {
             self.init(
                 "switching to ENCLAVE_USER failed (start the enclave as root): \(SystemError(errno))", .notPermitted)
         case .dumpable:
-            self.init("core files and memory dumps of this process could not be disabled", .protectionMissing)
+            self.init(
+                """
+                core files and memory dumps of this process could not be disabled; if the enclave runs in a container \
+                or sandbox, allow it to set resource limits and to use prctl
+                """, .protectionMissing)
         case .newPrivileges(let errno):
-            self.init("failed to set no_new_privs: \(SystemError(errno))", .protectionMissing)
+            self.init(
+                """
+                failed to set no_new_privs: \(SystemError(errno)); if the enclave runs in a container or sandbox, \
+                allow it to use prctl
+                """, .protectionMissing)
         case .standardInput:
             self.init("standard input could not be closed", .internalFailure)
         case .library:
@@ -94,7 +105,9 @@ package struct StartFailure: Error {
         if case .notLocked(let bytes, let errno) = failure {
             self.init(notLocked: bytes, errno: errno)
         } else {
-            self.init("failed to allocate memory for secrets", .internalFailure)
+            self.init(
+                "failed to allocate memory for secrets; check the free memory and the limits in `ulimit -a`",
+                .internalFailure)
         }
     }
 }

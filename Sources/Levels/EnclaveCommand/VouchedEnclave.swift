@@ -29,7 +29,11 @@ struct VouchedEnclave {
     ) throws(StartFailure) {
         let module = try vouching(executable, policy, rootFile)
         if let root = policy.trustedRoot, RootFingerprint(ofCertificate: module.rootCertificate) != root {
-            throw StartFailure("the security module's root certificate is not trusted", .protectionMissing)
+            throw StartFailure(
+                """
+                the security module's root certificate is not trusted; run this build in an AWS Nitro enclave, or use \
+                renclave-enclave-dev for development
+                """, .protectionMissing)
         }
         guard let hash = executable.sha256() else { throw .executableUnreadable }
         applicationHash = hash

@@ -33,7 +33,11 @@ enum RenclaveHost {
         }
         guard ProcessPrivacy.apply() else {
             end(
-                "cannot start safely: the kernel refused to disable core dumps or to filter system calls",
+                """
+                cannot start safely: the kernel refused to disable core dumps or to filter system calls; if the \
+                gateway runs in a container or sandbox, allow it to set resource limits and to use prctl and \
+                seccomp
+                """,
                 .protectionMissing)
         }
         let logger = makeLogger(
@@ -70,7 +74,9 @@ enum RenclaveHost {
         } catch let failure as IOError {
             end(failure)
         } catch {
-            end("the gateway failed: \(type(of: error))", .internalFailure)
+            end(
+                "the gateway failed: \(type(of: error)); restart it, and report a bug if this happens again",
+                .internalFailure)
         }
         logger.info("stopped")
     }
@@ -92,7 +98,7 @@ enum RenclaveHost {
                 """,
                 .notPermitted)
         default:
-            end("could not listen for connections: \(cause)", .internalFailure)
+            end("could not listen for connections: \(cause); check HOST_ADDRESS and HOST_PORT", .internalFailure)
         }
     }
 

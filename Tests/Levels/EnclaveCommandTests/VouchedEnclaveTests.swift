@@ -103,7 +103,11 @@ struct VouchedEnclaveTests {
 
     @Test("in production, the enclave does not start under an untrusted root")
     func otherRoot() {
-        expectFailure("the security module's root certificate is not trusted", Module(), .production)
+        expectFailure(
+            """
+            the security module's root certificate is not trusted; run this build in an AWS Nitro enclave, or use \
+            renclave-enclave-dev for development
+            """, Module(), .production)
     }
 
     @Test("if the module's registers cannot be read, the enclave does not start", arguments: 0..<4)

@@ -171,7 +171,7 @@ def test_a_drill_shows_who_can_unlock(members):
     assert "Your part is done" in shown
     line = re.search(r"^renclave:\S+", shown, re.MULTILINE)[0]
     shown = second.with_key("", "drill", FILE, "--add", line)
-    assert "2 of 3; 2 are needed" in shown and re.search('"carol" +hasn\'t responded', shown), shown
+    assert "2 of 3 members (2 required)" in shown and re.search('"carol" +hasn\'t responded', shown), shown
 
 
 def derive(member, others, url):

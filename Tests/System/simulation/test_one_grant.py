@@ -120,7 +120,7 @@ def test_after_rules_have_lapsed_and_a_restart_the_log_tells_what_is_spent(homes
     world.mend()
     world.unlock(world.first, world.alice, world.bob)
     world.draft_rules(world.first, world.alice, world.carol)
-    assert 'according to the audit log: 4 ETH from "daily"' in world.said
+    assert '4 ETH from "daily" (according to the audit log)' in world.said
     world.load_without_grant(world.first, world.carol)
     for person in world.bob, world.carol:
         person.run(world.first, *GRANT, "--spent", world.first.log)

@@ -16,7 +16,7 @@ extension TransactionReader {
     /// An element after a one, or a zero.
     mutating func option<Element>(_ read: (inout TransactionReader) throws -> Element) throws -> Element? {
         let mark = try byte()
-        guard mark <= 1 else { throw RequestError.unknown("tag for an optional value", mark) }
+        guard mark <= 1 else { throw RequestError.badPresenceFlag(mark) }
         return mark == 1 ? try read(&self) : nil
     }
 

@@ -121,6 +121,13 @@ extension RequestError {
         malformed("has an unknown \(what) (number \(number))")
     }
 
+    /// The flag before an optional value says neither "absent" nor "present".
+    static func badPresenceFlag(_ flag: some BinaryInteger) -> RequestError {
+        malformed(
+            "has an optional value whose presence flag is \(flag) instead of 0 or 1",
+            hint: "encode the transaction again with the network's SDK")
+    }
+
     static func alreadySigned(_ field: String = "transaction") -> RequestError {
         RequestError(.alreadySigned, field, "is already signed", hint: "send the unsigned transaction")
     }

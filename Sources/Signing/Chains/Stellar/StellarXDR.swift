@@ -16,7 +16,10 @@ extension TransactionReader {
     }
 
     mutating func optional<Element>(_ read: (inout TransactionReader) throws -> Element) throws -> Element? {
-        try choice("tag for an optional value", among: 0...1) == 1 ? try read(&self) : nil
+        let flag = try bigEndian(UInt32.self)
+        guard flag <= 1 else { throw RequestError.badPresenceFlag(flag) }
+        guard flag == 1 else { return nil }
+        return try read(&self)
     }
 
     mutating func array<Element>(

@@ -35,10 +35,13 @@ struct RuleNames: Sendable {
         do {
             return try read(node, network)
         } catch  where text.utf8.count < Self.shortestAddress && !text.hasPrefix("0x") {
+            guard contracts.isEmpty else {
+                throw node.refusal(
+                    .badRules, "is the symbol of a token that has a different contract on each chain",
+                    hint: "use the contract address instead")
+            }
             throw node.refusal(
-                .badRules, "is neither an address nor a name listed in \"addresses\" for \(network.name)",
-                hint: contracts.isEmpty
-                    ? nil : "this symbol has a different contract on each chain; use the contract address instead")
+                .badRules, "is neither an address nor a name listed in \"addresses\" for \(network.name)")
         }
     }
 

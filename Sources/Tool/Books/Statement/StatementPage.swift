@@ -146,7 +146,14 @@ private struct StatementPage {
 
     private func changes(by event: Governance.Event, after earlier: Governance.Event?) -> [String] {
         guard let hash = event.rules else { return [] }
-        guard let new = result.versions[hash] else { return ["The text of these rules is not available."] }
+        guard let new = result.versions[hash] else {
+            return [
+                """
+                The changes can't be listed, because this version of the rules wasn't available. To list them, run \
+                renclave audit reconcile again and pass the rules file with --rules.
+                """
+            ]
+        }
         guard let old = earlier?.rules.flatMap({ result.versions[$0] }) else { return [] }
         return new.changes(from: old, quote: \.quoted).map {
             "\($0.text)\($0.permitsMore ? ", which permits more" : "")."

@@ -58,10 +58,18 @@ package struct EnclaveVouching: Sendable {
                         "Install the same release of renclave as the server, or specify its measurements with --policy."
                 )
             }
-            throw .failed(
-                "The attestation document was rejected: \(error.words).",
-                hint: error == .untrusted(.otherRoot)
-                    ? "Specify the roots that you trust with --root or --policy." : nil)
+            throw .failed("The attestation document was rejected: \(error.words).", hint: Self.hint(for: error))
+        }
+    }
+
+    private static func hint(for error: AttestationError) -> String? {
+        switch error {
+        case .untrusted(.otherRoot): "Specify the roots that you trust with --root or --policy."
+        case .expired, .notYetValid, .stale: "Check this machine's clock, then try again with a new document."
+        case .future: nil
+        case .wrongNonce: "The document may be old, or belong to another request. Request a new one."
+        case .otherMeasurements: "Check which release the enclave is running. To accept another one, use --policy."
+        default: "Don't trust this document. Get a new one, and if that fails too, tell the gateway's operator."
         }
     }
 
@@ -151,7 +159,15 @@ package struct EnclaveVouching: Sendable {
         }
         guard enclave.roots.contains(where: { RootFingerprint(ofCertificate: $0) == verified.root }) else {
             throw .failed(
-                "The attestation document has a different root than the manifest: \(verified.root).")
+                """
+                The enclave's attestation comes from a root certificate that the manifest doesn't list: \
+                \(verified.root).
+                """,
+                hint: """
+                    Don't continue. Check that you have the right gateway and the latest quorum file or \
+                    manifest. If this is a new server, the members must first add it with renclave ceremony \
+                    machines.
+                    """)
         }
     }
 }

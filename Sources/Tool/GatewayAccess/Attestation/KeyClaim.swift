@@ -38,20 +38,26 @@ package struct KeyClaim: Sendable {
         guard userData == manifest.hash else {
             throw .failed(
                 "The attested enclave has a different manifest: \(Self.hex(userData)).",
-                hint: "Your manifest's hash is \(Self.hex(manifest.hash)).")
+                hint: """
+                    Your manifest's hash is \(Self.hex(manifest.hash)). Check that you have the right gateway and the \
+                    latest quorum file or manifest.
+                    """)
         }
         try Self.checkMeasurements(of: document, manifest.manifest.enclave)
         let key: QuorumPublicKey
         do {
             key = try QuorumPublicKey(publicKey)
         } catch {
-            throw .failed("The attested key is invalid: \(error.words).")
+            throw .failed(
+                "The attested key is invalid: \(error.words).",
+                hint: "Don't trust this enclave. Tell the gateway's operator.")
         }
         let committed = commitment.registerValue(manifestHash: manifest.hash, ephemeralKey: publicKey)
         guard document.registers[commitment.register] == committed else {
             throw .failed(
                 "PCR\(commitment.register) of the attested enclave does not bind this key to this manifest: "
-                    + "the enclave \(otherStanding), or is running a different program.")
+                    + "the enclave \(otherStanding), or is running a different program.",
+                hint: "Check the enclave's state with renclave status.")
         }
         return key
     }
@@ -63,7 +69,10 @@ package struct KeyClaim: Sendable {
             .failed(
                 "\(sentence) is not waiting for a quorum key.", hint: "Boot the enclave first, or send it the manifest."
             )
-        case .live: .failed("\(sentence) \(otherStanding).")
+        case .live:
+            .failed(
+                "\(sentence) \(otherStanding).",
+                hint: "Check the enclave's state with renclave status.")
         }
     }
 
@@ -85,7 +94,10 @@ package struct KeyClaim: Sendable {
             throw .failed(
                 "PCR\(index) of the attested enclave doesn't match the manifest. The enclave reports: "
                     + "\(document.registers[index].map(hex) ?? "none").",
-                hint: "The manifest has \(hex(value)).")
+                hint: """
+                    The manifest has \(hex(value)). Don't continue until the enclave matches what the members \
+                    approved.
+                    """)
         }
     }
 

@@ -66,6 +66,8 @@ package struct SpokenWords: Equatable, Sendable {
         for member in members {
             output.remark("\(member.alias.quoted) joined with the words: \(try SpokenWords(member.publicKey).text)")
         }
+        guard !members.isEmpty else { return }
+        output.remark("Compare the words with each new member, in person or by phone. Stop if they differ.")
     }
 
     /// Whether a typed text has the same words. Capital letters, commas and additional spaces do not matter.

@@ -58,6 +58,7 @@ package struct Machine: Equatable, Sendable {
     /// Shows the words, so that a replaced file is noticed.
     package func remarkWords(on output: any Reporter) throws(CommandFailure) {
         output.remark("The machine \(name.quoted) has the words: \(try words().text)")
+        output.remark("Compare them with what renclave server init showed on that machine. Stop if they differ.")
     }
 }
 

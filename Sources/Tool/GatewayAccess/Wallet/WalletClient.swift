@@ -173,7 +173,9 @@ extension WalletClient.Exchange {
 extension CommandFailure {
     fileprivate static func otherWallet(_ source: WalletSource) -> Self {
         guard !source.isImportedKey, source.name == nil else {
-            return .failed("This wallet doesn't match its wallet_id.")
+            return .failed(
+                "This wallet doesn't match its wallet_id.",
+                hint: "Check the wallet ID, and that the wallet hasn't been modified.")
         }
         return .failed(
             "\(source.passphrase == nil ? "Without a passphrase" : "With this passphrase"), this wallet "

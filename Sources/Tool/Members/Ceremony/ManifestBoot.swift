@@ -31,9 +31,13 @@ package struct ManifestBoot: Sendable {
             try read?.check(against: manifest)
             commitments = read?.json.compact()
         } catch let flaw as CommitmentsFlaw {
-            throw .failed("The share commitments cannot be read: \(flaw.words).")
+            throw .failed(
+                "The share commitments cannot be read: \(flaw.words).",
+                hint: "Get an unmodified copy of the gateway's response to the genesis request.")
         } catch {
-            throw .failed("The share commitments do not belong to this manifest's quorum key.")
+            throw .failed(
+                "The share commitments do not belong to this manifest's quorum key.",
+                hint: "Use the commitments and the manifest from the same genesis.")
         }
     }
 

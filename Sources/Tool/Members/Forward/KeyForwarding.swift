@@ -190,7 +190,9 @@ extension KeyForwarding {
         do {
             document = try AttestationDocument(parsing: bytes)
         } catch {
-            throw .failed("The attestation document cannot be read: \(error.words).")
+            throw .failed(
+                "The attestation document cannot be read: \(error.words).",
+                hint: "Check that the URL points to a renclave gateway.")
         }
         return try KeyClaim(commitment: .setup, manifest: source.manifest, nonce: nonce).key(in: document)
     }

@@ -137,7 +137,11 @@ extension EnclaveVouching {
         guard verified.document.userData == genesis.outputHash else {
             throw .failed(
                 "The attestation document belongs to a different genesis: its user data is not the hash of this "
-                    + "one.")
+                    + "one.",
+                hint: """
+                    Don't use this genesis. Get an unmodified copy of the gateway's response to the genesis \
+                    request.
+                    """)
         }
         try KeyClaim.checkMeasurements(of: verified.document, manifest.manifest.enclave)
         try checkPlace(verified, under: manifest.manifest.enclave)

@@ -88,11 +88,17 @@ extension GenesisRecord {
             quorumKey = try QuorumPublicKey(output.quorumKey)
             shareSet = try CheckedMembers(set, as: .shareSet)
         } catch let error as QuorumError {
-            throw .failed("The genesis has an invalid quorum key: \(error.words).")
+            throw .failed(
+                "The genesis has an invalid quorum key: \(error.words).",
+                hint: "Get an unmodified copy of the gateway's response to the genesis request.")
         } catch let flaw as ManifestFlaw {
-            throw .failed("The genesis has an invalid member list: \(flaw.error.words).")
+            throw .failed(
+                "The genesis has an invalid member list: \(flaw.error.words).",
+                hint: "Get an unmodified copy of the gateway's response to the genesis request.")
         } catch {
-            throw .failed("The genesis cannot be read.")
+            throw .failed(
+                "The genesis cannot be read.",
+                hint: "Get an unmodified copy of the gateway's response to the genesis request.")
         }
         manifest = nil
         shares = output.memberOutputs
@@ -117,7 +123,9 @@ extension GenesisRecord {
         do {
             manifest = try CheckedManifest(envelope.manifest)
         } catch {
-            throw .failed("The genesis has an invalid manifest: \(error.error.words).")
+            throw .failed(
+                "The genesis has an invalid manifest: \(error.error.words).",
+                hint: "Get an unmodified copy of the gateway's response to the genesis request.")
         }
         try answer.checkCommitments(of: manifest)
         self.manifest = manifest

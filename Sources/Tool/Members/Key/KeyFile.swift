@@ -193,7 +193,10 @@ extension QuorumError {
         case .badSecret:
             .failed(
                 "This secret key is invalid: no key pair can be derived from it. Restore the file from your backup.")
-        case .malformedEnvelope: .failed("This is not a passphrase-protected secret key, or the file is damaged.")
+        case .malformedEnvelope:
+            .failed(
+                "This is not a passphrase-protected secret key, or the file is damaged.",
+                hint: "Check the file name, or restore the file from your backup.")
         case .cannotDecrypt:
             .failed(
                 """

@@ -67,7 +67,11 @@ package struct SealedAnswer: Sendable {
     /// - Returns: the JSON that the call answers in the clear.
     package func open(with recipient: MemberKey) throws(CommandFailure) -> [UInt8] {
         let text = try recipient.open(envelope) { error in
-            guard error == .cannotDecrypt else { return .failed("The response cannot be decrypted: \(error.words).") }
+            guard error == .cannotDecrypt else {
+                return .failed(
+                    "The response cannot be decrypted: \(error.words).",
+                    hint: "Use an unmodified copy of the gateway's response.")
+            }
             return .failed(
                 "The response is encrypted to a different key.", hint: #"Use the secret key that matches "recipient"."#)
         }

@@ -78,13 +78,15 @@ package struct GivenShares: ~Copyable {
             guard record.shares.indices.contains(place) else {
                 throw .failed(
                     "The share in file \(index + 1) is not from this genesis: its number is \(identifier), but "
-                        + "the genesis has \(record.shares.count) shares."
-                )
+                        + "the genesis has \(record.shares.count) shares.",
+                    hint: "Check that the share and the genesis come from the same ceremony.")
             }
             let hash = shares.withShare(at: index) { SHA512.digest($0) }
             guard hash == record.shares[place].shareHash else {
                 let alias = record.shares[place].member.alias.quoted
-                throw .failed("The share in file \(index + 1) is not the one that \(alias) received in this genesis.")
+                throw .failed(
+                    "The share in file \(index + 1) is not the one that \(alias) received in this genesis.",
+                    hint: "Check that the share and the genesis come from the same ceremony.")
             }
         }
         guard shares.count >= record.shareSet.threshold else {

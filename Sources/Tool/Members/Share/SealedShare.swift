@@ -48,8 +48,14 @@ package struct SealedShare: Sendable {
             case .cannotDecrypt:
                 .failed(
                     "The share is encrypted for a different key, or has been modified.",
-                    hint: "Your key's fingerprint is \(Hex.encode(key.publicKey.fingerprint)).")
-            case .badEnvelopePoint: .failed("The share is damaged: the sender's key in it is invalid.")
+                    hint: """
+                        Your key's fingerprint is \(Hex.encode(key.publicKey.fingerprint)). Compare it with the one in \
+                        renclave manifest show.
+                        """)
+            case .badEnvelopePoint:
+                .failed(
+                    "The share is damaged: the sender's key in it is invalid.",
+                    hint: "Get another copy of your share.")
             default: error.failure(writing: "share")
             }
         }
@@ -57,15 +63,20 @@ package struct SealedShare: Sendable {
 
     private func flaw(in share: borrowing Span<UInt8>) -> CommandFailure? {
         guard share.count == ShareCollection.seedShareBytes, share[0] != 0 else {
-            return .failed("The decrypted data is not a share of a quorum key.")
+            return .failed(
+                "The decrypted data is not a share of a quorum key.",
+                hint: "Check that this is your share from the genesis.")
         }
         guard let expectation else { return nil }
         guard SHA512.digest(share) == expectation.hash else {
-            return .failed("The share does not match the genesis: its hash differs.")
+            return .failed(
+                "The share does not match the genesis: its hash differs.",
+                hint: "Check that the share and the genesis come from the same ceremony.")
         }
         guard share[0] == expectation.identifier else {
             return .failed(
-                "This is share number \(share[0]), but this member's share is number \(expectation.identifier).")
+                "This is share number \(share[0]), but this member's share is number \(expectation.identifier).",
+                hint: "Check that this share file belongs to this member.")
         }
         return nil
     }

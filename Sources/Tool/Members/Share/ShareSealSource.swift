@@ -80,7 +80,9 @@ package struct ShareSealSource: Sendable {
             throw .failed("This manifest's share set has no member named \(alias.quoted).")
         }
         guard identifier == place + 1 else {
-            throw .failed("This is share number \(identifier), but this member's share is number \(place + 1).")
+            throw .failed(
+                "This is share number \(identifier), but this member's share is number \(place + 1).",
+                hint: "Check that this share file belongs to this member.")
         }
         let member = QuorumMember(alias: alias, publicKey: pair.publicKey.bytes)
         guard let hash = answer?.shareHash(of: member) else {
@@ -90,7 +92,9 @@ package struct ShareSealSource: Sendable {
             return
         }
         guard share.withBytes({ SHA512.digest($0) }) == hash else {
-            throw .failed("The share does not match the genesis: its hash differs.")
+            throw .failed(
+                "The share does not match the genesis: its hash differs.",
+                hint: "Check that the share and the genesis come from the same ceremony.")
         }
     }
 }

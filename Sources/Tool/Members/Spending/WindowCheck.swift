@@ -100,7 +100,9 @@ struct WindowCheck {
             stretches[stretches.count - 1].last = entry
         } else {
             guard stretches.count < Self.mostStretches else {
-                throw .failed("The entries in \(source) don't form a continuous chain.")
+                throw .failed(
+                    "The entries in \(source) don't form a continuous chain.",
+                    hint: "To find the missing or damaged entries, check the log with renclave audit verify.")
             }
             stretches.append(Stretch(source: source, first: entry, last: entry))
         }

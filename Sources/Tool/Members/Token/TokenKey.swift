@@ -33,7 +33,9 @@ package struct TokenKey: Sendable {
             try token.sign(digest: SHA256.digest(message), with: file.ids.signing)
         }
         guard (try? file.publicKey.verify(signature, of: message)) != nil else {
-            throw .failed("The token \(file.token) produced a signature that doesn't match your public key.")
+            throw .failed(
+                "The token \(file.token) produced a signature that doesn't match your public key.",
+                hint: "Check that the right token is connected, and that its keys haven't been replaced.")
         }
         return signature
     }
@@ -93,7 +95,9 @@ extension TokenKey {
             try Envelope.seal(probe.span, to: file.publicKey, entropy: EntropySource(), memory: .guarded)
         }
         _ = try key.open(envelope) { _ in
-            .failed("The token \(name) couldn't decrypt a test message that was encrypted to its key.")
+            .failed(
+                "The token \(name) couldn't decrypt a test message that was encrypted to its key.",
+                hint: "Check that the token meets the requirements in docs/guides/hardware-tokens.md.")
         }
         return file
     }

@@ -14,7 +14,11 @@ package enum AuditCalls {
         package let name = Field("name", Text(), "The file name, without the directory.")
         package let file = Field("file", Text(1...64), "Identifies the file, even after it is renamed.")
         package let start = Field(
-            "start", Text().optional, "An earlier line in the file that contains the attestation of the run at `from`.")
+            "start", Text().optional,
+            """
+            An earlier line in the file that contains the attestation of the enclave process that wrote the entry \
+            at `from`.
+            """)
         package let from = Field("from", Whole<Int>(), "The offset of the first line.")
         package let to = Field("to", Whole<Int>(), "The offset after the last line.")
         package let head = Field("head", Text(1...64).optional, "The same for a file and all its copies.")

@@ -125,7 +125,10 @@ extension InboxEntry {
             "rules", Object(StampKeys.keys).optional, "The rules that were active when the request's text was created.")
         let hasLostGrant = Field(
             "grant_moved", Truth().optional,
-            "Present if the request counts against a budget and its run has handed over the budget grant.")
+            """
+            Present if the request counts against a budget and the enclave that has the request has handed over \
+            the budget grant.
+            """)
     }
 
     private struct StampKeys: FieldSet {

@@ -82,7 +82,10 @@ struct EnclaveVouchingTests {
             PCR\(index) of the attested enclave doesn't match the manifest. The enclave reports: \
             \(Hex.encode(registers[index])).
             """,
-            hint: "The manifest has \(Hex.encode(TrialModule.registers[index])).")
+            hint: """
+                The manifest has \(Hex.encode(TrialModule.registers[index])). Don't continue until the enclave matches \
+                what the members approved.
+                """)
         await #expect(throws: expected) {
             _ = try await lax.setupKey(in: document, under: manifest, nonce: nil)
         }
@@ -113,7 +116,15 @@ struct EnclaveVouchingTests {
         let document = try TrialModule().setup(of: quorum)
         await #expect(
             throws: CommandFailure.failed(
-                "The attestation document has a different root than the manifest: \(KnownRoot.development.rawValue).")
+                """
+                The enclave's attestation comes from a root certificate that the manifest doesn't list: \
+                \(KnownRoot.development.rawValue).
+                """,
+                hint: """
+                    Don't continue. Check that you have the right gateway and the latest quorum file or \
+                    manifest. If this is a new server, the members must first add it with renclave ceremony \
+                    machines.
+                    """)
         ) {
             _ = try await vouching.setupKey(in: document, under: quorum.genesis.manifest, nonce: nil)
         }
@@ -163,7 +174,11 @@ struct EnclaveVouchingTests {
             await #expect(
                 throws: CommandFailure.failed(
                     "The attestation document belongs to a different genesis: its user data is not the hash "
-                        + "of this one.")
+                        + "of this one.",
+                    hint: """
+                        Don't use this genesis. Get an unmodified copy of the gateway's response to the genesis \
+                        request.
+                        """)
             ) { _ = try await vouching.verify(record, nonce: nil, isKept: true) }
         }
         let bare = try GenesisRecord(reading: quorum.answer.compact())

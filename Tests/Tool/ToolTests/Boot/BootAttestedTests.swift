@@ -114,7 +114,10 @@ struct BootAttestedTests {
             (bare, [], "Error: The genesis has no attestation document to verify.\n"),
             (
                 [:], ["--request", path("asked.json")],
-                "Error: The attestation document was rejected: it does not have the expected nonce.\n"
+                """
+                Error: The attestation document was rejected: it does not have the expected nonce.\n  hint: The \
+                document may be old, or belong to another request. Request a new one.\n
+                """
             ),
         ]
         for (faults, more, error) in cases {

@@ -92,7 +92,7 @@ struct QuorumFileTests {
         let key = try folder.write(TrialQuorum.secret("carol"), "carol.secret")
         let run = await RecordedSession.run(["drill", folder.path(of: "trial"), "--key", key])
         #expect(run.status == .failed)
-        #expect(run.output.contains("1 of 3; 2 are needed"))
+        #expect(run.output.contains("1 of 3 members (2 required)"))
         #expect(run.errors.contains("Use \(folder.path(of: "trial")).quorum from now on"))
         let saved = try QuorumFile(folder.bytes("trial.quorum"))
         #expect(saved.newest.approvals.count == 2)

@@ -96,8 +96,9 @@ struct AttestedGenesisTests {
         #expect(stripped.output.isEmpty)
         #expect(
             stripped.errors.hasSuffix(
-                "Error: The attestation document belongs to a different genesis: "
-                    + "its user data is not the hash of this one.\n"
+                "Error: The attestation document belongs to a different genesis: its user data is not the hash "
+                    + "of this one.\n  hint: Don't use this genesis. Get an unmodified copy of the gateway's "
+                    + "response to the genesis request.\n"
             ))
     }
 

@@ -103,7 +103,10 @@ struct ShareCombineTests {
         let byGenesis = await run(["1.share", "2.share"], byGenesis)
         #expect(byGenesis.status == .failed)
         #expect(
-            byGenesis.errors == "Error: The share in file 2 is not the one that \"bob\" received in this genesis.\n")
+            byGenesis.errors == """
+                Error: The share in file 2 is not the one that "bob" received in this genesis.\n  hint: Check that the \
+                share and the genesis come from the same ceremony.\n
+                """)
         expectNothingWritten()
     }
 
@@ -114,14 +117,17 @@ struct ShareCombineTests {
         let foreign = await run(["1.share", "2.share"], byGenesis)
         #expect(foreign.status == .failed)
         #expect(
-            foreign.errors == "Error: The share in file 1 is not the one that \"alice\" received in this genesis.\n")
+            foreign.errors == """
+                Error: The share in file 1 is not the one that "alice" received in this genesis.\n  hint: Check that \
+                the share and the genesis come from the same ceremony.\n
+                """)
         try folder.write([4] + quorum.share("carol").dropFirst(), "3.share")
         try folder.write(quorum.answer.line, "genesis.json")
         let number = await run(["1.share", "3.share"], byGenesis)
         #expect(
             number.errors
                 == "Error: The share in file 2 is not from this genesis: its number is 4, but the genesis has 3 "
-                + "shares.\n"
+                + "shares.\n  hint: Check that the share and the genesis come from the same ceremony.\n"
         )
         expectNothingWritten()
     }

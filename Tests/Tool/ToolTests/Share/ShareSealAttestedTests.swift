@@ -107,7 +107,10 @@ struct ShareSealAttestedTests {
         #expect(other.output.isEmpty)
         #expect(
             other.errors
-                == "Error: The attestation document was rejected: it does not have the expected nonce.\n")
+                == """
+                Error: The attestation document was rejected: it does not have the expected nonce.\n  hint: The \
+                document may be old, or belong to another request. Request a new one.\n
+                """)
     }
 
     @Test("a key from any other source must be the attested one")

@@ -41,7 +41,8 @@ extension CeremonySteps {
         guard let report = delivery.report, injection.state == Phase.applicationReady.rawValue else {
             throw CommandFailure.failed(
                 "The enclave accepted \(injection.received) of \(injection.threshold) shares and is in state "
-                    + "\(injection.state.quoted), but doesn't have the manifest's quorum key.")
+                    + "\(injection.state.quoted), but doesn't have the manifest's quorum key.",
+                hint: "Check the enclave's state with renclave status.")
         }
         try tell(
             "\(report.state): quorum key \(report.fingerprint), key check \(report.keyCheck)",

@@ -35,7 +35,9 @@ struct ManifestJoinCommand: ToolCommand {
         let envelope = try approvals.joined(with: offered, in: session)
         let verdict = ManifestVerdict(envelope)
         if let bad = verdict.approvals.first(where: { $0.flaw != nil }) {
-            throw CommandFailure.failed("Can't add an approval: \(bad.line).")
+            throw CommandFailure.failed(
+                "Can't add an approval: \(bad.line).",
+                hint: "Ask that member to approve this manifest again with renclave manifest approve.")
         }
         let stored = envelope.encoded()
         let path = try target.write(stored, telling: session.output)

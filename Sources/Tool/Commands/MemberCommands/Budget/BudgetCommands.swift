@@ -15,8 +15,8 @@ import TextFormats
 struct BudgetShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show each budget's balance, when it refills, and who holds the grant.",
-        discussion: "The gateway also queries its peers. If you provide your quorum file, each run's signature is "
-            + "verified. The exit status is 1 if more than one run holds a grant.",
+        discussion: "The gateway also queries its peers. If you provide your quorum file, each enclave's signature is "
+            + "verified. The exit status is 1 if more than one enclave holds a grant.",
         examples: ["renclave budget show"])
 
     @OptionGroup var own: QuorumOptions

@@ -15,7 +15,7 @@ import TextFormats
 struct LostGrantOptions: ParsableArguments {
     @Flag(
         help: ArgumentHelp(
-            "Confirm that every enclave with this key is stopped now, except for the runs that the command "
+            "Confirm that every enclave with this key is stopped now, except for the enclaves that the command "
                 + "lists, and that every server that sent no proof has been wiped with renclave server forget, or "
                 + "has been off or locked for more than an hour."))
     var machinesGone = false
@@ -93,10 +93,10 @@ struct GrantDialogue: GrantQuestions {
                 "NO PROOF from: \(proof.unprovenMachines.names). Any machine listed here may still store a grant.")
         }
         output.remark(
-            "A server keeps its grant when it stops or restarts. Every other machine that has ever had this "
-                + "key, including removed machines and copies, must have been wiped (renclave server forget), or "
-                + "have been off or locked for MORE THAN AN HOUR. Check this on the machine itself, not through the "
-                + "gateway.")
+            "A server that stops or restarts can restore its grant for up to an hour. So every other machine "
+                + "that has ever had this key, including removed machines and copies, must have been wiped (renclave "
+                + "server forget), or have been off or locked for MORE THAN AN HOUR. Check this on the machine "
+                + "itself, not through the gateway.")
         output.remark("If you started to unlock another enclave and it's still locked, restart it first.")
     }
 

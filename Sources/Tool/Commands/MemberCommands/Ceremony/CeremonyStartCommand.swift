@@ -196,7 +196,9 @@ extension CeremonyStartCommand {
         _ standing: EnclaveStanding, at address: GatewayAddress, in session: CommandSession
     ) async throws -> (ReleaseTrust, KeyLevel) {
         guard let root = standing.attestationRoot else {
-            throw CommandFailure.failed("The enclave didn't report its attestation root, so it can't be verified.")
+            throw CommandFailure.failed(
+                "The enclave didn't report its attestation root, so it can't be verified.",
+                hint: "Check that --url points to the right gateway.")
         }
         guard let machine else {
             guard !standing.place.isServer else {

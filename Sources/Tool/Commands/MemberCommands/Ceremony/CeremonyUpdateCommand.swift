@@ -136,7 +136,9 @@ struct CeremonyUpdateCommand: ToolCommand {
             try await EnclaveStanding.ask($0)
         }
         guard let application = standing.applicationHash else {
-            throw CommandFailure.failed("The enclave didn't report which build it's running.")
+            throw CommandFailure.failed(
+                "The enclave didn't report which build it's running.",
+                hint: "Check that --url points to the right gateway.")
         }
         return Build(try await vouching.registers(at: address, in: session), application, root: root)
     }

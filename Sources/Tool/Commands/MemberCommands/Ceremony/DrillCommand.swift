@@ -99,7 +99,7 @@ struct DrillCommand: ToolCommand {
                     answer.map { "can unlock, confirmed on \($0.moment.text)" } ?? "hasn't responded")
             }
             rows.addGap()
-            rows.add("Can unlock", "\(count) of \(members.keys.count); \(members.threshold) are needed")
+            rows.add("Can unlock", "\(count) of \(members.keys.count) members (\(members.threshold) required)")
             try session.output.lines(rows.lines)
         }
         guard count < members.threshold else { return .done }

@@ -58,7 +58,11 @@ package struct ProposalPage {
         if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(say) }
         if comparison.permitsMore { say("Warning: These rules permit MORE than before.") }
         if isInForce, proven.lackGrant(rules) {
-            say("These rules are active, but their budgets still need a grant.")
+            say(
+                """
+                These rules are active, but their budgets still need a grant. Members give it by approving this \
+                proposal.
+                """)
         }
         if proven.freezes.isFrozen { say(proven.freezes.warning(isKept: keepsFreeze)) }
     }

@@ -119,7 +119,7 @@ struct AuditShowCommand: ToolCommand {
             details.append("CUT: the log omits this entry's text and data; see the caller's request")
         }
         if case .repeated = outcome { details.append("already signed earlier, so not counted again in the totals") }
-        return [entry.words] + details.map { "    \($0)" }
+        return [entry.headline] + details.map { "    \($0)" }
     }
 
     /// The start of the key is enough to find the entries of one request.

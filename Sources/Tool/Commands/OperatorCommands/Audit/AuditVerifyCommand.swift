@@ -76,8 +76,7 @@ struct AuditVerifyCommand: ToolCommand {
         session.output.remark(
             head
                 ? """
-                This doesn't rule out that an earlier run was truncated or removed at a restart. To check that, \
-                add --receipt.
+                This doesn't rule out that entries from before a restart were removed. To check that, add --receipt.
                 """
                 : "This doesn't rule out missing entries at the end of the log or before a restart. To check "
                     + "that, add --head, and --receipt with later receipts."

@@ -34,7 +34,11 @@ struct ReconcileSources {
             let file = try RulesFile(path, in: session)
             guard try add(ApprovedRules(file.rules, approvals: file.approvals(in: session)), to: &result) else {
                 throw CommandFailure.failed(
-                    "\(path.quoted) doesn't have your members' approvals, or belongs to a different quorum.")
+                    "\(path.quoted) doesn't have your members' approvals, or belongs to a different quorum.",
+                    hint: """
+                        Check that these are this quorum's rules, and that their .approvals file is in the same \
+                        directory.
+                        """)
             }
         }
         let reach = try await log.files.isEmpty ? addFetched(to: &result) : addEntries(to: &result)

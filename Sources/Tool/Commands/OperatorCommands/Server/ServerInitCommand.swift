@@ -125,8 +125,9 @@ struct ServerInitCommand: ToolCommand {
         try session.output.lines(rows.lines)
         for line in warnings { session.output.remark(line) }
         session.output.remark(
-            "Pass the identity to one enclave as MACHINE_IDENTITY_FILE, and don't keep a copy. Then run: "
-                + "renclave ceremony start QUORUM --need 2 --machine \("\(place).machine".shellWord) MEMBER.pub...")
+            "Pass the identity to one enclave as MACHINE_IDENTITY_FILE, and don't keep a copy. Read the eight "
+                + "words above to the members, so that they can compare them. Then run: renclave ceremony start "
+                + "QUORUM --need 2 --machine \("\(place).machine".shellWord) MEMBER.pub...")
     }
 
     private func page(of outcome: ServerSetup.Outcome, isContainer: Bool) throws -> LabelledLines {
@@ -164,7 +165,7 @@ struct ServerInitCommand: ToolCommand {
             return ["To check whether members need to unlock this server, run: sudo renclave status"]
         case .replaced:
             return [
-                "Read the words to the members. They can approve the new machine once this has been run:",
+                "Read the eight words above to the members. To propose the new machine, have one of them run:",
                 "\(adding) --remove OLD-NAME",
             ]
         case .first:
@@ -173,7 +174,7 @@ struct ServerInitCommand: ToolCommand {
                 (isContainer ? "" : "Any trial tokens have been revoked. ")
                     + "Send each invitation privately. Each member runs:",
                 "    renclave join treasury --invitation NAME.invitation",
-                "Once everyone has joined, start a call with them, read them the words, and run:",
+                "Once everyone has joined, start a call with them, read them the eight words above, and run:",
                 "    sudo renclave ceremony start treasury --need \(need) --machine \(name).machine",
                 "If the quorum key already exists, have a member run this instead:", adding,
             ]
