@@ -61,7 +61,7 @@ final class Vocabulary: Sendable {
         let symbol = try written.string()
         let isPlain = symbol.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
         guard isPlain, (1...16).contains(symbol.count) else {
-            throw written.refusal(.badRules, "must have 1 to 16 letters, digits, periods or hyphens")
+            throw written.refusal(.badRules, "must have 1 to 16 letters, digits, periods, underscores or hyphens")
         }
         let network = try NetworkName().read(object.required("chain"))
         if network.family.chainIDs == nil, let identifier = object["chain_id"] {

@@ -58,7 +58,7 @@ async function createPasskey(name) {
   return { origin: location.origin, id, public_key: hex(point) };
 }
 
-// The eight words that the tool shows for an entry (Client/Rules/NamedPasskey.swift).
+// The eight words that the tool shows for an entry (NamedPasskey.swift).
 async function passkeyWords({ name, passkey }) {
   const parts = ["renclave/passkey-words/v1", name, passkey.origin, passkey.id, passkey.public_key];
   const digest = new Uint8Array(await sha256(parts.join("\0")));
