@@ -6,11 +6,18 @@ extension JournalLocation {
     package func unfinishedPayments() async throws -> [ReportedPayment] {
         if case .folder(let path) = self, !JournalFolder(path: path).mayHaveFile { return [] }
         let journal = try JournalReader(at: self)
-        var open: [ReportedPayment] = []
-        for state in StateName.open {
-            let page = try await journal.list(state: state.rawValue, before: nil, limit: SignerClient.longestPage)
-            open += try ReportedPayment.list(in: page)
+        return try await ReportedPayment.unfinished { state in
+            try ReportedPayment.list(
+                in: await journal.list(state: state, before: nil, limit: SignerClient.longestPage))
         }
+    }
+}
+
+extension ReportedPayment {
+    /// The payments that a signer would continue, from a function that lists the payments in a state.
+    static func unfinished(listing: (String) async throws -> [ReportedPayment]) async throws -> [ReportedPayment] {
+        var open: [ReportedPayment] = []
+        for state in StateName.open { open += try await listing(state.rawValue) }
         return open.filter { $0.goesOn || $0.state != .waiting }
     }
 }

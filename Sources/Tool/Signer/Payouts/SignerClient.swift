@@ -36,11 +36,10 @@ package struct SignerClient: Sendable {
     /// The open payments that ``carryOn()`` would take up. A running signer has done that already, so it has none.
     package func paymentsAtRest(from senders: [String]) async throws -> [ReportedPayment] {
         guard gate != nil else { return [] }
-        var open: [ReportedPayment] = []
-        for state in StateName.open {
-            open += try await list(state: state.rawValue, before: nil, limit: Self.longestPage)
+        let open = try await ReportedPayment.unfinished {
+            try await list(state: $0, before: nil, limit: Self.longestPage)
         }
-        return open.filter { senders.contains($0.json.text("from") ?? "") && ($0.goesOn || $0.state != .waiting) }
+        return open.filter { senders.contains($0.json.text("from") ?? "") }
     }
 
     /// Lets a signer inside this process sign and send the journal's open payments.
