@@ -57,7 +57,8 @@ package enum BudgetCalls {
 
     /// What members have left with the gateway.
     package static let offers = Field(
-        "offers", List(Object(SignedText.Keys.keys)), "The most recent grant approvals. Not verified.")
+        "offers", List(Object(SignedText.Keys.keys)),
+        "The most recent grant approvals, which the gateway doesn't verify.")
 
     private static let offerLists = Call.Answer.object(Fields([offers, FreezeCalls.kept, FreezeCalls.keptResumptions]))
 

@@ -195,7 +195,7 @@ final class Connection: Sendable {
     }
 
     private func greet(_ hello: Hello, _ session: inout Session) {
-        guard let spoken = hello.spoken else { return session.end("a greeting for a different protocol") }
+        guard let spoken = hello.spoken else { return session.end("unexpected protocol in the handshake") }
         let version = Version.common(spoken, Version.spoken)
         outbox.send(
             .welcome(

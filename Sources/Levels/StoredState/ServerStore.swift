@@ -132,7 +132,7 @@ package final class ServerStore: StateStore {
                 message: "The members have removed this machine, so it won't sign or export anything.",
                 hint: "use another instance; stop this one, so that it hands over its grant")
         }
-        if let failure { throw RequestError(.stateUnwritable, message: failure.sentence, hint: WriteFailure.wayOut) }
+        if let failure { throw RequestError(.stateUnwritable, message: failure.sentence, hint: failure.wayOut) }
         guard !awaitsFloor else {
             throw RequestError(
                 .floorUnknown,

@@ -17,6 +17,7 @@ package protocol StateDisk: Sendable {
 /// Why a state was not written.
 package struct WriteFailure: Error, Equatable {
     let cause: String
+    var wayOut = "free up space in STATE_DIRECTORY, or repair the disk"
 }
 
 /// The file `state`, open and locked for the life of the process. The sandbox permits nothing but `lseek` and `write`

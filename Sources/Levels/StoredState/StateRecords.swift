@@ -84,13 +84,15 @@ struct StateRecords: Sendable {
 
     mutating func write(_ text: [UInt8], as kind: Kind) throws(WriteFailure) {
         let length = text.count + StateCipher.overhead
-        guard length <= Self.copyBytes - Self.headBytes else { throw WriteFailure(cause: "The state is too large") }
+        guard length <= Self.copyBytes - Self.headBytes else {
+            throw WriteFailure(cause: "the state exceeds its 4 MiB limit", wayOut: "report this as a bug")
+        }
         let serial = (serials.max() ?? 0) &+ 1
         var head = Self.name + [Self.format] + machine
         head += serial.littleEndianBytes
         head += UInt64(length).littleEndianBytes.prefix(4)
         guard let sealed = try? cipher.seal(text.span, authenticating: head + [kind.rawValue]) else {
-            throw WriteFailure(cause: "The state could not be encrypted")
+            throw WriteFailure(cause: "the state could not be encrypted", wayOut: "restart the enclave")
         }
         for place in places(of: kind) {
             serials[place] = 0

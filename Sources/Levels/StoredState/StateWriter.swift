@@ -86,8 +86,6 @@ struct StateWriter: Sendable {
 }
 
 extension WriteFailure {
-    static let wayOut = "free up space in STATE_DIRECTORY, or repair the disk"
-
     var sentence: String { "The enclave cannot save its state, so it won't sign anything: \(cause)." }
-    var words: String { "\(sentence) To continue, \(Self.wayOut)." }
+    var words: String { "\(sentence) To continue, \(wayOut)." }
 }

@@ -72,7 +72,10 @@ extension Reason {
         The attestation document's nonce doesn't match an open challenge from this enclave, or is missing in \
         production.
         """,
-        .notASetupDocument: "The attestation document does not bind a waiting enclave's key to a manifest.",
+        .notASetupDocument: """
+        The attestation document isn't from an enclave that has a manifest and is waiting for the quorum key. Send \
+        the manifest to the new enclave first, then request a new document from it.
+        """,
         .debugEnclave: "In production: the attestation document is from an enclave in debug mode.",
         .badSignature: "The forwarded key is not signed by the manifest's quorum key.",
         .badCiphertext: "The forwarded key cannot be decrypted with the setup key, or is invalid.",

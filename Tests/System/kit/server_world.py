@@ -97,7 +97,7 @@ class ServerWorld(World):
         if not ARE_ALL_GONE.search(text):
             return super().answer(person, machine, text, has_named_files)
         assert "wiped with renclave server forget, or been off or locked for more than an hour?" in text
-        proven = "".join(re.findall(r"have confirmed that they store no other grant: (.*)", text))
+        proven = "".join(re.findall(r"have confirmed that they have no other grant: (.*)", text))
         doubtful = [each for each in self.machines if json.dumps(each.name) not in proven and not each.is_gone]
         begun = [each for each in self.machines
                  if each is not machine and person in each.share_givers and each.is_locked]

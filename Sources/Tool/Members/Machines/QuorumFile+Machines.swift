@@ -54,7 +54,7 @@ extension QuorumFile {
     package func requirePresentPlace(_ manifest: CheckedManifest) throws(CommandFailure) {
         guard manifest.level.isServer, !manifest.hasPlace(of: present.manifest.checked) else { return }
         throw .failed(
-            "Manifest \(manifest.nonce) predates the last change of machines or level.",
+            "Manifest \(manifest.nonce) predates the last change to the quorum's machines or security level.",
             hint: "Restart the enclave with the release specified in manifest \(present.manifest.checked.nonce), "
                 + "then run the command again.")
     }

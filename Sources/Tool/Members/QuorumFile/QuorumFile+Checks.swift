@@ -106,7 +106,7 @@ extension QuorumFile {
         }
         guard !before.checked.level.isServer || before.checked.hasPlace(of: present) else {
             throw .failed(
-                "This change of members would undo a change of machines or level.",
+                "This change of members would undo an earlier change to the quorum's machines or security level.",
                 hint: "Do not approve it. Prepare it again with renclave ceremony members.")
         }
     }

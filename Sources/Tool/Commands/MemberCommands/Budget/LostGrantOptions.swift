@@ -53,9 +53,9 @@ struct GrantDialogue: GrantQuestions {
         for run in proof.runs {
             let finding =
                 run.status.grant == nil
-                ? "This enclave can keep running, because it has confirmed that it holds no grant"
-                : "This enclave can keep running, and its expired grant will be replaced"
-            output.remark("\(finding): \(run.words).")
+                ? "can keep running, because it has confirmed that it holds no grant"
+                : "can keep running, and its expired grant will be replaced"
+            output.remark("The enclave (\(run.words)) \(finding).")
         }
         let hasServers = !(proof.machines + proof.unprovenMachines).isEmpty
         if hasServers { remarkOnServers(proof) }
@@ -86,11 +86,11 @@ struct GrantDialogue: GrantQuestions {
     private func remarkOnServers(_ proof: GrantProof) {
         let output = session.output
         if !proof.machines.isEmpty {
-            output.remark("These machines have confirmed that they store no other grant: \(proof.machines.names).")
+            output.remark("These machines have confirmed that they have no other grant: \(proof.machines.names).")
         }
         if !proof.unprovenMachines.isEmpty {
             output.remark(
-                "NO PROOF from: \(proof.unprovenMachines.names). Any machine listed here may still store a grant.")
+                "NO PROOF from: \(proof.unprovenMachines.names). Each of these may still have a grant on disk.")
         }
         output.remark(
             "A server that stops or restarts can restore its grant for up to an hour. So every other machine "

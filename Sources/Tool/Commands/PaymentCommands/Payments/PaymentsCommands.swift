@@ -120,7 +120,7 @@ struct PaymentsCancelCommand: ToolCommand {
         }
         try json ? session.output.json(payment.json.line) : session.output.lines(["\(id.quoted) \(payment.words)"])
         if payment.isOpen {
-            session.output.remark("The payment can still be mined. Do not pay again until its state is cancelled.")
+            session.output.remark("Don't repeat this payment under another ID until its state is cancelled.")
         }
         return .done
     }

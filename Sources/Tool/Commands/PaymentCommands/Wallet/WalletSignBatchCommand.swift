@@ -118,7 +118,7 @@ struct WalletSignBatchCommand: ToolCommand {
         }
         if !refused.isEmpty, refused.count < batch.count {
             output.remark(
-                "Not signed: \(refused.count) of \(batch.count). Resend only these requests. If you resend the "
+                "Not signed: \(refused.count) of \(batch.count). Resend only what was refused. If you resend the "
                     + "others with a new nonce or blockhash, they will be paid twice.")
         }
         return outcomes.allSatisfy(\.isGranted) ? .done : .failed
