@@ -29,7 +29,8 @@ from postgres import running_postgres
 from server_company import MACHINES, ServerCompany
 from servers import can_run
 
-SLOWEST = "test_simulation.py", "test_members.py"
+SLOWEST = ("test_simulation.py", "test_members.py", "test_uploads.py", "test_hostile_uploads.py", "test_machines.py",
+           "test_server_fleet.py", "test_server_freeze.py", "test_kills.py", "test_freezes.py")
 
 
 def pytest_configure():

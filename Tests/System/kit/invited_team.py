@@ -4,6 +4,7 @@
 
 import hashlib
 import json
+import re
 
 from instances import ask, find_executables
 from invited import Invited, invitation
@@ -20,7 +21,10 @@ def words_option(*all_words):
 
 
 class Team:
-    """Each token is its owner's name. `words` has what each person's own screen has shown."""
+    """Each token is its owner's name. `words` has what each person's own screen has shown.
+
+    In a copy of another team's folder, the people continue with their keys and profiles.
+    """
 
     def __init__(self, folder, stack):
         self.folder, self.words, self.tokens = folder, {}, folder / "tokens"
@@ -31,7 +35,11 @@ class Team:
             ServerInstance("vault", folder, find_executables(), settings, auto_unlock=True).running())
         self.gateway = stack.enter_context(HostileGateway(self.instance).running())
         self.people = {name: Invited(folder / name) for name in ROLES}
-        self.people["root"].take(self.invitation("root"))
+        profiles = [person.profile for person in self.people.values() if person.profile.exists()]
+        for profile in profiles:
+            profile.write_text(re.sub(r"http://127\.0\.0\.1:\d+", self.gateway.url, profile.read_text()))
+        if not profiles:
+            self.people["root"].take(self.invitation("root"))
 
     def admit(self, *names):
         self.tokens.write_text("".join(f"{name} {ROLES[name]} {hashlib.sha256(name.encode()).hexdigest()}\n"

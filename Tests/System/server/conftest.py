@@ -2,8 +2,12 @@
 # Copyright (c) the renclave authors
 """The tests of the server level need root."""
 
+import contextlib
+import shutil
+
 import pytest
 import servers
+from invited_team import Team
 from needs import lacks_tool
 
 
@@ -11,3 +15,20 @@ from needs import lacks_tool
 def _root():
     if not servers.can_run():
         lacks_tool("only root can start a server's enclave under a uid of its own")
+
+
+@pytest.fixture
+def new_team(folder, stack):
+    """People with invitations to a server that has no key yet."""
+    return Team(folder, stack)
+
+
+@pytest.fixture
+def team(once, folder, stack):
+    """The same after their ceremony. The server has unlocked itself."""
+    def found(folder):
+        with contextlib.ExitStack() as stack:
+            Team(folder, stack).create_key()
+
+    shutil.copytree(once("team", found), folder, dirs_exist_ok=True)
+    return Team(folder, stack)

@@ -12,67 +12,62 @@ LIMIT = "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 100, "-
 
 
 @pytest.fixture
-def team(folder, stack):
-    return Team(folder, stack)
-
-
-@pytest.fixture
-def stranger(team, stack):
+def stranger(folder, stack):
     """The gateway's own server."""
-    return Team(team.folder / "stranger", stack)
+    return Team(folder / "stranger", stack)
 
 
 def shares_given(team):
     return [path for path, _ in team.gateway.bodies if "inject" in path]
 
 
-def test_a_swapped_public_key_stops_the_ceremony_and_an_invitation_alone_makes_no_member(team):
-    team.join("alice", "bob")
-    team.words["carol"] = team.words["alice"]
-    assert 'Still waiting for "carol"' in team.start(*MEMBERS, code=1)
-    team.join("carol", "eve")
-    team.swap("member_key", "bob", team.content("member_key", "eve"))
-    assert 'has for the key of "bob"' in team.start("bob", "alice", code=1)
-    keys = {name: team.content("member_key", name) for name in MEMBERS}
-    team.show([each | {"content": keys[{"alice": "bob", "bob": "alice"}[each["name"]]]}
-               for each in team.uploads() if each["name"] in MEMBERS[:2]])
-    assert 'has for the key of "alice"' in team.start("alice", "bob", code=1), "words count only for their owner"
-    team.show(None)
-    start = "ceremony", "start", "treasury", "--need", 2, "--machine", team.instance.machine_file
-    assert "there is no terminal" in team.run("root", *start, *MEMBERS, code=2)
-    assert team.call("root", "/enclave/info")[1]["state"] == "WaitingForBootInstruction"
+def test_a_swapped_public_key_stops_the_ceremony_and_an_invitation_alone_makes_no_member(new_team):
+    new_team.join("alice", "bob")
+    new_team.words["carol"] = new_team.words["alice"]
+    assert 'Still waiting for "carol"' in new_team.start(*MEMBERS, code=1)
+    new_team.join("carol", "eve")
+    new_team.swap("member_key", "bob", new_team.content("member_key", "eve"))
+    assert 'has for the key of "bob"' in new_team.start("bob", "alice", code=1)
+    keys = {name: new_team.content("member_key", name) for name in MEMBERS}
+    new_team.show([each | {"content": keys[{"alice": "bob", "bob": "alice"}[each["name"]]]}
+               for each in new_team.uploads() if each["name"] in MEMBERS[:2]])
+    assert 'has for the key of "alice"' in new_team.start("alice", "bob", code=1), "words count only for their owner"
+    new_team.show(None)
+    start = "ceremony", "start", "treasury", "--need", 2, "--machine", new_team.instance.machine_file
+    assert "there is no terminal" in new_team.run("root", *start, *MEMBERS, code=2)
+    assert new_team.call("root", "/enclave/info")[1]["state"] == "WaitingForBootInstruction"
 
     # Another token can't hide a member's own key.
-    team.call("eve", "/uploads", {"kind": "member_key", "name": "bob", "content": team.content("member_key", "eve")})
-    words = team.start(*MEMBERS)
-    assert team.start(*MEMBERS) == words, "a repeat creates no second key"
-    assert "doesn't contain your key" in team.approve(words, "eve", code=1)
+    eves_key = new_team.content("member_key", "eve")
+    new_team.call("eve", "/uploads", {"kind": "member_key", "name": "bob", "content": eves_key})
+    words = new_team.start(*MEMBERS)
+    assert new_team.start(*MEMBERS) == words, "a repeat creates no second key"
+    assert "doesn't contain your key" in new_team.approve(words, "eve", code=1)
 
 
-def test_members_who_are_shown_different_files_read_different_words_and_keep_nothing(team, stranger):
-    team.join(*MEMBERS)
-    words = team.start(*MEMBERS)
+def test_members_who_are_shown_different_files_read_different_words_and_keep_nothing(new_team, stranger):
+    new_team.join(*MEMBERS)
+    words = new_team.start(*MEMBERS)
     for name in MEMBERS:
-        key = team.content("member_key", name)
+        key = new_team.content("member_key", name)
         stranger.call(name, "/uploads", {"kind": "member_key", "name": name, "content": key})
-    stranger.words = team.words
+    stranger.words = new_team.words
     assert stranger.start(*MEMBERS) != words
     false = stranger.content("quorum_file", "treasury")
 
-    team.approve(words, "alice")
-    team.show_file(false)
-    assert "words don't match" in team.approve(words, "bob", code=1)
-    assert not team.file("bob").exists()
-    assert "don't have a verified quorum file" in team.run("bob", "unlock", code=2)
+    new_team.approve(words, "alice")
+    new_team.show_file(false)
+    assert "words don't match" in new_team.approve(words, "bob", code=1)
+    assert not new_team.file("bob").exists()
+    assert "don't have a verified quorum file" in new_team.run("bob", "unlock", code=2)
     # Alice has her own copy, whatever the gateway shows, and wherever it leads her.
-    team.gateway.instance = stranger.instance
-    assert "isn't running on any of the machines" in team.run("alice", "unlock", code=1)
-    assert not shares_given(team)
+    new_team.gateway.instance = stranger.instance
+    assert "isn't running on any of the machines" in new_team.run("alice", "unlock", code=1)
+    assert not shares_given(new_team)
 
 
 def test_a_swapped_caller_or_wallet_does_not_get_into_the_rules(team, stranger):
     stranger.create_key()
-    team.create_key()
     join = "join", "treasury", "--invitation", "-", "--json", "--words", team.quorum_words("alice")
     given = json.dumps(team.invitation("payouts"))
     team.show_file(stranger.content("quorum_file", "treasury"))
@@ -105,7 +100,7 @@ def test_a_swapped_caller_or_wallet_does_not_get_into_the_rules(team, stranger):
 
 
 def test_a_change_that_no_member_has_approved_is_never_shown_or_saved(team):
-    team.create_key().join("eve")
+    team.join("eve")
     team.run("bob", "status", code=None)
     before, eve = team.file("bob").read_text(), team.people["eve"].home
     (eve / "own.quorum").write_text(before)
@@ -123,7 +118,6 @@ def test_a_change_that_no_member_has_approved_is_never_shown_or_saved(team):
 
 
 def test_a_replayed_file_brings_no_former_member_back(team):
-    team.create_key()
     old, first = team.uploads(), team.quorum_words("alice")
     words = team.replace_carol()
     current = team.uploads()
@@ -154,7 +148,7 @@ def test_a_replayed_file_brings_no_former_member_back(team):
 
 
 def test_a_damaged_share_from_the_gateway_is_replaced_at_the_next_drill(team):
-    team.create_key().approve(team.replace_carol(), "bob", "dave")
+    team.approve(team.replace_carol(), "bob", "dave")
     quorum = json.loads(team.file("dave").read_text())
     first, second, _ = quorum["splits"][0]["encrypted_shares"]
     first["encrypted_quorum_key_share"] = second["encrypted_quorum_key_share"]
@@ -168,7 +162,6 @@ def test_a_damaged_share_from_the_gateway_is_replaced_at_the_next_drill(team):
 
 
 def test_a_member_cannot_block_her_removal_with_proposals_or_large_uploads(team):
-    team.create_key()
     quorum = json.loads(team.file("carol").read_text())
     quorum["manifests"].append(json.loads(json.dumps(quorum["manifests"][0])) | {"manifestSetApprovals": []})
     quorum["manifests"][1]["manifest"]["namespace"]["nonce"] = "1000001"
@@ -186,7 +179,6 @@ def test_a_member_cannot_block_her_removal_with_proposals_or_large_uploads(team)
 
 
 def test_a_signer_follows_no_release_that_its_members_have_not_approved(team):
-    team.create_key()
     team.run("payouts", "join", "treasury", "--invitation", "-", "--words", team.quorum_words("alice"),
              given=json.dumps(team.invitation("payouts")))
     before = team.file("payouts").read_text()
