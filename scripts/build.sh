@@ -81,6 +81,7 @@ debug_flags() {
     # A backtrace still names its functions. For a debugger, use "swift build --scratch-path" with another folder.
     flags+=(-debug-info-format none)
     [[ -z ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xswiftc -gline-tables-only)
+    flags+=(-Xlinker "--script=$PWD/scripts/lib/without-modules.ld")
     [[ -z ${RENCLAVE_INCREMENTAL:-} ]] || return 0
     # Otherwise several compilers share a module, and each reads all its declarations and expands their macros. That
     # doubles the work. With threads, the one compiler still writes an object for each file, as SwiftPM expects.
