@@ -4,7 +4,6 @@
 
 import hashlib
 import json
-import re
 
 from instances import ask, find_executables
 from invited import Invited, invitation
@@ -35,11 +34,19 @@ class Team:
             ServerInstance("vault", folder, find_executables(), settings, auto_unlock=True).running())
         self.gateway = stack.enter_context(HostileGateway(self.instance).running())
         self.people = {name: Invited(folder / name) for name in ROLES}
-        profiles = [person.profile for person in self.people.values() if person.profile.exists()]
-        for profile in profiles:
-            profile.write_text(re.sub(r"http://127\.0\.0\.1:\d+", self.gateway.url, profile.read_text()))
-        if not profiles:
+        known = [name for name, person in self.people.items() if person.profile.exists()]
+        for name in known:
+            self._update_profile(name)
+        if not known:
             self.people["root"].take(self.invitation("root"))
+
+    def _update_profile(self, name):
+        """A copied profile names the other team's gateway and folder."""
+        profile = json.loads(self.people[name].profile.read_text())
+        profile["gateways"][0]["url"] = self.gateway.url
+        if "quorum_file" in profile:
+            profile["quorum_file"] = str(self.file(name))
+        self.people[name].profile.write_text(json.dumps(profile))
 
     def admit(self, *names):
         self.tokens.write_text("".join(f"{name} {ROLES[name]} {hashlib.sha256(name.encode()).hexdigest()}\n"
