@@ -5,7 +5,7 @@ extension AttestationError {
     /// What is wrong, as the end of a sentence.
     public var words: String {
         switch self {
-        case .malformed(let part): "it is not a valid Nitro attestation document (\(part.words))"
+        case .malformed(let part): "it is not a valid Nitro attestation document, because \(part.words)"
         case .badSignature: "its signature is invalid"
         case .untrusted(let flaw): flaw.words
         case .expired: "a certificate had expired at the verification time"

@@ -143,7 +143,7 @@ def test_a_member_with_the_new_file_gives_no_share_under_the_list_from_before_a_
     alice.run(waiting, "unlock", FILE)
     company.agree("machines", "--remove", "i2")
     alice.send(FILE, carol)
-    assert "predates the last change of machines" in carol.run(waiting, "unlock", FILE, code=1).stderr
+    assert "predates the last change to the quorum" in carol.run(waiting, "unlock", FILE, code=1).stderr
     restart(waiting)
     company.unlock(waiting, alice, carol)
 
