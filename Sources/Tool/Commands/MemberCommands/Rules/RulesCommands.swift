@@ -78,11 +78,20 @@ struct RulesCheckCommand: ToolCommand {
                 verifies that.
                 """)
         }
-        let screen = file.rules.screen(of: use, isWhole: true)
-        var rows = Screen.withThousands(screen, of: file.rules.explained(use), names: file.rules.names)
+        return try explain(use, under: file.rules, in: session)
+    }
+
+    /// Shows the request, and what each rule says about it for each caller.
+    private func explain(
+        _ use: WalletUse, under rules: SigningRules, in session: CommandSession
+    ) throws
+        -> CommandStatus
+    {
+        let screen = rules.screen(of: use, isWhole: true)
+        var rows = Screen.withThousands(screen, of: rules.explained(use), names: rules.names)
         var isPermitted = false
-        for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
-            let deciding = file.rules.rule(for: use, by: name)
+        for name in caller.map({ [$0] }) ?? rules.callers.map(\.name) {
+            let deciding = rules.rule(for: use, by: name)
             let verdict = deciding.map { rule in
                 var words = "permitted"
                 if rule.approvals > 0 {
@@ -91,13 +100,13 @@ struct RulesCheckCommand: ToolCommand {
                 return rule.budgets.isEmpty ? words : words + " as long as its budgets have enough left"
             }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
-            let barrier = file.rules.barrier(to: use, by: name)
-            rows += file.rules.rules.map { rule in
+            let barrier = rules.barrier(to: use, by: name)
+            rows += rules.rules.map { rule in
                 let failure = rule === barrier?.rule ? barrier?.failure : rule.firstFailure(for: use, by: name)
                 guard let failure else {
                     return ("  \(rule.name)", rule.name == deciding?.name ? "decides" : "matches, but comes later")
                 }
-                return ("  \(rule.name)", file.rules.explanation(of: failure, in: rule, for: use))
+                return ("  \(rule.name)", rules.explanation(of: failure, in: rule, for: use))
             }
             isPermitted = isPermitted || deciding != nil
         }
