@@ -238,8 +238,8 @@ package enum EnclaveProcess {
             } catch {
                 throw StartFailure(
                     """
-                    this machine cannot listen on vsock port \(port): \(SystemError(error.errno)); to use a Unix \
-                    socket instead, set ENCLAVE_SOCKET to a path
+                    this machine cannot listen on vsock port \(port): \(SystemError(error.errno)); outside a \
+                    virtual machine, set ENCLAVE_SOCKET to the path of a Unix socket
                     """, .socketBlocked)
             }
         }

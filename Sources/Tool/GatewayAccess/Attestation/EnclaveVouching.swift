@@ -68,7 +68,11 @@ package struct EnclaveVouching: Sendable {
         case .expired, .notYetValid, .stale: "Check this machine's clock, then try again with a new document."
         case .future: nil
         case .wrongNonce: "The document may be old, or belong to another request. Request a new one."
-        case .otherMeasurements: "Check which release the enclave is running. To accept another one, use --policy."
+        case .otherMeasurements:
+            """
+            Check which release the enclave is running. To accept another release, pass its policy file with \
+            --policy. Take that file only from a release that you have verified, never from this enclave.
+            """
         default: "Don't trust this document. Get a new one, and if that fails too, tell the gateway's operator."
         }
     }

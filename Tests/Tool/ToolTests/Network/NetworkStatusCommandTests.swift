@@ -58,7 +58,7 @@ struct NetworkStatusCommandTests {
         #expect(run.status == .failed)
         #expect(
             run.output == """
-                Interface   tap0 (not found; create it with renclave network up)
+                Interface   tap0 (not found)
                 Guest       192.168.100.2/24, gateway 192.168.100.1
                 NAT         off
                 ip_forward  off

@@ -37,7 +37,7 @@ struct ManifestJoinCommand: ToolCommand {
         if let bad = verdict.approvals.first(where: { $0.flaw != nil }) {
             throw CommandFailure.failed(
                 "Can't add an approval: \(bad.line).",
-                hint: "Ask that member to approve this manifest again with renclave manifest approve.")
+                hint: "Leave out that approval, or replace it with a valid one.")
         }
         let stored = envelope.encoded()
         let path = try target.write(stored, telling: session.output)

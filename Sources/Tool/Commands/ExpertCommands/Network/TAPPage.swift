@@ -29,7 +29,7 @@ struct TAPPage {
             rows.add("MTU", "\(link.mtu)")
             rows.add("Traffic", "\(link.receivedBytes) bytes from the guest, \(link.sentBytes) to it")
         } else {
-            rows.add("Interface", "\(status.name) (not found; create it with renclave network up)")
+            rows.add("Interface", "\(status.name) (not found)")
         }
         rows.add("Guest", wanted.guestWords)
         rows.add("NAT", nat)
