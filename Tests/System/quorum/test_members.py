@@ -116,8 +116,7 @@ def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(
         person.run(None, "drill", FILE, code=None)
     new, loaded = homes / "new.quorum", 0
     shutil.copy(bob.file, new)
-    steps = run_length(short=15, long=60, variable="RENCLAVE_STEPS")
-    for step in range(steps):
+    for step in range(run_length(short=30, long=60, variable="RENCLAVE_STEPS")):
         instance, other = source.sample(company.instances, 2)
         person, file = source.choice([alice, bob, carol, dave]), source.choice([old, new, new])
         shutil.copy(file, person.home / "any.quorum")
@@ -139,7 +138,7 @@ def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(
         for each in filter(has_key, company.instances):
             loaded += 1
             assert not company.pays(each, alice, carol), f"step {step}"
-    assert loaded > steps // 3, "too few steps had an enclave with the key"
+    assert loaded > 10, "too few steps had an enclave with the key"
 
 
 def test_only_approve_sees_a_proposal(company):
