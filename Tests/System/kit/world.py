@@ -174,7 +174,7 @@ class World(CompanyWithHomes):
 
     def _unlisted(self, person, machine, text):
         """The machines whose enclaves must be stopped."""
-        listed = re.findall(r"(?:no grant|will be replaced): the run (\w+)", text)
+        listed = re.findall(r"The enclave \(the run (\w+).*\) can keep running", text)
 
         def is_harmless(each):
             if each.is_locked:
