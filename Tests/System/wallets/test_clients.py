@@ -5,6 +5,7 @@
 import base64
 import json
 import random
+import re
 
 import pytest
 from calls import Wallet
@@ -72,7 +73,12 @@ def test_the_tool_shows_and_signs(free, name):
         return
     expect(case, json.loads(ran.stdout))
     screen = " ".join(line if line.startswith("|") else line.replace(": ", " ", 1) for line in case["screen"])
-    assert " ".join(screen.split()) in " ".join(ran.stderr.split())
+    assert without_layout(screen) in without_layout(ran.stderr)
+
+
+def without_layout(text):
+    """The tool pads its columns, and shows amounts with thousands separators."""
+    return re.sub(r"(?<=\d),(?=\d{3})", "", " ".join(text.split()))
 
 
 @pytest.mark.parametrize("name", sorted(CASES.keys() - PLAIN))
