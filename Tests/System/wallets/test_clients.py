@@ -72,13 +72,15 @@ def test_the_tool_shows_and_signs(free, name):
         assert case["refusal"]["says"] in ran.stderr
         return
     expect(case, json.loads(ran.stdout))
-    screen = " ".join(line if line.startswith("|") else line.replace(": ", " ", 1) for line in case["screen"])
-    assert without_layout(screen) in without_layout(ran.stderr)
+    lines = map(with_thousands, case["screen"])
+    screen = " ".join(line if line.startswith("|") else line.replace(": ", " ", 1) for line in lines)
+    assert " ".join(screen.split()) in " ".join(ran.stderr.split())
 
 
-def without_layout(text):
-    """The tool pads its columns, and shows amounts with thousands separators."""
-    return re.sub(r"(?<=\d),(?=\d{3})", "", " ".join(text.split()))
+def with_thousands(line):
+    """The fixtures hold the signed text. The tool shows the amounts of its summary with thousands separators."""
+    return re.sub(r"^(Pay|Allow|Change|Stake|In all|Largest|Total): (\d+)(?=[ .]|$)",
+                  lambda found: f"{found[1]}: {int(found[2]):,}", line)
 
 
 @pytest.mark.parametrize("name", sorted(CASES.keys() - PLAIN))
