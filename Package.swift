@@ -84,6 +84,8 @@ let enclaves: [Target] = [
         [
             "Attestation", "CLinux", "EnclaveCore", "Primitives", "ProcessStart", "Protocol", "Quorum", "SecretMemory",
             "SeedWords", "Settings", "StructuredLog", "TextFormats", "Wallets", .argumentParser, .logging,
+            // Nothing imports it, but an enclave cannot start in a virtual machine unless it is linked.
+            "CMachine",
         ]),
     .module("Levels/CMachine"),
     .module("Levels/NitroAttestation", ["Attestation", "CLinux", "Primitives"]),

@@ -145,9 +145,19 @@ check_sqlite() {
     done
 }
 
+# Nothing calls CMachine, so an enclave also links without it. In a virtual machine, it would then crash before main.
+check_machine() {
+    local name
+    for name in "${enclaves[@]}"; do
+        readelf --sections "$bin_dir/$name" | grep -F PREINIT_ARRAY >/dev/null ||
+            refuse "CMachine, which prepares a virtual machine, is not linked into" "$name"
+    done
+}
+
 check_loading() {
     local name row
     check_sqlite
+    check_machine
     for row in "${confined_modules[@]}"; do check_module $row; done
     check_libraries "$gateway_libraries" renclave-host
     check_libraries "$enclave_libraries" "${enclaves[@]}"
