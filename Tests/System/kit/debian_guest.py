@@ -16,6 +16,7 @@ from machine import processor
 QEMU = ROOT / ".build/machine/qemu-system-x86_64"
 HOST, PORT = "vault1.example.com", 3000
 PATIENCE = 1200  # seconds, under emulation
+LONGEST_SILENCE = 3 * PATIENCE  # of a command; Compose builds the images of a profile without any output
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 
 
@@ -105,7 +106,7 @@ class Guest:
                 "-device", "tpm-tis,tpmdev=tpm", *self._devices)
             listener.settimeout(PATIENCE)
             with listener.accept()[0] as connection:
-                connection.settimeout(PATIENCE)
+                connection.settimeout(LONGEST_SILENCE)
                 self._shell = connection.makefile("rw", errors="replace")
         self._read_until("ready")
 
