@@ -10,7 +10,7 @@ import subprocess
 
 import image
 from instances import ENVIRONMENT, ROOT, find_executables, wait_until
-from machine import MEGABYTES, PARTS, Machine
+from machine import MEGABYTES, PARTS, Machine, processor
 
 IMAGE = ROOT / ".build/image"
 GLIBC = ROOT / ".build/tools/glibc"
@@ -62,8 +62,10 @@ def signing_image(folder):
     root = folder / "root.pem"
     certificate = subprocess.run([enclave, "--attestation-root"], env=ENVIRONMENT | {"REHEARSAL_ROOT_FILE": str(root)},
                                  capture_output=True, text=True, check=True).stdout
-    content, measured = image.image_of((IMAGE / "kernel").read_bytes(), enclave, {"REHEARSAL_ROOT_FILE": "/root.pem"},
-                                       {"root.pem": root.read_bytes()})
+    # This enclave takes the time from its kernel, whose clock would fall behind the callers' on a busy host.
+    clock = dict(word.split("=") for word in processor(emulated=False)[1] if word.startswith("tsc"))
+    content, measured = image.image_of((IMAGE / "kernel").read_bytes(), enclave,
+                                       clock | {"REHEARSAL_ROOT_FILE": "/root.pem"}, {"root.pem": root.read_bytes()})
     file, policy = folder / "signing.eif", folder / "policy.json"
     file.write_bytes(content)
     fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(certificate)).hexdigest()
