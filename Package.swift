@@ -449,7 +449,9 @@ let fuzzers: [Target] = [
             "Members", "Operations", "OperatorCommands", "Protocol", "Quorum", "Session", "TextFormats",
         ]),
     .fuzz("Tool/FuzzPaymentList", ["FuzzKit", "Signer"]),
-    .fuzz("Tool/FuzzProfile", ["FuzzKit", "GatewayAPI", "GatewayAccess", "Members", "Operations", "TextFormats"]),
+    .fuzz(
+        "Tool/FuzzProfile",
+        ["FuzzKit", "GatewayAPI", "GatewayAccess", "Members", "Operations", "Session", "TextFormats"]),
     .fuzz("Tool/FuzzRPC", ["Books", "Chains", "Contract", "FuzzKit", "Signer"]),
 ]
 

@@ -3,6 +3,7 @@
 
 import FuzzKit
 import GatewayAPI
+import Session
 import TextFormats
 
 @testable import GatewayAccess
