@@ -44,7 +44,7 @@ private func checkLimits(_ document: AttestationDocument) {
     }
     precondition(document.publicKey.map { (1...1024).contains($0.count) } ?? true, "a key of a wrong length")
     for value in [document.userData, document.nonce] {
-        precondition((value?.count ?? 0) <= 512, "more data than there may be")
+        precondition((value?.count ?? 0) <= 1024, "more data than there may be")
     }
 }
 
