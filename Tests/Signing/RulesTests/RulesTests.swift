@@ -30,6 +30,29 @@ struct RulesTests {
         return draft.tokens <= limit("max_amount") ?? Int.max && draft.fee <= limit("max_fee") ?? Int.max
     }
 
+    /// Whether a rule is for a readable operation, or for its coins or its tokens alone.
+    private func isMeant(_ rule: RuleDraft, for draft: OperationDraft) -> Bool {
+        var own = draft
+        let paysCoins = rule["max_value"].map { $0 != ["0"] } ?? (rule["contract"] == nil)
+        if rule["contract"] != nil, !paysCoins, draft.tokens > 0 { own.value = 0 }
+        if rule["contract"] == nil, paysCoins, draft.tokens > 0 {
+            let isForAnyToken = draft.facts["chain"] == "solana" && rule["max_value"] == nil
+            guard draft.value > 0 || isForAnyToken else { return false }
+            own.tokens = 0
+            own.facts["method"] = nil
+            // On Ethereum, the coins of a call go to its contract.
+            if draft.facts["chain"] == "ethereum" { own.facts["to"] = draft.facts["contract"] }
+        }
+        return matches(rule, own, ifItCouldWait: true)
+    }
+
+    /// The first rule that matches, unless it has no approvals and an earlier rule with approvals bars it.
+    private func deciding(_ draft: OperationDraft, among rules: [RuleDraft]) -> Int? {
+        guard let first = rules.firstIndex(where: { matches($0, draft) }) else { return nil }
+        guard rules[first]["approvals"] == nil else { return first }
+        return rules[..<first].contains { $0["approvals"] != nil && isMeant($0, for: draft) } ? nil : first
+    }
+
     @Test("random pairs of rules and operations are decided as by a simple model, and never by an unreachable rule")
     func model() throws {
         var random = SeededGenerator(seed: 18)
@@ -44,9 +67,7 @@ struct RulesTests {
                 rules.rules.prefix(index).contains { $0.covers(rules.rules[index]) }
             }
             for (draft, operation) in zip(drafts, operations) {
-                // A rule with approvals that fails only by the blockhash bars the later ones, which have none.
-                let meant = written.firstIndex { matches($0, draft, ifItCouldWait: true) }
-                let expected = meant.flatMap { matches(written[$0], draft) ? $0 : nil }
+                let expected = deciding(draft, among: written)
                 let decided = rules.rule(for: operation, by: draft.facts["callers"] ?? "").flatMap { Int($0.name) }
                 guard decided == expected, !unreachable.contains(decided ?? -1) else {
                     Issue.record("rule \(decided ?? -1), not \(expected ?? -1): \(draft) \(World.document(written))")
