@@ -21,9 +21,12 @@ struct EthereumSample {
     private static let mostValues = 1024
 
     private let part: RuleShape
+    private let methodForAnyCall: TokenMethod
 
-    init(_ part: RuleShape) {
+    /// - Parameter methodForAnyCall: `transfer` or `approve`; what the sample calls if the rule permits any method.
+    init(_ part: RuleShape, methodForAnyCall: TokenMethod = .transfer) {
         self.part = part
+        self.methodForAnyCall = methodForAnyCall
     }
 
     private static func made(_ byte: UInt8) -> Address {
@@ -64,7 +67,7 @@ struct EthereumSample {
     private var callData: [UInt8]? {
         let method = part.kind.transactions
         guard method.isCall, part.cancelling != .only else { return [] }
-        guard let signature = method.signature else { return Self.transfer(Self.plenty, to: Self.thief) }
+        guard let signature = method.signature else { return Self.call(methodForAnyCall, Self.plenty, to: Self.thief) }
         var hints: [ArgumentPath: Value] = [:]
         if method.isPayment, let amount = signature.parameters.last, let receiver = signature.parameters.dropLast().last
         {
@@ -86,8 +89,8 @@ struct EthereumSample {
         }
     }
 
-    private static func transfer(_ amount: Amount, to receiver: Address) -> [UInt8]? {
-        (try? MethodSignature(TokenMethod.transfer.rawValue)).map {
+    private static func call(_ method: TokenMethod, _ amount: Amount, to receiver: Address) -> [UInt8]? {
+        (try? MethodSignature(method.rawValue)).map {
             $0.selector + Amount(bytes: receiver.bytes).word + amount.word
         }
     }
@@ -193,7 +196,7 @@ struct EthereumSample {
         var (target, data) = (payee.address, [UInt8]?([]))
         var coins = part.coins ?? Self.plenty
         if part.canPaySeveral, let other = part.samplePayees?.dropFirst().first {
-            data = Self.transfer(.zero, to: other.address)
+            data = Self.call(.transfer, .zero, to: other.address)
         } else if part.kind.transactions.isCall {
             data = callData
             if part.kind.typedData != .safeCalls { target = part.token ?? Self.made(0xCC) }
@@ -201,7 +204,7 @@ struct EthereumSample {
             target = part.token ?? Self.made(0xCC)
             // A contract that the rule does not name gets no coins.
             if part.token == nil { coins = .zero }
-            data = Self.transfer(tokens, to: payee.address).map { $0 + (part.sampleMemo ?? []) }
+            data = Self.call(.transfer, tokens, to: payee.address).map { $0 + (part.sampleMemo ?? []) }
         }
         return data.map { data in
             [

@@ -14,7 +14,17 @@ enum SampleRequest {
         var plain = part
         plain.permitsMemos = false
         plain.features = []
-        return [plain, part].compactMap { body($0, names: names) }
+        let contents = [content(of: plain), content(of: part), allowance(under: plain)].compactMap(\.self)
+        return contents.compactMap { body(part, with: $0, names: names) }
+    }
+
+    /// Under a rule for any call, a thief can call `approve` if an earlier rule protects `transfer`.
+    private static func allowance(under part: RuleShape) -> JSONMember? {
+        guard part.subject == .sign(.transaction), part.kind.transactions == .anyCall,
+            case .evm = part.kind.network?.family,
+            let transaction = EthereumSample(part, methodForAnyCall: .approve).transaction
+        else { return nil }
+        return JSONMember(name: SigningKind.transaction.rawValue, value: transaction)
     }
 
     /// For a seed type, a wallet without a name, which no earlier rule can list alone.
@@ -27,7 +37,7 @@ enum SampleRequest {
 
     private static let usualStrength = SeedStrength.bits256.rawValue
 
-    private static func body(_ part: RuleShape, names: Names) -> JSONValue? {
+    private static func body(_ part: RuleShape, with content: JSONMember, names: Names) -> JSONValue? {
         let origin = origin(in: part.wallets, names: names)
         let wallet = JSONValue.fields([
             "seed_type": origin.map { .string($0.type) }, "seed_data": origin.map { .string($0.data) },
@@ -35,7 +45,7 @@ enum SampleRequest {
             "wallet_id": part.wallets.identifiers.first.map(JSONValue.hex),
             "chain": part.subject == .export ? nil : part.kind.network.map { .string($0.name) },
         ])
-        guard case .object(let members) = wallet, let content = content(of: part) else { return nil }
+        guard case .object(let members) = wallet else { return nil }
         return .object(members + [content])
     }
 

@@ -116,10 +116,30 @@ extension [Sketch] {
         let isBarred = !self[first].approvals && self[..<first].contains { $0.approvals && $0.isMeant(for: deed) }
         return isBarred ? nil : first
     }
+
+    /// Whether each EVM transaction at the limits of a rule is barred, or needs the approvals of an earlier rule. The
+    /// rule's exposure is then only an upper bound, and no sample can cost that much.
+    fileprivate func blocksCostliestRequests(of rule: Sketch, chainID: Int) -> Bool {
+        let tokens = (rule.maxAmount ?? 0) * (rule.hasSymbol && chainID == 5 ? 10 : 1)
+        let stranger = Cast.people.count
+        let requests = [Deed.Form.payment, .transfer, .supply, .unknownCall].flatMap { form in
+            (0...stranger).flatMap { recipient in
+                [nil, "blobs"].map { feature in
+                    Deed(
+                        form: form, chainID: chainID, receivers: [recipient], token: rule.token ?? 0,
+                        coins: rule.maxValue ?? 0, tokens: tokens, fee: rule.maxFee ?? 0,
+                        memo: form == .transfer && recipient == 2 ? Cast.tag : nil, feature: feature)
+                }
+            }
+        }.filter(rule.permits)
+        return !requests.isEmpty && requests.compactMap(deciding).allSatisfy { self[$0].approvals }
+    }
 }
 
 @Suite("rules for calls, typed data and all three families")
 struct ModelTests {
+    private static let unlistedChainID: UInt64 = 7
+
     private let deeds: [(deed: Deed, use: WalletUse)]
 
     init() throws {
@@ -176,8 +196,10 @@ struct ModelTests {
                 let rule = try #require(rules.rules.first { $0.name == exposure.rule })
                 let sketch = sketches[try #require(Int(rule.name))]
                 guard let request = exposure.request else {
-                    Issue.record(
-                        "no sample of \(sketch) after \(sketches.filter { $0.approvals && $0.chain == sketch.chain })")
+                    let chainID = Int(exposure.chainID?.number?.low ?? Self.unlistedChainID)
+                    #expect(
+                        sketches.blocksCostliestRequests(of: sketch, chainID: chainID),
+                        "no sample of rule \(rule.name) on chain \(chainID) in \(sketches)")
                     continue
                 }
                 let use = try WalletOperation(JSONNode(parsing: request.compact())).use
@@ -189,6 +211,26 @@ struct ModelTests {
             }
         }
         #expect(exact > count * 10 / 3)
+    }
+
+    @Test("a rule for any call has a sample that calls approve, if transfers need approvals")
+    func sampleBehindTransfers() throws {
+        let transfers = Sketch(form: .transfer, approvals: true, chainIDs: [1], token: 0)
+        let anyCall = Sketch(form: .anyCall, chainIDs: [1], token: 0, maxFee: 150_000)
+        let rules = try SigningRules(Cast.document([transfers, anyCall]))
+        let request = try #require(rules.exposures(of: "app").first?.request).compact()
+        #expect(String(decoding: request, as: UTF8.self).contains("0x095ea7b3"))
+        #expect(try rules.rule(for: WalletOperation(JSONNode(parsing: request)).use, by: "app")?.name == "1")
+    }
+
+    @Test("a barred rule keeps its exposure as an upper bound, without a sample")
+    func barredExposure() throws {
+        let approved = Sketch(form: .payment, approvals: true, chainIDs: [1])
+        let withBlobs = Sketch(form: .payment, chainIDs: [1], maxValue: 11, maxFee: 300_000, also: true)
+        let exposures = try SigningRules(Cast.document([approved, withBlobs])).exposures(of: "app")
+        #expect(exposures.map(\.most) == [Amount(300_011)] && exposures.allSatisfy { $0.request == nil })
+        #expect([approved, withBlobs].blocksCostliestRequests(of: withBlobs, chainID: 1))
+        #expect(![withBlobs, approved].blocksCostliestRequests(of: withBlobs, chainID: 1))
     }
 
     private static func allow(_ exposures: [Exposure], _ deed: Deed) -> Bool {
