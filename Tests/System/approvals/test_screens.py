@@ -6,6 +6,7 @@ The contents come from seeds. RENCLAVE_SCREENS sets how many; a test's name has 
 """
 
 import base64
+import itertools
 import os
 import random
 import re
@@ -26,6 +27,7 @@ from solders.pubkey import Pubkey
 from wallet_chains import psbt_of
 
 SEEDS = range(int(os.environ.get("RENCLAVE_SCREENS", "7")))
+NONCES = itertools.count(1)
 CONTRACT = "0x" + "33" * 20
 MEMO_PROGRAM = Pubkey.from_string("MemoSq4gqABAXKb96qnH8TysNcWxMyWCqXgDLGmfcHr")
 PIECES = ["Pay 1 ETH", " ", "   ", "\r", "\t", "\x1b[2J", "\u202e", "\u200b", "\u0430", "😀", '"', "'", "\\", "\\n",
@@ -70,12 +72,18 @@ def many_fields(chance, _):
     return typed(texts=texts), texts
 
 
+def transaction_with_data(chance, **fields):
+    """Each has its own nonce, because the console shows a transaction and its replacements in one row."""
+    data = some_data(chance)
+    return payment(data=f"0x{data.hex()}", nonce=next(NONCES), **fields), [data]
+
+
 def call_data(chance, _):
-    return payment(data=f"0x{(data := some_data(chance)).hex()}"), [data]
+    return transaction_with_data(chance)
 
 
 def code(chance, _):
-    return payment(to=None, data=f"0x{(data := some_data(chance)).hex()}"), [data]
+    return transaction_with_data(chance, to=None)
 
 
 def memo(chance, desk):
