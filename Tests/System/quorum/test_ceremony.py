@@ -13,7 +13,7 @@ import subprocess
 
 import pytest
 from company import PRODUCTION
-from instances import ENVIRONMENT, Instance, another_build, find_executables, free_port
+from instances import ENVIRONMENT, MEMBER_ENVIRONMENT, Instance, another_build, find_executables, free_port
 from terminal import run_at_terminal
 
 NAMES = "alice", "bob", "carol"
@@ -34,7 +34,7 @@ class Member:
 
     def run(self, url, *arguments, answers=(), code=0):
         """Run the tool. Return what the terminal showed."""
-        environment = ENVIRONMENT | {"HOME": str(self.home), "USER": self.name, "RENCLAVE_URL": url}
+        environment = MEMBER_ENVIRONMENT | {"HOME": str(self.home), "USER": self.name, "RENCLAVE_URL": url}
         command = [find_executables() / "renclave", *map(str, arguments)]
         ended, shown = run_at_terminal(command, environment, self.home, answers)
         assert ended == code, f"{self.name}: {arguments[0]} ended with {ended}: {shown}"

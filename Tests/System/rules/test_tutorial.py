@@ -10,7 +10,7 @@ from calls import Wallet
 from company import marked_commands
 from evm import ETHER
 from geth_node import GethNode
-from instances import ENVIRONMENT, ROOT, Quorum, Server, ask, find_executables
+from instances import MEMBER_ENVIRONMENT, ROOT, Quorum, Server, ask, find_executables
 from page_reader import PageReader
 
 SEPOLIA, NORTHWIND = 11155111, "0x52908400098527886E0F7030069857D2E4169EE7"
@@ -30,7 +30,7 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
     server = Server("run", folder, {"make": make}, {"ENCLAVE_SOCKET": str(folder / "enclave.sock")})
     server.is_ready = lambda: ask(server.port, "GET", "/readyz")[0] == 200
     node = GethNode()
-    environment = ENVIRONMENT | {"HOME": str(folder), "RENCLAVE_URL": server.url}
+    environment = MEMBER_ENVIRONMENT | {"HOME": str(folder), "RENCLAVE_URL": server.url}
 
     def type_in(place, commands):
         ran = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=place, capture_output=True, text=True,

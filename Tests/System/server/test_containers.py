@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 from budget_trial import ASSETS, DAILY, PAYOUTS, ether
-from instances import ENVIRONMENT, find_executables, wait_until
+from instances import MEMBER_ENVIRONMENT, find_executables, wait_until
 from pods import Cluster, Pod, address, end
 
 PRIVATE = "/var/lib/renclave-enclave"
@@ -27,7 +27,7 @@ class People:
         settings = {"HOME": str(self.folder), "RENCLAVE_URL": f"http://{address(0)}:3000", "RENCLAVE_TOKEN": self.token,
                     "RENCLAVE_QUORUM": "treasury.quorum"}
         ran = subprocess.run([*self.cluster.node.launcher, find_executables() / "renclave", *arguments], text=True,
-                             env=ENVIRONMENT | settings, cwd=self.folder, stdin=subprocess.DEVNULL,
+                             env=MEMBER_ENVIRONMENT | settings, cwd=self.folder, stdin=subprocess.DEVNULL,
                              capture_output=True, check=False)
         assert ran.returncode == 0 or not check, ran.stderr
         return ran
