@@ -45,9 +45,12 @@ final class Invoices<World: SimulatedWorld> {
         return id
     }
 
-    func forgetReports() {
+    /// A backup that was taken during a recovery can contain outcomes that were still withheld.
+    ///
+    /// - Parameter restored: looks up an id in the journal that replaces the lost one.
+    func forgetReports(restored: (String) throws -> Payment<Family>?) throws {
         reported = [:]
-        withheld = []
+        withheld = try Set(ids.filter { try settled[$0] == nil && restored($0)?.isFinal == true })
         for amount in histories.keys { histories[amount]?.append("the journal is lost") }
     }
 

@@ -244,8 +244,8 @@ extension Simulation {
         seen["lost disk", default: 0] += 1
         crash()
         hasLostJournal = true
-        invoices.forgetReports()
         if try !signer.loseDisk(withBackup: dice.chance(60)) { awaitsRecovery = true }
+        try invoices.forgetReports(restored: signer.payment(withID:))
     }
 
     private func endFaults() {

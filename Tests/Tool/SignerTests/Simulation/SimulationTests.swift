@@ -34,6 +34,11 @@ struct PaymentSimulationTests {
         try await Simulation<SimulatedEVM>(seed: 1399).run()
     }
 
+    @Test("a failure that one recovery withheld becomes final after the next, if the disk is lost in between")
+    func backupDuringRecovery() async throws {
+        try await Simulation<SimulatedTron>(seed: 86).run()
+    }
+
     @Test("a nonce that a reorg has freed is reused, also with a newer unsigned attempt", arguments: [2060, 2605])
     func freedNonce(seed: UInt64) async throws {
         try await Simulation<SimulatedEVM>(seed: seed).run()
