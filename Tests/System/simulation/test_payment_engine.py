@@ -88,7 +88,7 @@ def sources():
     return texts | {"Seeds": MAIN}
 
 
-def compiled(texts, folder):
+def build(texts, folder):
     """Uses the flags and objects with which SwiftPM has built the tests."""
     commands = json.loads((BUILD / "description.json").read_text())
     flags = next(each for each in commands["swiftCommands"].values() if each["moduleName"] == "SignerTests")
@@ -102,7 +102,6 @@ def compiled(texts, folder):
     subprocess.run(["swiftc", "-O", "-wmo", "-parse-as-library", "-suppress-warnings", "-module-name", "Simulated",
                     "-I", flags["importPath"], *sum(kept, ()), *folder.glob("*.swift"), *objects, "-use-ld=lld",
                     "-lstdc++", "-lsecp256k1", "-lcrypto", "-o", folder / "simulate"], check=True)
-    return folder / "simulate"
 
 
 def violation(program, first, end, fault=0, chain="evm"):
@@ -113,9 +112,9 @@ def violation(program, first, end, fault=0, chain="evm"):
 
 
 @pytest.fixture(scope="module")
-def program(tmp_path_factory):
+def program(once):
     """Its third argument chooses a planted fault, and 0 none."""
-    return compiled(with_faults(sources()), tmp_path_factory.mktemp("simulation"))
+    return once("simulation", lambda folder: build(with_faults(sources()), folder)) / "simulate"
 
 
 def with_faults(texts):
