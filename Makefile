@@ -92,7 +92,7 @@ run-host: build-pair ## Run the gateway alone
 test: setup-debian ## Build everything, then run all tests and checks
 	@scripts/test.sh
 
-test-long: setup-debian ## Run the random tests with more cases, for well over an hour
+test-long: setup-debian ## Run the random tests with more cases, for about two hours
 	@scripts/test.sh --long
 
 test-upgrade: setup-to-test dev-build ## Build commit 21572bdb and test a rolling upgrade from it
