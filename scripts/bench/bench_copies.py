@@ -93,11 +93,14 @@ def bytes_for_waiting_batch(folder: pathlib.Path) -> int:
 
 
 def inbox(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
-    if not chosen.baseline or os.geteuid() != 0:
-        print("The bytes written for the inbox are measured only by root, and with --baseline.")
+    if os.geteuid() != 0:
+        print("The bytes written for the inbox are measured only by root.")
         return {}
     own = bytes_for_waiting_batch(folder / "own")
+    print(f"\nBytes written for {WAITING} waiting requests: {own:,}")
+    if not chosen.baseline:
+        return {"inbox_bytes": own}
     with unittest.mock.patch.dict(os.environ, RENCLAVE_BIN_DIR=str(chosen.baseline)):
         other = bytes_for_waiting_batch(folder / "baseline")
-    print(f"\nBytes written for {WAITING} waiting requests: {own:,}; by the baseline: {other:,}")
+    print(f"By the baseline: {other:,}")
     return {"inbox_bytes": own, "baseline_inbox_ratio": own / other}
