@@ -99,7 +99,7 @@ def test_a_payment_that_was_cancelled_since_the_backup_is_reported_so(payer, fol
     assert payer.payment("invoice")["state"] == "cancelled" and payer.paid() == [0]
 
 
-def test_an_unpaid_end_is_final_only_after_the_recovery_and_then_gets_an_event(payer, folder):
+def test_an_unpaid_end_is_final_only_after_the_recovery_and_gets_its_event_despite_a_second_restore(payer, folder):
     def ends():
         events = payer.signer.ask("events")[1]["events"]
         return [each["data"]["final"] for each in events if each["type"] == "payment.cancelled"]
@@ -110,6 +110,8 @@ def test_an_unpaid_end_is_final_only_after_the_recovery_and_then_gets_an_event(p
     back_up(payer, folder / "backup")
     payer.settle()
     assert not restore(payer, folder / "backup").reaches("invoice", "cancelled")["final"] and ends() == [False]
+    back_up(payer, folder / "during-recovery")
+    assert not restore(payer, folder / "during-recovery").payment("invoice")["final"] and ends() == [False]
     payer.tool("recover")
     assert payer.payment("invoice")["final"] and ends() == [False, True]
 
