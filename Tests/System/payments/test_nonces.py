@@ -170,7 +170,9 @@ def test_a_refused_payment_with_an_id_does_not_keep_a_far_nonce_that_it_no_longe
         before = payer.node.calls.count("eth_getTransactionCount")
         payer.until("it has tried three times", lambda: payer.node.offered
                     or payer.node.calls.count("eth_getTransactionCount") > before + 3)
-    assert payer.gateway.signed == [kept] and payer.payment("invoice")["reason"] == "nonce_pending"
+        # Once the client disconnects, the reason can change to request_timeout.
+        assert payer.payment("invoice")["reason"] == "nonce_pending"
+    assert payer.gateway.signed == [kept]
 
 
 def test_a_timestamp_in_place_of_a_nonce_does_not_hold_up_the_address(payer):
