@@ -4,6 +4,8 @@
 
 import concurrent.futures
 import contextlib
+import socket
+import threading
 
 import pytest
 from evm_chain import FINALITY, GWEI
@@ -20,9 +22,9 @@ UNCLEAR = {"already known": Refusal("already known"), "-32002": Refusal("request
 @contextlib.contextmanager
 def asking_again(payer, name):
     """A call that waits, because another payment has taken its last nonce."""
-    with contextlib.closing(payer.begin(payer.call(name))):
+    with contextlib.closing(payer.begin(payer.call(name))) as connection:
         payer.until("it waits for the nonce", lambda: payer.payment(name).get("reason") == "nonce_pending")
-        yield
+        yield connection
 
 
 def has_no_second_nonce(payer, kept):
@@ -170,9 +172,26 @@ def test_a_refused_payment_with_an_id_does_not_keep_a_far_nonce_that_it_no_longe
         before = payer.node.calls.count("eth_getTransactionCount")
         payer.until("it has tried three times", lambda: payer.node.offered
                     or payer.node.calls.count("eth_getTransactionCount") > before + 3)
-        # Once the client disconnects, the reason can change to request_timeout.
-        assert payer.payment("invoice")["reason"] == "nonce_pending"
-    assert payer.gateway.signed == [kept]
+    assert payer.gateway.signed == [kept] and payer.payment("invoice")["reason"] == "nonce_pending"
+
+
+def test_a_waiting_payment_keeps_its_reason_if_its_client_leaves_during_a_retry(payer):
+    def estimate(parameters):
+        retrying.set()
+        gone.wait(PATIENCE)
+        return payer.node.honest("eth_estimateGas", parameters)
+
+    retrying, gone = threading.Event(), threading.Event()
+    payer.start().keep_signature("invoice", 1, nonce="0x32")
+    with asking_again(payer, "invoice") as connection:
+        payer.node.faults["eth_estimateGas"] = estimate
+        assert retrying.wait(PATIENCE)
+        connection.sock.shutdown(socket.SHUT_WR)
+        assert connection.sock.recv(1) == b""
+    gone.set()
+    # Payments take turns, so the retry has ended once the next one is sent.
+    payer.pay("next", 2)
+    assert payer.payment("invoice")["reason"] == "nonce_pending" and payer.paid() == [2]
 
 
 def test_a_timestamp_in_place_of_a_nonce_does_not_hold_up_the_address(payer):

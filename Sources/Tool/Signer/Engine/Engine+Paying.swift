@@ -200,8 +200,11 @@ extension Engine {
     private mutating func record(_ error: SignerError, for order: Order<Family>, continues: Bool) -> Payment<Family> {
         let earlier = jobs[0].key.flatMap { book[$0] }
         var payment = earlier ?? newPayment(for: order)
-        payment.wait(
-            for: order, Refusal(error, after: payment.refusal), continues: continues, as: settings.caller, at: now)
+        var refusal = Refusal(error, after: payment.refusal)
+        // A retry that its client abandoned says nothing new about why the payment waits.
+        let isAbandoned = jobs[0].hasClientLeft && error.reason == Reason.requestTimeout.rawValue
+        if isAbandoned, case .waiting(let known?, _) = payment.phase { refusal = known }
+        payment.wait(for: order, refusal, continues: continues, as: settings.caller, at: now)
         // Most retries end as the one before, and need no write.
         if payment.phase != earlier?.phase || jobs[0].call != nil { book.save(payment) }
         return payment
