@@ -216,6 +216,19 @@ def test_a_transaction_belongs_to_the_month_of_its_first_signature(browser, book
     assert browser.text(".month h2", "December 2025") and browser.texts(".totals .amount") == ["5 SOL"]
 
 
+def test_a_replacement_adds_its_own_caller_rule_and_note_to_the_row_and_the_search(browser, books, gateway):
+    now, first = int(time.time() * 1000), {"caller": "payouts", "rule": "small", "note": "Rent"}
+    second = {"caller": "treasury", "rule": "urgent", "note": "Higher fee"}
+    report(gateway, signature(4, pay(7)), *(signature(number, pay(5), at=now + number, replacement_key="n", **fields)
+                                            for number, fields in enumerate([first, first, second])))
+    show(browser, books)
+    browser.find("#search").send_keys("treasury urgent higher")
+    assert browser.texts(".totals .amount") == ["5 SOL"]
+    browser.click(".payments summary")
+    assert browser.texts(".payments dt")[3:6] == ["Caller’s notes", "Callers", "Rules"]
+    assert browser.texts(".payments dd p")[-6:] == ["Rent", "Higher fee", "payouts", "treasury", "small", "urgent"]
+
+
 def test_each_receiver_has_a_row_and_doubts_are_marked(browser, books, gateway):
     own = {"chain": "ethereum", "chain_id": 5, "from": "To"}
     report(gateway, signature(1, pay(1, owner="OwneR"), pay(9, action="change")) | {"earlier_actions": [pay(2)]},

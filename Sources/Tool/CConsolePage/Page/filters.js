@@ -56,7 +56,8 @@ function matchesSearch(line, words) {
   const { payment, movement } = line;
   line.searched ??= searchable([
     movement && [moneyWords(movement), movement.name, movement.to, movement.owner, movement.asset, movement.method],
-    chainTitle(payment.chain, payment.chainID), payment.note, payment.id, payment.caller, payment.rule, payment.warning,
+    chainTitle(payment.chain, payment.chainID), payment.id, payment.warning,
+    ["note", "caller", "rule"].flatMap((field) => distinctValues(payment, field)),
     payment.walletName, line.ownWallet, payment.from, payment.approvers, payment.transactions,
   ].flat().join(" "));
   return words.every((word) => line.searched.includes(word));

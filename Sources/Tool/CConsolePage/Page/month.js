@@ -125,9 +125,10 @@ function joinSignatures(signatures) {
     const withNonce = byNonce.get(keyOf(nonce));
     // Two ids are two payments, also if only one of them can be mined.
     const first = byID.get(id) ?? (id && withNonce?.id ? undefined : withNonce);
-    const payment = first ?? { ...signature, times: new Map() };
+    const payment = first ?? { ...signature, times: new Map(), signatures: [] };
     if (first) addRepeat(first, signature);
     else payments.push(payment);
+    payment.signatures.push(signature);
     if (!payment.times.has(nonce)) payment.times.set(nonce, signature.time);
     if (!withNonce) byNonce.set(keyOf(nonce), payment);
     if (id) byID.set(id, payment);
@@ -141,6 +142,9 @@ function addRepeat(payment, signature) {
   payment.approvers = [...new Set([...payment.approvers, ...signature.approvers])];
   if (signature.fee.amount > payment.fee.amount) payment.fee = signature.fee;
 }
+
+// A replacement can have its own caller, rule and note. The oldest comes first.
+const distinctValues = (payment, field) => [...new Set(payment.signatures.map((each) => each[field]))].filter(Boolean);
 
 // A payment belongs to each month in which it gets a nonce. Otherwise an old id could hide it in an old month.
 function paymentsIn(month, payments) {

@@ -33,6 +33,14 @@ function paymentWords(line) {
   return [foreign(lookUp(PAYMENT_VERBS, action) ?? action), " ", party];
 }
 
+function signatureFact(payment, field, label) {
+  const values = distinctValues(payment, field);
+  const hidden = values.length - MOST_LISTED_TRANSACTIONS;
+  return values.length > 0 && row(values.length > 1 ? `${label}s` : label,
+    values.slice(0, MOST_LISTED_TRANSACTIONS).map((value) => el("p", foreign(value))),
+    hidden > 0 && el("p.muted", `and ${hidden} more`));
+}
+
 function paymentFacts(line) {
   const { payment, movement } = line;
   const [recipient, fee] = [movement?.owner || movement?.to, moneyWords(payment.fee)];
@@ -48,10 +56,10 @@ function paymentFacts(line) {
     movement?.method && row("Method", el("code", movement.method)),
     row("Wallet", el("p", wallet, payment.isImported && [" ", badge("wait", "Imported key")]),
       payment.from && el("code", payment.from)),
-    payment.note && row("Caller’s note", foreign(payment.note)),
+    signatureFact(payment, "note", "Caller’s note"),
     payment.id && row("Payment ID", foreign(payment.id)),
-    payment.caller && row("Caller", foreign(payment.caller)),
-    payment.rule && row("Rule", foreign(payment.rule)),
+    signatureFact(payment, "caller", "Caller"),
+    signatureFact(payment, "rule", "Rule"),
     payment.approvers.length > 0 && row("Approved by", listed(payment.approvers)),
     row("Signed", moment(payment.time)),
     fee && row("Fee", "at most ", foreign(fee), payment.movements.length > 1 && ", for the whole transaction"),
