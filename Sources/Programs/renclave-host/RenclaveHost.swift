@@ -46,6 +46,10 @@ enum RenclaveHost {
             format: LineFormat(rawValue: settings.logFormat.rawValue) ?? .text
         )
         if let warning = settings.logLevelWarning { logger.warning("\(warning)") }
+        if !ProcessPrivacy.canFilterSystemCalls {
+            logger.warning(
+                "running without a sandbox: seccomp is unavailable; use a kernel and container runtime that allow it")
+        }
         if settings.isUnprotected {
             logger.warning("HOST_ADDRESS is not loopback, and the gateway has no authentication; set API_TOKENS_FILE")
         }
