@@ -97,10 +97,14 @@ extension SigningRules {
             }
             for (whole, open) in parts where !open.isEmpty {
                 // Only the enclave knows the addresses of own wallets.
-                let request = open.prefix(Self.mostTries).lazy.filter { $0.payees != [] }.flatMap(\.sharesOfCoins)
-                    .flatMap { SampleRequest.variants($0, names: self.names) }
-                    .first { isSigned($0, for: caller, like: rule) }
+                let cases = Array(open.prefix(Self.mostTries)).filter { $0.payees != [] }
+                let costliest = example(among: cases, for: caller, under: rule)
                 for (stake, most) in whole.openStakes {
+                    var request = costliest
+                    // An earlier rule that protects the coins doesn't stop a thief who takes only the other assets.
+                    if request == nil, stake != .coin, whole.coins != .zero {
+                        request = example(among: cases.map(\.withoutCoins), for: caller, under: rule)
+                    }
                     all.add(
                         Exposure(
                             network: whole.subject == .export ? nil : rule.kind.network, chainID: whole.chainID,
@@ -116,6 +120,11 @@ extension SigningRules {
     }
 
     private static let mostTries = 64
+
+    private func example(among cases: [RuleShape], for caller: String, under rule: Rule) -> JSONValue? {
+        cases.lazy.flatMap(\.sharesOfCoins).flatMap { SampleRequest.variants($0, names: self.names) }
+            .first { isSigned($0, for: caller, like: rule) }
+    }
 
     private func isSigned(_ body: JSONValue, for caller: String, like rule: Rule) -> Bool {
         guard var use = try? WalletOperation(JSONNode(parsing: body.compact())).use else { return false }
@@ -149,6 +158,12 @@ extension RuleShape {
     var subject: OperationKind { subjects.first ?? .export }
     /// Of a part; nil for every chain.
     var chainID: ChainID? { chainIDs?.first }
+
+    fileprivate var withoutCoins: RuleShape {
+        var part = self
+        part.coinLimit = Limit(.units(.zero))
+        return part
+    }
 
     /// Another program, or staking, can move money elsewhere.
     fileprivate var paysOnlyOwnWallets: Bool { payees == [] && programs?.isEmpty == true && uncounted == nil }

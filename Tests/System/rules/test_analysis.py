@@ -39,6 +39,33 @@ def test_a_budget_is_open_if_a_higher_fee_leads_past_the_rule_with_approvals(tri
         trial, "show", url=instance.url)
 
 
+def test_tokens_have_an_example_if_an_earlier_rule_protects_only_the_coins(trial, instance, members):
+    guard = SUBJECTS | {"name": "guard", "approvals": 2}
+    tokens = SUBJECTS | {"contract": DOLLAR, "method": "transfer(address,uint256)", "max_amount": "500",
+                         "max_value": "1 ETH", "max_fee": "0.01 ETH"}
+    wallet = load(members, instance, members.document(guard, tokens, assets=[coin("ETH", 1)]))
+    found = json.loads(trial.run("", "renclave rules exposure rules.json --json").stdout)["callers"][0]
+    of_coins, of_tokens = found["requests"]
+    assert of_coins.get("request") is None and of_tokens["most"] == "500"
+    assert wallet.call("/sign", **of_tokens["request"])["signature"]
+    shown = said(trial, "exposure rules.json")
+    assert of_tokens["request"]["transaction"]["data"] in shown
+    assert "upper bound no example found that reaches the amount for ETH on Ethereum" in shown
+
+
+def test_the_example_for_a_safe_with_protected_coins_transfers_a_token(trial, members):
+    safe = SUBJECTS | {"allows": ["typed_data"], "primary_type": "SafeTx", "contract": SAFE}
+    guard = safe | {"name": "guard", "approvals": 2, "arguments": {"value": {"min": "1"}}}
+    trial.write("rules.json", members.document(guard, safe | {"to": [POOL]}) | {"version": 1})
+    assert f"0xa9059cbb{POOL[2:]:0>64}" in said(trial, "exposure rules.json")
+
+
+def test_a_rule_that_pays_deposit_wallets_does_not_show_a_cancellation_as_its_example(trial, members):
+    rule = SMALL | {"to_seed_types": ["deposit"], "also": ["cancel"]}
+    trial.write("rules.json", members.document(rule) | {"version": 1})
+    assert "request no example, because only the enclave knows these addresses" in said(trial, "exposure rules.json")
+
+
 def test_a_method_of_a_safe_and_staking_are_listed_as_not_counted(trial, instance, members):
     withdraw = SUBJECTS | {
         "allows": ["typed_data"], "primary_type": "SafeTx", "contract": SAFE, "to": [POOL],

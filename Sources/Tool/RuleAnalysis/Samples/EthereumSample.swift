@@ -200,7 +200,7 @@ struct EthereumSample {
         } else if part.kind.transactions.isCall {
             data = callData
             if part.kind.typedData != .safeCalls { target = part.token ?? Self.made(0xCC) }
-        } else if tokens != .zero, part.token != nil || payee.memo != nil {
+        } else if tokens != .zero, part.token != nil || payee.memo != nil || coins == .zero {
             target = part.token ?? Self.made(0xCC)
             // A contract that the rule does not name gets no coins.
             if part.token == nil { coins = .zero }

@@ -119,7 +119,12 @@ extension [Sketch] {
 
     /// Whether each EVM transaction at the limits of a rule is barred, or needs the approvals of an earlier rule. The
     /// rule's exposure is then only an upper bound, and no sample can cost that much.
-    fileprivate func blocksCostliestRequests(of rule: Sketch, chainID: Int) -> Bool {
+    fileprivate func blocksCostliestRequests(of rule: Sketch, for stake: Exposure.Stake, chainID: Int) -> Bool {
+        blocksRequests(of: rule, coins: rule.maxValue ?? 0, chainID: chainID)
+            && (stake == .coin || blocksRequests(of: rule, coins: 0, chainID: chainID))
+    }
+
+    private func blocksRequests(of rule: Sketch, coins: Int, chainID: Int) -> Bool {
         let tokens = (rule.maxAmount ?? 0) * (rule.hasSymbol && chainID == 5 ? 10 : 1)
         let stranger = Cast.people.count
         let requests = [Deed.Form.payment, .transfer, .supply, .unknownCall].flatMap { form in
@@ -127,7 +132,7 @@ extension [Sketch] {
                 [nil, "blobs"].map { feature in
                     Deed(
                         form: form, chainID: chainID, receivers: [recipient], token: rule.token ?? 0,
-                        coins: rule.maxValue ?? 0, tokens: tokens, fee: rule.maxFee ?? 0,
+                        coins: coins, tokens: tokens, fee: rule.maxFee ?? 0,
                         memo: form == .transfer && recipient == 2 ? Cast.tag : nil, feature: feature)
                 }
             }
@@ -198,7 +203,7 @@ struct ModelTests {
                 guard let request = exposure.request else {
                     let chainID = Int(exposure.chainID?.number?.low ?? Self.unlistedChainID)
                     #expect(
-                        sketches.blocksCostliestRequests(of: sketch, chainID: chainID),
+                        sketches.blocksCostliestRequests(of: sketch, for: exposure.stake, chainID: chainID),
                         "no sample of rule \(rule.name) on chain \(chainID) in \(sketches)")
                     continue
                 }
@@ -229,8 +234,8 @@ struct ModelTests {
         let withBlobs = Sketch(form: .payment, chainIDs: [1], maxValue: 11, maxFee: 300_000, also: true)
         let exposures = try SigningRules(Cast.document([approved, withBlobs])).exposures(of: "app")
         #expect(exposures.map(\.most) == [Amount(300_011)] && exposures.allSatisfy { $0.request == nil })
-        #expect([approved, withBlobs].blocksCostliestRequests(of: withBlobs, chainID: 1))
-        #expect(![withBlobs, approved].blocksCostliestRequests(of: withBlobs, chainID: 1))
+        #expect([approved, withBlobs].blocksCostliestRequests(of: withBlobs, for: .coin, chainID: 1))
+        #expect(![withBlobs, approved].blocksCostliestRequests(of: withBlobs, for: .coin, chainID: 1))
     }
 
     private static func allow(_ exposures: [Exposure], _ deed: Deed) -> Bool {

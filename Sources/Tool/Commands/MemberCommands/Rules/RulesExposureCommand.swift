@@ -111,13 +111,21 @@ struct RulesExposureCommand: ToolCommand {
                 ? "no example, because only the enclave knows these addresses; a thief can still spend up to "
                     + "these amounts on fees"
                 : "no example found, so the amounts are only upper bounds"
-            let request = exposure.request?.line ?? none
+            let ofRule = exposures.filter { $0.rule == exposure.rule }
+            // A rule that pays only the quorum's wallets must not show a cancellation as its example.
+            let alike = ofRule.filter { $0.staysInOwnWallets == exposure.staysInOwnWallets }
+            let request = alike.compactMap(\.request).first
             rows.append(("  Rule", exposure.rule.quoted))
             if !exposure.walletNames.isEmpty {
                 rows.append(("    named wallets", exposure.walletNames.joined(separator: ", ")))
             }
-            rows.append(("    request", request))
-            let uncounted = exposures.filter { $0.rule == exposure.rule }.compactMap(\.uncounted?.words)
+            rows.append(("    request", request?.line ?? none))
+            if request != nil {
+                rows += alike.filter { $0.request == nil }.map {
+                    ("    upper bound", "no example found that reaches the amount for \($0.subject(names))")
+                }
+            }
+            let uncounted = ofRule.compactMap(\.uncounted?.words)
             rows += Set(uncounted).sorted().map { ("    not counted", $0) }
         }
         return rows
