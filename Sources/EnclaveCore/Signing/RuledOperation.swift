@@ -181,7 +181,8 @@ struct RuledOperation {
     /// nil if no earlier rule is for this caller and this chain.
     private func failedCondition(before later: Rule) -> WaitingCause? {
         guard let (rule, failure) = rules.nearest(to: operation.use, by: caller, before: later.name) else { return nil }
-        var cause = WaitingCause(.notPermitted, rule: rule.name, words(rule, failure))
+        let text = rules.reasonForApprovals(of: operation.use, closest: rule, failure)
+        var cause = WaitingCause(.notPermitted, rule: rule.name, text)
         cause.condition = failure.condition
         return cause
     }
@@ -189,7 +190,7 @@ struct RuledOperation {
     private func notPermitted(_ nearest: (rule: Rule, failure: Rule.Failure)?) -> RequestError {
         let use = operation.use
         var message = "No rule permits this caller to \(use.intent.map { "sign on \($0.network.name)" } ?? "export")."
-        if let (rule, failure) = nearest { message = "\(words(rule, failure)) No other rule permits this request." }
+        if let (rule, failure) = nearest { message = rules.refusal(of: use, closest: rule, failure, noun: "request") }
         var hint: String?
         if use.intent == nil, let wallet = use.walletID {
             hint = "an export rule must list the wallet by its ID without a passphrase: \(Hex.encode(wallet))"
@@ -198,10 +199,6 @@ struct RuledOperation {
             hint = #"this request cancels a transaction; to permit that, add "also":["cancel"] to the rule"#
         }
         return RequestError(.notPermitted, message: message, hint: hint)
-    }
-
-    private func words(_ nearest: Rule, _ failure: Rule.Failure) -> String {
-        rules.explanation(of: failure, in: nearest, for: operation.use)
     }
 }
 

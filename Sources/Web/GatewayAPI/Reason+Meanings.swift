@@ -113,7 +113,7 @@ extension Reason {
         .badCaller: "The caller is unknown, its signature is wrong, or its clock is off.",
         .notPermitted: """
         No rule permits the request. The first sentence of `error` says which limit or list in which rule \
-        stopped it.
+        stopped it, or which rule is missing.
         """,
         .rulesExpired: "The rules have expired.",
         .olderRules: "The enclave or its members have seen newer rules, or `rules_hash` refers to different rules.",

@@ -176,6 +176,14 @@ def test_balances_show_each_asset_and_what_is_in_flight_and_a_low_one_has_a_metr
     assert f"unknown {ledger.token}" in down.stdout and "cannot be reached" in down.stderr
 
 
+def test_a_payment_of_an_unlisted_token_blames_the_token_and_not_the_gas_rule(on_evm):
+    token = "0x" + "44" * 20
+    transfer = on_evm.ledger.unsigned(on_evm.hot, on_evm.ann, DOLLAR) | {"to": token}
+    hot = on_evm.members.caller(on_evm.instance, wallet_name="hot")
+    because = hot.refuses("approval_required", "/sign", chain="ethereum", transaction=transfer)["because"]
+    assert because["text"] == f"This transfer of the token {token} needs approval, because no earlier rule covers it."
+
+
 def test_exposure_and_changes_understand_own_wallets_and_other_edits_leave_their_rules_alone(on_evm):
     assert "only to your own wallets" in on_evm.run("renclave rules exposure rules.json").stdout
 

@@ -92,7 +92,7 @@ struct RulesForecast {
         guard let (rule, failure) = rules.nearest(to: use, by: caller) else {
             return Outcome(reason: .notPermitted, explanation: "The signer's caller has no rule for this chain.")
         }
-        let cause = rules.explanation(of: failure, in: rule, for: use)
-        return Outcome(reason: .notPermitted, explanation: "\(cause) No other rule permits this payment.")
+        let cause = rules.refusal(of: use, closest: rule, failure, noun: "payment")
+        return Outcome(reason: .notPermitted, explanation: cause)
     }
 }
