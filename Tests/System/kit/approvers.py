@@ -10,9 +10,10 @@ import hashlib
 import json
 
 from calls import LARGE, information, payment
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec, utils
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec
 from instances import ask, wait_until
+from member_keys import point, signature
 from members import Members
 
 ORIGIN = "https://console.example"
@@ -21,10 +22,6 @@ PRESENT, VERIFIED = 1, 4
 
 def base64url(content):
     return base64.urlsafe_b64encode(content).decode().rstrip("=")
-
-
-def point(key):
-    return key.public_key().public_bytes(serialization.Encoding.X962, serialization.PublicFormat.UncompressedPoint)
 
 
 class KeyHolder:
@@ -36,8 +33,7 @@ class KeyHolder:
         self.entry = {"name": name, "public_key": (point(encryption) + point(self.key)).hex()}
 
     def sign(self, message):
-        numbers = utils.decode_dss_signature(self.key.sign(message, ec.ECDSA(hashes.SHA256())))
-        return {"name": self.name, "signature": b"".join(number.to_bytes(32) for number in numbers).hex()}
+        return {"name": self.name, "signature": signature(self.key, message).hex()}
 
 
 class PasskeyHolder:
@@ -53,8 +49,8 @@ class PasskeyHolder:
         data = hashlib.sha256(site.encode()).digest() + bytes([flags]) + bytes(4)
         client = json.dumps({"type": "webauthn.get", "challenge": base64url(hashlib.sha256(message).digest()),
                              "origin": self.origin, "crossOrigin": False} | client).encode()
-        signature = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256()))
-        return {"name": self.name, "signature": signature.hex(), "authenticator_data": data.hex(),
+        signed = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256()))
+        return {"name": self.name, "signature": signed.hex(), "authenticator_data": data.hex(),
                 "client_data": client.hex()}
 
 

@@ -9,7 +9,10 @@ import re
 import shutil
 import subprocess
 
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from instances import ENVIRONMENT, MEMBER_ENVIRONMENT, ROOT, Instance, find_executables
+from member_keys import point, send_shares
 from members import Members
 
 PRODUCTION = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
@@ -45,9 +48,10 @@ class Company:
         return Instance(name, self.folder, find_executables(), self._settings | settings)
 
     def open(self, stack, has_audit_log=True):
-        """Start its first instance, with the key and the audit log first.jsonl."""
+        """After its ceremony, start its first instance, with the key and the audit log first.jsonl."""
         log = {"AUDIT_FILE": str(self.folder / "first.jsonl")} if has_audit_log else {}
-        self.instance = stack.enter_context(self.unlocked("first", **log))
+        self.instance = stack.enter_context(self.new_instance("first", **log).running())
+        send_shares(self.instance, self.home / f"{self.name}.quorum", *map(self.secret_key, ("alice", "bob")))
         return self
 
     @functools.cached_property
@@ -56,9 +60,13 @@ class Company:
 
     def callers(self):
         """Create their keys, and return their entries for the rules."""
-        payouts, slow = (json.loads(self.run("", f"renclave caller create {name}").stdout)
-                         for name in ("payouts", "slow"))
-        return [payouts, slow | {"calls_per_minute": 1}]
+        return [self._new_caller("payouts"), self._new_caller("slow") | {"calls_per_minute": 1}]
+
+    def _new_caller(self, name):
+        key, file = ec.generate_private_key(ec.SECP256R1()), self.home / f"{name}.pem"
+        file.touch(0o600, exist_ok=False)
+        file.write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+        return {"name": name, "public_key": point(key, PublicFormat.CompressedPoint).hex()}
 
     def environment(self, url):
         return MEMBER_ENVIRONMENT | {

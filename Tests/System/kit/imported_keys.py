@@ -4,19 +4,16 @@
 
 import base64
 import hashlib
-import hmac
 import itertools
 import json
-import os
 
-from approvers import point
 from calls import sized
 from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from eth_account import Account
 from eth_keys import keys
+from member_keys import genesis_share
 from solders.keypair import Keypair
 from tronpy.keys import PrivateKey
 
@@ -76,26 +73,6 @@ class Importer:
         return ran.stderr
 
 
-def envelope_cipher(own, other, sender, receiver):
-    """The cipher of an envelope of QuorumOS, and the data that it authenticates."""
-    shared = own.exchange(ec.ECDH(), ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), other))
-    key = hmac.digest(sender + receiver + shared, b"qos_encryption_hmac_message", "sha512")[:32]
-    return AESGCM(key), sender + b"A" + receiver + b"A"
-
-
-def envelope(text, public_key):
-    own, nonce, receiver = ec.generate_private_key(ec.SECP256R1()), os.urandom(12), public_key[:65]
-    cipher, context = envelope_cipher(own, receiver, point(own), receiver)
-    return (nonce + point(own) + sized(cipher.encrypt(nonce, text.encode(), context))).hex()
-
-
-def open_envelope(sealed, key_file):
-    scalar = HKDF(hashes.SHA512(), 32, b"qos_p256_encrypt", b"").derive(bytes.fromhex(key_file.read_text()))
-    own, sender = ec.derive_private_key(int.from_bytes(scalar), ec.SECP256R1()), sealed[12:77]
-    cipher, context = envelope_cipher(own, sender, sender, point(own))
-    return cipher.decrypt(sealed[:12], sealed[81:], context)
-
-
 def times(one, other):
     """In GF(256)."""
     product = 0
@@ -107,9 +84,8 @@ def times(one, other):
 
 def quorum_seed(quorum_file, *key_files):
     """From the shares of two members, whose keys are in NAME.secret."""
-    shares = {each["share_set_member"]["alias"]: bytes(each["encrypted_quorum_key_share"])
-              for each in json.loads(quorum_file.read_text())["genesis"]["encrypted_shares"]}
-    (x1, *first), (x2, *second) = (open_envelope(shares[file.stem], file) for file in key_files)
+    quorum = json.loads(quorum_file.read_text())
+    (x1, *first), (x2, *second) = (genesis_share(quorum, file) for file in key_files)
     inverse = next(each for each in range(256) if times(each, x1 ^ x2) == 1)
     return bytes(times(times(y1, x2) ^ times(y2, x1), inverse) for y1, y2 in zip(first, second, strict=True))
 

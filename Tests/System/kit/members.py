@@ -9,10 +9,8 @@ import sys
 import time
 
 from calls import Wallet, information
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec, utils
-from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from instances import ROOT
+from member_keys import member_signature
 
 sys.path.append(str(ROOT / "examples"))
 from renclave import authorization
@@ -37,32 +35,40 @@ class Members:
         self.company.write("rules.json", self.document(*rules, **names))
 
     def approve(self, *rules, **names):
-        """Return the body of POST /rules."""
+        """Approve the next version with the tool, and return the body of POST /rules."""
         self.write(*rules, **names)
         self.company.run("", "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done")
         lines = (self.company.home / "rules.json.approvals").read_text().splitlines()
         return {"document": json.dumps(self.document(*rules, **names)), "approvals": [*map(json.loads, lines)]}
 
     def approved(self, document, lifts_freeze=None):
-        """As GET /rules has it, with approvals that the tool would not give; with `lifts_freeze`, of a proposal."""
-        text, approvals, terms = json.dumps(document), [], {}
+        """As GET /rules has it, signed without the tool's checks; with `lifts_freeze`, of a proposal."""
+        text, terms = json.dumps(document), {}
         digest = hashlib.sha256(text.encode()).digest()
         message = b"renclave/rules/v1\0" + digest
         if lifts_freeze is not None:
             message = b"renclave/rules-proposal/v1\0" + digest + struct.pack("<Q", lifts_freeze)
             terms = {"lifts_freeze": lifts_freeze}
-        for name in "alice", "bob":
-            seed = bytes.fromhex(self.company.secret_key(name).read_text())
-            scalar = int.from_bytes(HKDF(hashes.SHA512(), 32, b"qos_p256_sign", b"").derive(seed))
-            signature = ec.derive_private_key(scalar, ec.SECP256R1()).sign(message, ec.ECDSA(hashes.SHA256()))
-            halves = utils.decode_dss_signature(signature)
-            approvals.append({"member_alias": name, "signature": "".join(f"{half:064x}" for half in halves)} | terms)
-        return {"document": text, "approvals": approvals}
+        return {"document": text, "approvals": [
+            {"member_alias": name, "signature": member_signature(self.company.secret_key(name), message).hex()} | terms
+            for name in ("alice", "bob")]}
 
     def load(self, instance, *rules, **names):
-        body = self.approve(*rules, **names)
+        """Load the next version without starting the tool. This ends no freeze, and delivers no grant."""
+        self.write(*rules, **names)
+        body = self.approved(self.document(*rules, **names))
         Wallet(instance).call("/rules", **body)
+        self._record(body)
         return body
+
+    def _record(self, body):
+        """Leave the files that `renclave rules approve` would, so that a later unlock restores these rules."""
+        self.company.write("rules.json.approvals", "".join(f"{json.dumps(each)}\n" for each in body["approvals"]))
+        record = self.company.home / f"state/renclave/rules-{self.quorum_key}"
+        record.mkdir(0o700, parents=True, exist_ok=True)
+        version = json.loads(body["document"])["version"]
+        (record / f"{version}.json").write_text(json.dumps(body))
+        (record / str(version)).write_text(hashlib.sha256(body["document"].encode()).hexdigest())
 
     def load_with_grant(self, instance, *rules, **names):
         """Load rules with the tool, which also approves and delivers the grant of their budgets."""

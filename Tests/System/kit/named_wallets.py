@@ -3,24 +3,11 @@
 """Wallets for the list `wallets` of rules. Keys are imported through the API, in envelopes from `cryptography`."""
 
 import base64
-import hmac
 import json
-import os
 
 import cbor2
-from approvers import point
 from calls import entries
-from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-
-
-def envelope(content, receiver):
-    """QuorumOS's envelope to a point on P-256."""
-    own, nonce = ec.generate_private_key(ec.SECP256R1()), os.urandom(12)
-    shared = own.exchange(ec.ECDH(), ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), receiver))
-    key = hmac.digest(point(own) + receiver + shared, b"qos_encryption_hmac_message", "sha512")[:32]
-    sealed = AESGCM(key).encrypt(nonce, content, point(own) + b"\x41" + receiver + b"\x41")
-    return nonce + point(own) + len(sealed).to_bytes(4, "little") + sealed
+from member_keys import envelope
 
 
 def caller(shared):
@@ -42,4 +29,4 @@ def import_key(shared, name, key, chain):
     document = next(entry["document"] for entry in entries(shared.instance) if "document" in entry)
     live_key = cbor2.loads(cbor2.loads(base64.b64decode(document))[2])["public_key"]
     text = json.dumps({"private_key": key.hex(), "chain": chain}, separators=(",", ":"))
-    return create(shared, name, sealed_key=envelope(text.encode(), live_key[:65]).hex())
+    return create(shared, name, sealed_key=envelope(text.encode(), live_key).hex())

@@ -104,7 +104,7 @@ def test_rules_go_with_the_key_and_a_fleet_takes_the_newest(trial, instance, mem
 
 
 def test_a_new_enclave_takes_no_older_rules(trial, instance, members):
-    old, new = members.load(instance, SMALL), members.load(instance, SMALL, LARGE)
+    old, new = members.approve(SMALL), members.approve(SMALL, LARGE)
     with trial.unlocked("second") as second:
         Wallet(second).refuses("older_rules", "/rules", **old)
         Wallet(second).call("/rules", **new)

@@ -17,12 +17,10 @@ import time
 import pytest
 from budget_trial import ASSETS, DAILY, PAYOUTS
 from calls import LARGE, SMALL
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec, utils
-from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from instances import ask, wait_until
 from invited import Invited, invitation, protect
 from json_servers import HostileGateway, JSONServer
+from member_keys import member_signature
 from needs import lacks_tool
 from people import FILE
 from server_company import ServerCompany
@@ -141,11 +139,8 @@ def test_a_whole_installation_passes_and_nothing_is_changed(servers, folder):
 def drill_answer(person, share, days_ago):
     """As docs/internals/formats.md describes it."""
     moment = int(time.time() - days_ago * 86_400) * 1000
-    scalar = HKDF(hashes.SHA512(), 32, b"qos_p256_sign", b"").derive(bytes.fromhex(person.key.read_text()))
     signed = b"renclave/drill/v1\0" + bytes(share["share_hash"]) + struct.pack("<Q", moment)
-    signature = ec.derive_private_key(int.from_bytes(scalar), ec.SECP256R1()).sign(signed, ec.ECDSA(hashes.SHA256()))
-    return {"member_alias": person.name, "time_ms": moment,
-            "signature": "".join(f"{half:064x}" for half in utils.decode_dss_signature(signature))}
+    return {"member_alias": person.name, "time_ms": moment, "signature": member_signature(person.key, signed).hex()}
 
 
 def test_a_drill_counts_for_90_days_and_not_from_the_future(user, server):

@@ -23,15 +23,14 @@ from imported_keys import (
     TRON,
     WRITTEN,
     Importer,
-    envelope,
     key_id,
-    open_envelope,
     open_sealed_key,
     quorum_seed,
     traces,
 )
 from instances import ROOT
 from json_servers import HostileGateway
+from member_keys import envelope, open_envelope
 from needs import needs_root
 from solders.hash import Hash
 from solders.keypair import Keypair
@@ -194,7 +193,7 @@ def test_a_program_imports_without_the_tool_and_the_enclave_checks_its_key(offic
     live = cbor2.loads(cbor2.loads(base64.b64decode(entries(office.instance)[0]["document"]))[2])["public_key"]
 
     def sealed(key, chain):
-        return envelope(json.dumps({"private_key": key, "chain": chain}), live)
+        return envelope(json.dumps({"private_key": key, "chain": chain}).encode(), live).hex()
 
     assert wallet.call("/wallets", sealed_key=sealed(SECRET.hex(), "tron"))["wallet_id"] == key_id("tron")
     for key, chain in ("00" * 32, "ethereum"), ("ff" * 32, "tron"), ("11" * 31, "solana"), (SECRET.hex(), "bitcoin"):
