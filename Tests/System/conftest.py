@@ -114,13 +114,22 @@ def once(tmp_path_factory, worker_id):
 
 @pytest.fixture(scope="session", autouse=True)
 def shared_words(once):
-    """Members' tools compute the eight words of a key or a manifest once in a run; see kit/shared_words.c."""
+    """Members' tools compute the eight words of a key or a manifest cheaply; see kit/shared_words.c."""
     def build(folder):
         subprocess.run(["cc", "-shared", "-fPIC", "-Wall", "-Werror", "-o", folder / "shared_words.so",
                         ROOT / "Tests/System/kit/shared_words.c"], check=True)
 
     folder = once("words", build)
-    MEMBER_ENVIRONMENT.update(LD_PRELOAD=str(folder / "shared_words.so"), RENCLAVE_SHARED_WORDS=str(folder))
+    MEMBER_ENVIRONMENT.update(LD_PRELOAD=str(folder / "shared_words.so"), RENCLAVE_SHARED_WORDS=str(folder),
+                              RENCLAVE_CHEAP_WORDS="1")
+
+
+@pytest.fixture(scope="module")
+def real_words(shared_words):
+    """For a file that compares words with recorded ones, or with those of a tool in a sandbox or a guest."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.delitem(MEMBER_ENVIRONMENT, "RENCLAVE_CHEAP_WORDS")
+        yield
 
 
 def trial_after_ceremony(once, name, settings):

@@ -24,7 +24,7 @@ LONG_PATIENCE = 10 * PATIENCE  # for a program that takes many steps
 SHORTEST_PAUSE, LONGEST_PAUSE = 0.002, 0.1  # between two looks at a condition
 # The operator's settings must not reach any process. Debian's haproxy is in /usr/sbin.
 ENVIRONMENT = {"PATH": f"{os.environ['PATH']}:/usr/sbin"}
-# For members' tools. The tests add what lets them share the work behind the eight words.
+# For members' tools. The tests add what saves them the work behind the eight words.
 MEMBER_ENVIRONMENT = dict(ENVIRONMENT)
 # Below the ports that the kernel uses for outgoing connections, and below those of the tests in Swift and shell. Each
 # worker of pytest has its own. So nothing takes a port while its server restarts.

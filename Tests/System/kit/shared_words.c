@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// Lets the tools of one test run share the Argon2id results behind the eight words. Each takes a third of a second, and
-// every member of every test computes those of the same few keys and manifests. libsodium still computes each result
-// once. Passphrases have other salts, and are never shared. conftest.py builds this, and loads it with LD_PRELOAD.
+// Saves the tests the Argon2id work behind the eight words, which takes a third of a second for each key or manifest.
+// With RENCLAVE_CHEAP_WORDS, libsodium runs at its lowest cost, which gives different words. Otherwise it computes each
+// real result once, and the tools of one test run share it. Passphrases have other salts, and are never affected.
+// conftest.py builds this, and loads it with LD_PRELOAD.
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -23,6 +24,10 @@ int crypto_pwhash(unsigned char *const result, unsigned long long result_count, 
     const char *folder = getenv("RENCLAVE_SHARED_WORDS");
     if (folder == NULL || result_count != result_bytes || memcmp(salt, "renclave words 1", 16) != 0) {
         return compute(result, result_count, input, input_count, salt, passes, memory, algorithm);
+    }
+    if (getenv("RENCLAVE_CHEAP_WORDS") != NULL) {
+        return compute(result, result_count, input, input_count, salt, crypto_pwhash_OPSLIMIT_MIN,
+                       crypto_pwhash_MEMLIMIT_MIN, algorithm);
     }
 
     unsigned char hash[result_bytes];

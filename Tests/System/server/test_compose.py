@@ -12,6 +12,8 @@ from needs import find_tool, lacks_tool
 from readers import Readers
 from terminal import converse
 
+pytestmark = pytest.mark.usefixtures("real_words")
+
 
 class Company(Readers):
     def __init__(self, folder, server):

@@ -6,7 +6,7 @@ import json
 import shutil
 
 from imported_keys import SECRET
-from instances import ROOT, Instance, ask, find_executables, wait_until
+from instances import MEMBER_ENVIRONMENT, ROOT, Instance, ask, find_executables, wait_until
 from invited_team import MEMBERS, ROLES
 
 
@@ -175,7 +175,8 @@ def test_a_withdrawn_proposal_leaves_the_others_inboxes(team):
     assert "renclave approve" not in team.run("bob", "inbox")
 
 
-def test_the_files_of_format_22_open(new_team):
+def test_the_files_of_format_22_open(new_team, monkeypatch):
+    monkeypatch.delitem(MEMBER_ENVIRONMENT, "RENCLAVE_CHEAP_WORDS")  # the sample has real words
     samples = ROOT / "Tests/Vectors/files/22"
     new_team.instance.stop("gateway")
     for ending in "uploads", "uploads.copy":
