@@ -14,7 +14,7 @@ from run_length import run_length
 from server_world import ServerWorld
 
 LIMIT = 10 * ETHER
-KILLS = 20  # of one company, whose budget then still has room
+KILLS = run_length(short=8, long=20)  # of one company, whose budget then still has room
 CALLERS = 3
 
 

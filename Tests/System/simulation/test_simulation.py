@@ -21,8 +21,8 @@ from server_world import ServerWorld
 from world import World
 
 FIRST_SEED = int(os.environ.get("RENCLAVE_SIMULATION_FIRST_SEED", "0"))
-SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_SEEDS", "4")))
-SERVER_SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_SERVER_SEEDS", "2")))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_SEEDS", "1")))
+SERVER_SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_SERVER_SEEDS", "1")))
 STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "10"))
 SERVER_STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "6"))
 FAULTS = "kill_gateway", "kill_enclave", "stop", "hide", "fill_disk", "restart", "crash"

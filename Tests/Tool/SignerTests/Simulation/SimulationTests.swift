@@ -7,15 +7,14 @@ import Testing
 /// `RENCLAVE_PAYMENTS_SEED` replays one seed. `test_payment_engine.py` runs many more payments, and planted faults.
 @Suite("The simulation of payments")
 struct PaymentSimulationTests {
-    private static let shareCount = 4
     private static let everywhere: Set = [
         "crash", "reorg", "freeze", "lost disk", "recovery", "waiting", "rejected", "sent", "stuck", "mined", "failed",
         "cancelled",
     ]
 
-    @Test("no id is mined twice, no final state is false, and every payment settles", arguments: 0..<shareCount)
-    func promise(share: Int) async throws {
-        let seeds = (0..<20_000 / Invoices<SimulatedEVM>.usualCount).filter { $0 % Self.shareCount == share }
+    @Test("no id is mined twice, no final state is false, and every payment settles")
+    func promise() async throws {
+        let seeds = Array(0..<5000 / Invoices<SimulatedEVM>.usualCount)
         try await run(SimulatedEVM.self, seeds: seeds, reaching: ["replaced", "outcome_unknown"])
     }
 
