@@ -3,10 +3,10 @@
 # Copyright (c) the renclave authors
 #
 # Installs the missing tools and libraries to build, run and test renclave on Debian 12 or 13, and says why each is
-# needed. The PyPI tools in scripts/python-tools.txt go into .build/python, an environment of Debian's own Python.
+# needed. The PyPI tools in scripts/python-*.txt go into .build/python, an environment of Debian's own Python.
 # Programs of other Debian releases are only unpacked, into .build/machine and .build/tools. So is promtool, whose
-# package would start a server. Only conda-forge has helm, Kubernetes, actionlint, Compose 5 and Vault. They are
-# installed if micromamba is on the PATH; otherwise their tests say that they are skipped.
+# package would start a server. Only conda-forge has helm, Kubernetes, actionlint, Biome, Compose 5 and Vault. They
+# are installed if micromamba is on the PATH; otherwise their tests say that they are skipped.
 #
 #   scripts/setup.sh              installs everything to build, run and test
 #   scripts/setup.sh --bench      installs the additional tools for the benchmark; with micromamba, also Vault
@@ -20,6 +20,7 @@
 #   scripts/setup.sh --server     installs the additional tools to test on a fresh Debian, also in a virtual machine
 #   --check                       installs nothing; prints what is missing and exits with 1, or exits with 0
 #   --build-only                  only the tools and libraries to build, run and call renclave
+#   --first-tier                  only what `make test` needs
 #   --debian-only                 only the packages that apt installs, which needs root
 #   --quiet                       prints nothing if nothing is missing
 #
@@ -54,20 +55,27 @@ for_machine='
 python3|-|starts virtual machines
 qemu-system-x86|qemu-system-x86_64|runs an enclave in a virtual machine
 '
-for_testing='
+for_first_tier='
 procps|pgrep|finds the processes that tests have started
-openssh-client|ssh-keygen|signs release checksums in a test
 openssl|openssl|creates certificates for the TLS tests
-strace|strace|stops a process at each step of a signature, in a test
 valgrind|valgrind|checks that operations on secrets run in constant time
 spin|spin|checks the protocol models, and simulates them for the Swift tests
 gcc|gcc|preprocesses those models, and compiles their checkers
-iproute2|ip|creates the network namespaces of the network tests
-nftables|nft|creates the NAT rules for the TAP device in the network tests
-shellcheck|shellcheck|checks all shell scripts
 haproxy|-|balances the load in the fleet test
 docker-compose|docker-compose|checks the compose file
 python3-yaml|-|reads the compose file in its check
+postgresql|-|stores the signer journal in the tests
+libpq5|-|connects the signer to that database
+chromium|chromium|shows the console in its tests
+chromium-driver|chromedriver|controls that browser
+python3-venv|-|creates the environment for tools from PyPI
+'
+for_other_checks='
+openssh-client|ssh-keygen|signs release checksums in a test
+iproute2|ip|creates the network namespaces of the network tests
+nftables|nft|creates the NAT rules for the TAP device in the network tests
+shellcheck|shellcheck|checks all shell scripts
+strace|strace|stops a process at each step of a signature, in a test
 bubblewrap|bwrap|runs the pods of the Helm chart, and the tool behind its wrappers
 systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
@@ -75,16 +83,11 @@ dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
 softhsm2|softhsm2-util|emulates a hardware token in the tests
 opensc|pkcs11-tool|creates and lists keys on that token
-postgresql|-|stores the signer journal in the tests
-libpq5|-|connects the signer to that database
 litecoind|litecoind|validates Litecoin transactions in a test
-chromium|chromium|shows the console in its tests
-chromium-driver|chromedriver|controls that browser
 nodejs|node|runs the TypeScript client in its tests
 node-typescript|tsc|checks and compiles that client
 npm|npm|packs it, and installs the package without a registry
 zbar-tools|zbarimg|reads invitation QR codes in a test
-python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='
 wrk|wrk|puts load on the servers
@@ -133,6 +136,7 @@ python3-venv|-|creates the environment for tools from PyPI
 python=/usr/bin/python3
 python_tools=.build/python
 python_list=scripts/python-tools.txt
+extras_list=scripts/python-extras.txt
 release_tools=.build/release-tools
 release_list=scripts/package/release-tools.txt
 machine=.build/machine
@@ -199,14 +203,26 @@ environment_of() { "$python" --version 2>/dev/null && cat "$1"; }
 
 has_python_tools() { environment_of "$python_list" | cmp -s - "$python_tools/installed.txt"; }
 
+has_python_extras() { has_python_tools && cmp -s "$extras_list" "$python_tools/extras.txt"; }
+
 has_release_tools() { environment_of "$release_list" | cmp -s - "$release_tools/installed.txt"; }
+
+# pip_install <list> <folder>: most modules are never imported, so each is compiled on first use instead.
+pip_install() {
+    say "Installing the tools listed in $1 into $2."
+    "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-compile --no-deps -r "$1"
+}
 
 # install_python_tools <list> <folder>
 install_python_tools() {
-    say "Installing the tools listed in $1 into $2."
     "$python" -m venv --clear "$2"
-    "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps -r "$1"
+    pip_install "$1" "$2"
     environment_of "$1" >"$2/installed.txt"
+}
+
+install_python_extras() {
+    pip_install "$extras_list" "$python_tools"
+    cp "$extras_list" "$python_tools/extras.txt"
 }
 
 has_machine() { [[ -f $machine/vmlinuz && -x $machine/vhost-device-vsock ]]; }
@@ -264,6 +280,8 @@ has_coredns() { [[ -x $tools/coredns/bin/coredns ]] || lacks_conda; }
 
 has_actionlint() { command -v actionlint >/dev/null || [[ -x $tools/actionlint/bin/actionlint ]] || lacks_conda; }
 
+has_biome() { command -v biome >/dev/null || [[ -x $tools/biome/bin/biome ]] || lacks_conda; }
+
 has_vault() { command -v vault >/dev/null || [[ -x $tools/vault/bin/vault ]] || lacks_conda; }
 
 has_compose() { [[ -x $tools/compose/bin/docker-compose ]] || lacks_conda; }
@@ -272,10 +290,10 @@ has_compose() { [[ -x $tools/compose/bin/docker-compose ]] || lacks_conda; }
 has_glibc() { [[ -x $tools/glibc/bin/python3.9 ]] || lacks_conda; }
 
 cd "$(dirname "$0")/.."
-check=false quiet=false
-wanted=$for_building$for_testing
+check=false quiet=false debian_only=false
+wanted=$for_building$for_first_tier$for_other_checks
 # What is not installed as a package.
-parts=(python_tools promtool bitcoind helm actionlint)
+parts=(python_tools python_extras promtool bitcoind helm actionlint biome)
 for option in "$@"; do
     case $option in
         --check) check=true ;;
@@ -290,15 +308,17 @@ for option in "$@"; do
         --release) wanted=$for_building$for_packages$for_image$for_release parts=(release_tools) ;;
         --server) wanted=$for_packages$for_server parts=(python_tools qemu compose) ;;
         --build-only) wanted=$for_building parts=() ;;
-        --debian-only) parts=() ;;
+        --first-tier) wanted=$for_building$for_first_tier parts=(python_tools) ;;
+        --debian-only) debian_only=true ;;
         *)
             say "usage: scripts/setup.sh [--check] [--debian-only] [--quiet]"
             say "       [--bench | --cluster | --image | --nitro | --machine | --packages | --release | --server |"
-            say "        --node | --build-only]"
+            say "        --node | --build-only | --first-tier]"
             exit 2
             ;;
     esac
 done
+! $debian_only || parts=()
 
 missing=()
 reasons=()
@@ -336,6 +356,7 @@ ln -sf "$python" .build/system-python/python3
 for part in "${missing_parts[@]}"; do
     case $part in
         python_tools) install_python_tools "$python_list" "$python_tools" ;;
+        python_extras) install_python_extras ;;
         release_tools) install_python_tools "$release_list" "$release_tools" ;;
         qemu) install_qemu ;;
         machine) install_machine || say "Virtual machines cannot run here: their components could not be downloaded." ;;
@@ -344,6 +365,7 @@ for part in "${missing_parts[@]}"; do
         glibc) from_conda glibc sysroot_linux-64=2.34 libgcc python=3.9 || say "The archive cannot be tested here." ;;
         vault) from_conda vault vault=2.0.1 || say "The benchmark cannot compare with Vault here." ;;
         actionlint) from_conda actionlint actionlint=1.7.12 || say "The workflows cannot be checked here." ;;
+        biome) from_conda biome biome=2.4.10 || say "JavaScript cannot be linted here." ;;
         helm) from_conda helm kubernetes-helm=4.2.0 || say "The Helm chart cannot be tested here." ;;
         kubernetes)
             from_conda kubernetes etcd=3.4.16 kubernetes-{server,client}=1.34.3 ||

@@ -11,5 +11,5 @@ set -euo pipefail
 
 cd "$(dirname "$0")/.."
 [[ -x .build/python/bin/pytest ]] || scripts/setup.sh --quiet
-exec .build/python/bin/python -B -m pytest -v \
+exec .build/python/bin/python -m pytest -v \
     Tests/System/quorum/test_life_cycle.py::test_members_restore_the_key_in_a_new_enclave

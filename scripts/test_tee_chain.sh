@@ -10,5 +10,5 @@ set -euo pipefail
 
 cd "$(dirname "$0")/.."
 [[ -x .build/python/bin/pytest ]] || scripts/setup.sh --quiet
-exec .build/python/bin/python -B -m pytest -v \
+exec .build/python/bin/python -m pytest -v \
     Tests/System/quorum/test_life_cycle.py::test_the_key_outlives_its_enclaves

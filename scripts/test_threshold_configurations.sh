@@ -9,5 +9,5 @@ set -euo pipefail
 
 cd "$(dirname "$0")/.."
 [[ -x .build/python/bin/pytest ]] || scripts/setup.sh --quiet
-exec .build/python/bin/python -B -m pytest -v \
+exec .build/python/bin/python -m pytest -v \
     Tests/System/quorum/test_life_cycle.py::test_any_members_who_reach_the_threshold_restore_the_key

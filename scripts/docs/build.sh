@@ -9,5 +9,5 @@
 set -euo pipefail
 
 cd "$(dirname "$0")/../.."
-.build/python/bin/python -B scripts/docs/manual.py . .build/site
+.build/python/bin/python scripts/docs/manual.py . .build/site
 printf 'To read it: python3 -m http.server --bind 127.0.0.1 --directory .build/site\n'
