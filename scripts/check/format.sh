@@ -13,8 +13,8 @@ failures=0
 
 # Published and generated tables are data.
 texts=(':!Tests/Vectors' ':!Package.resolved')
-sources=('*.swift' '*.[ch]' '*.sh' '*.py' '*.mjs' '*.ts' '*.lua' '*.pml' '*.modulemap' '.ci/*' Makefile '*Dockerfile*'
-    'Sources/Tool/CConsolePage/Page/*' "${texts[@]}")
+sources=('*.swift' '*.[ch]' '*.sh' '*.py' '*.[jt]s' '*.[cm][jt]s' '*.lua' '*.pml' '*.modulemap' '.ci/*' Makefile
+    '*Dockerfile*' 'Sources/Tool/CConsolePage/Page/*' "${texts[@]}")
 visible=(':(glob)[A-Z]*.md' Makefile clients docs docker packaging scripts Sources Tests/System ':!*/Wordlists/*'
     ':!*/check/format.sh')
 
