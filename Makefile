@@ -10,7 +10,7 @@ PRODUCTS := $(PAIR) renclave-enclave renclave-enclave-server renclave genesis_ke
 SWIFT_SOURCES := Sources Tests Fuzz Benchmarks Package.swift
 RELEASE_DIR = $(shell swift build -c release --show-bin-path)
 DEBUG_DIR = $(shell swift build --show-bin-path)
-PYTEST := .build/python/bin/python -B -m pytest
+PYTEST := .build/python/bin/python -m pytest
 PREFIX ?= /usr/local
 
 # A trial uses the debug build, which takes far less time and which the tests reuse.
@@ -28,7 +28,8 @@ export PATH := $(CURDIR)/.build/system-python:$(PATH)
 .PHONY: help setup setup-to-build setup-debian setup-to-test setup-machine setup-guests setup-to-release
 .PHONY: build build-pair build-trial dev-build run trial-key run-vm run-enclave run-host demo
 .PHONY: docker-build docker-test image archive install uninstall deb docs release test-release test-reproducible
-.PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart
+.PHONY: test test-rest test-all check snapshots
+.PHONY: test-flow test-thresholds test-forwarding test-fleet test-network test-chart
 .PHONY: test-long test-swift test-system test-documents test-openapi
 .PHONY: test-platforms test-debian-12 test-debian-13 test-dockerfile test-deb test-docker test-server test-machine
 .PHONY: test-kubelet test-nitro test-upgrade fuzz fmt lint clippy bench clean
@@ -89,8 +90,25 @@ run-enclave: build-pair ## Run the development enclave alone
 run-host: build-pair ## Run the gateway alone
 	@exec "$(TRIAL_DIR)/renclave-host"
 
-test: setup-debian ## Build everything, then run all tests and checks
+test: ## Run the first tier of tests: decisions, released fixtures, and journeys with real processes
+	@scripts/setup.sh --quiet --first-tier --debian-only
 	@scripts/test.sh
+
+test-rest: setup-debian ## Run the second tier of tests, and compile the fuzz targets
+	@scripts/test.sh --second-tier
+
+test-all: test test-rest ## Run both tiers
+
+check: $(if $(AREA),setup-debian) ## Lint the changed files, and run both tiers of AREA=NAME (without one: list them)
+ifneq ($(AREA),)
+	@scripts/test.sh "$(AREA)"
+else
+	@awk -F '[]["]' '/^\[/ { name = $$2 } /^subject/ { printf "  make check AREA=%-11s %s\n", name, $$2 }' \
+		Tests/areas.toml
+endif
+
+snapshots: setup-debian ## Rewrite the tests' expected texts and the generated reference pages
+	@scripts/test.sh --snapshots
 
 test-long: setup-debian ## Run the random tests with more cases, for about two hours
 	@scripts/test.sh --long
@@ -159,17 +177,8 @@ docs: setup-to-test ## Build the manual as a site, and check its links
 fmt: ## Format the Swift sources in place
 	@swift format -i -p -r $(SWIFT_SOURCES)
 
-lint: setup-to-test ## Check formatting, lengths, texts, scripts, workflows, Python types and imports, without building
-	@swift format lint -s -p -r $(SWIFT_SOURCES)
-	@scripts/check/format.sh
-	@scripts/check/scripts.sh
-	@scripts/check/docs.sh
-	@scripts/check/promises.py
-	@scripts/docs/build.sh >/dev/null
-	@scripts/check/imports.sh --sources
-	@scripts/check/boundary.py
-	@scripts/check/lengths.py
-	@scripts/check/enclave_lines.py
+lint: setup-to-test ## Check formatting, lengths, texts, scripts, workflows, types and imports, without building
+	@scripts/check/lint.sh
 
 clippy: lint ## The same as lint
 

@@ -308,7 +308,7 @@ let tests: [Target] = [
             "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore",
             "NitroAttestation", "Primitives", "ProcessStart", "Protocol", "TextFormats",
         ], isStandalone: true),
-    .tests("ContractTests", ["Contract", "GatewayAPI", "Protocol", "TextFormats"]),
+    .tests("ContractTests", ["Contract", "GatewayAPI", "Protocol", "TextFormats", "VectorKit"]),
     .tests(
         "EnclaveCoreTests",
         [
@@ -398,7 +398,8 @@ let tests: [Target] = [
 ]
 
 /// One for each decoder of untrusted bytes. They get their `main` from the fuzzer and can't be linked without it, so
-/// they are part of the package only for `scripts/fuzz.sh`.
+/// they are part of the package only if `RENCLAVE_FUZZ` is set. With the value `check`, they are libraries, which the
+/// second tier of tests compiles against the debug build.
 let fuzzers: [Target] = [
     .fuzzKit("Kits/FuzzKit"),
     .fuzzKit("Kits/FuzzAccountKit", ["Chains", "Contract", "Intent", "Networks", "TextFormats"]),
@@ -459,6 +460,12 @@ let fuzzers: [Target] = [
 
 let sources = [agreements, base, keys, signing, enclaves, web, gateway, tool, sets].flatMap { $0 }
 
+/// SwiftPM builds every test target for any filter, so `scripts/test.sh` lists the ones that it will run.
+let selectedTests = tests.filter { target in
+    guard target.isTest, let names = Context.environment["RENCLAVE_TEST_TARGETS"] else { return true }
+    return names.split(separator: " ").contains { $0 == target.name }
+}
+
 let package = Package(
     name: "renclave",
     products: [
@@ -482,7 +489,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: sources + tests + (Context.environment["RENCLAVE_FUZZ"] == nil ? [] : fuzzers),
+    targets: sources + selectedTests + (Context.environment["RENCLAVE_FUZZ"] == nil ? [] : fuzzers),
     swiftLanguageModes: [.v6]
 )
 
@@ -569,13 +576,17 @@ enum Optimization {
     }
 
     static func fuzz(_ path: String, _ imports: [Dependency]) -> Target {
-        .executableTarget(
+        if Context.environment["RENCLAVE_FUZZ"] == "check" { return fuzzKit(path, imports) }
+        return .executableTarget(
             name: name(path), dependencies: imports, path: "Fuzz/\(path)",
             swiftSettings: settings + [.unsafeFlags(["-parse-as-library"])])
     }
 
+    /// Optimized in every build, as for the fuzzer. Swift 6.3.1 crashes on `FuzzEnvelope` otherwise.
     static func fuzzKit(_ path: String, _ imports: [Dependency] = []) -> Target {
-        .target(name: name(path), dependencies: imports, path: "Fuzz/\(path)", swiftSettings: settings)
+        .target(
+            name: name(path), dependencies: imports, path: "Fuzz/\(path)",
+            swiftSettings: settings + Optimization.always.flags)
     }
 
     private static func name(_ path: String) -> String {

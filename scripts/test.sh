@@ -2,45 +2,50 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Runs everything for `make test`. After the build it runs three lanes in parallel: the tests in Swift, those in Python
-# on all cores, and the scripts. It prints one line per suite, file and script, and the details only of failures. A
-# failure ends no lane. All output is saved in .build/test.
+# Builds and runs a selection of the tests in Tests/areas.toml. After the build, three lanes run in parallel: the Swift
+# tests, the Python tests and the scripts. It prints one line per suite, file and script, and the details only of
+# failures. A failure ends no lane. All output is saved in .build/test/RUN.
 #
-#   scripts/test.sh [--long]
+#   scripts/test.sh [RUN]
 #
-# With --long, for `make test-long`, it runs only the random tests, with more cases. The simulation of a fleet gets
-# most of the time: RENCLAVE_SIMULATION_SEEDS runs of RENCLAVE_SIMULATION_STEPS steps, and
-# RENCLAVE_SIMULATION_SERVER_SEEDS more on servers.
+#   --first-tier    the default, for `make test`
+#   --second-tier   all other tests, for `make test-rest`. It also compiles the fuzz targets
+#   AREA            both tiers of one area, after linting the changed files, for `make check`
+#   --snapshots     the tests with expected texts, which rewrite them, for `make snapshots`
+#   --long          the random tests with more cases, for `make test-long`. The simulation of a fleet gets most of the
+#                   time: RENCLAVE_SIMULATION_SEEDS runs of RENCLAVE_SIMULATION_STEPS steps, and
+#                   RENCLAVE_SIMULATION_SERVER_SEEDS more on servers
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
 unset BASE_URL # each test starts its own processes
+unset RENCLAVE_WRITE_SNAPSHOTS
 
-checks=(
-    'scripts/check/imports.sh --self-check'
-    'scripts/check/imports.sh'
-    'scripts/check/constant-time.sh'
-    'scripts/test/tap-network.sh'
-    'scripts/test/network-api.sh'
-    'scripts/test/containers.sh'
-    'scripts/test/packaging.sh'
-)
-# Tests of faults wait much of their time, so pytest gets more workers than there are cores.
-target='make test' swift_options=() python_options=(-n "$(($(nproc) + 2))" --maxprocesses 8)
-if [[ ${1:-} == --long ]]; then
-    target='make test-long'
-    export RENCLAVE_LONG=1 RENCLAVE_SCREENS=${RENCLAVE_SCREENS:-70}
-    export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-24}
-    export RENCLAVE_SIMULATION_SERVER_SEEDS=${RENCLAVE_SIMULATION_SERVER_SEEDS:-12}
-    export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-30}
-    checks=()
-    # The identifier of a test ends with the name of its file.
-    files=$(grep -rl RunLength --include='*Tests.swift' Tests | xargs basename -a | paste -sd '|')
-    swift_options=(--filter "/($files)")
-    python_options+=(-m random --dist=load --maxschedchunk=1)
-fi
+run=${1:---first-tier}
+declare -a swift_targets swift_options python_options checks
+plan=$(scripts/test/areas.py plan "$run") || exit 2
+eval "$plan"
 
-output=$PWD/.build/test
+setup=(scripts/setup.sh)
+build_settings=("RENCLAVE_TEST_TARGETS=${swift_targets[*]}")
+case $run in
+    --first-tier) target='make test' setup+=(--first-tier) ;;
+    --second-tier) target='make test-rest' build_settings+=(RENCLAVE_FUZZ=check) ;;
+    --snapshots)
+        target='make snapshots'
+        export RENCLAVE_WRITE_SNAPSHOTS=1
+        ;;
+    --long)
+        target='make test-long'
+        export RENCLAVE_LONG=1 RENCLAVE_SCREENS=${RENCLAVE_SCREENS:-70}
+        export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-24}
+        export RENCLAVE_SIMULATION_SERVER_SEEDS=${RENCLAVE_SIMULATION_SERVER_SEEDS:-12}
+        export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-30}
+        ;;
+    *) target="make check AREA=$run" ;;
+esac
+
+output=.build/test/${run#--}
 rm -rf "$output"
 mkdir -p "$output" || exit 1
 
@@ -69,7 +74,10 @@ scripts() {
 
 # Prints one line per suite, and the details of failures.
 summarise_tests() {
-    awk '
+    local awk=(awk)
+    # Debian's awk otherwise waits until it has read a whole block.
+    [[ $(awk -W version 2>&1) != mawk* ]] || awk+=(-W interactive)
+    "${awk[@]}" '
         /^(✔|✘) Suite / {
             text = $0
             sub(/^✔ Suite /, "ok      ", text)
@@ -87,14 +95,36 @@ summarise_tests() {
     '
 }
 
-swift_tests() {
-    swift test --skip-build --parallel "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
-    return "${PIPESTATUS[0]}"
+prepare() {
+    step setup.log "${setup[@]}" || return
+    [[ $run == --* ]] || step lint.log scripts/check/lint.sh --changed
 }
 
+# Prints the compiler's current step, at most four times a minute.
+show_progress() {
+    local line shown=$SECONDS
+    while IFS= read -r line; do
+        [[ $line =~ ^\[[0-9]+/[0-9]+\] && $((SECONDS - shown)) -ge 15 ]] || continue
+        shown=$SECONDS
+        printf '        %.100s (%d s)\n' "$line" "$SECONDS"
+    done
+}
+
+# `step` saves the output, so the progress goes to descriptor 3.
+build() { env "${build_settings[@]}" scripts/build.sh --debug --build-tests 2>&1 | tee >(show_progress >&3); }
+
+# "swift test" would first load the package and all its dependencies again.
+swift_tests() {
+    [[ ${#swift_options[@]} -gt 0 ]] || return 0
+    NO_COLOR=1 "$RENCLAVE_BIN_DIR/renclavePackageTests.xctest" --testing-library swift-testing \
+        "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
+}
+
+# Tests of faults wait much of their time, so pytest gets more workers than there are cores.
 python_tests() {
-    .build/python/bin/python -B -m pytest "${python_options[@]}" 2>&1 | tee "$output/pytest.log" |
-        grep --line-buffered -vE '^(bringing up nodes.*)?$'
+    [[ ${#python_options[@]} -gt 0 ]] || return 0
+    .build/python/bin/python -m pytest -n "$(($(nproc) + 2))" --maxprocesses 8 "${python_options[@]}" 2>&1 |
+        tee "$output/pytest.log" | grep --line-buffered -vE '^(bringing up nodes.*)?$'
 }
 
 # begin <name> <command>…: in a separate process group, so that its child processes can be ended too.
@@ -112,8 +142,8 @@ finish() {
     local name failed=()
     for name in "$@"; do wait "${lanes[$name]}" || failed+=("$name"); done
     [[ ${#failed[@]} -gt 0 ]] || return 0
-    printf '\n%s: FAILED in %s, after %d s; all output is in .build/test\n' "$target" \
-        "$(printf '%s; ' "${failed[@]}" | sed 's/; $//')" "$SECONDS"
+    printf '\n%s: FAILED in %s, after %d s; all output is in %s\n' "$target" \
+        "$(printf '%s; ' "${failed[@]}" | sed 's/; $//')" "$SECONDS" "$output"
     exit 1
 }
 
@@ -131,11 +161,11 @@ trap 'end_all 129' HUP
 trap 'end_all 130' INT
 trap 'end_all 143' TERM
 
-printf 'Building. The first time takes several minutes.\n'
+printf 'Building. The first build takes about 15 minutes on two cores.\n'
 # The build needs only Debian's packages, so the other tools of the tests are fetched meanwhile.
-begin 'the setup' step setup.log scripts/setup.sh
-begin 'the build' step build.log scripts/build.sh --debug --build-tests
-finish 'the setup' 'the build'
+begin 'the preparation' prepare
+begin 'the build' step build.log build 3>&1
+finish 'the preparation' 'the build'
 RENCLAVE_BIN_DIR=$(swift build --show-bin-path) || exit 1
 export RENCLAVE_BIN_DIR # where the end-to-end tests find the executables
 

@@ -3,6 +3,7 @@
 
 import Foundation
 import Testing
+import VectorKit
 
 @testable import Contract
 @testable import GatewayAPI
@@ -12,7 +13,6 @@ struct ReferenceTests {
     private static let url = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "../../docs/api.md").standardized
 
-    /// If `RENCLAVE_WRITE_TABLES` is set, the page is written instead of compared.
     @Test("the tables of fields and reasons match the declarations")
     func tables() throws {
         let page = try String(contentsOf: Self.url, encoding: .utf8)
@@ -20,12 +20,9 @@ struct ReferenceTests {
             #expect(ReferencePage.table(name) != nil, "\(name) is not declared")
         }
         let renewed = ReferencePage.renewed(page)
-        if ProcessInfo.processInfo.environment["RENCLAVE_WRITE_TABLES"] != nil {
-            try renewed.write(to: Self.url, atomically: true, encoding: .utf8)
-            return
-        }
-        let differences = renewed.split(separator: "\n").difference(from: page.split(separator: "\n"))
-        #expect(differences.isEmpty, "RENCLAVE_WRITE_TABLES=1 make test-swift writes them")
+        let expected = try Snapshot.text(at: Self.url, for: renewed)
+        let differences = renewed.split(separator: "\n").difference(from: expected.split(separator: "\n"))
+        #expect(differences.isEmpty, "\(Snapshot.hint)")
     }
 
     @Test("every call has a section, and every request with fields a table")

@@ -7,6 +7,9 @@ import re
 
 import pytest
 from instances import ROOT, ask
+from snapshot_files import HINT, IS_REWRITING
+
+pytestmark = pytest.mark.snapshot
 
 FOLDER = ROOT / "Tests/Fixtures/released"
 PHRASE = "abandon " * 11 + "about"
@@ -75,19 +78,33 @@ def each_line(name):
                                            for number, row in enumerate(recorded(name), 1)])
 
 
+def compare(name, row, field, actual, without_wording):
+    """`make snapshots` may reword a row's refusals. It can't change anything that `without_wording` keeps."""
+    assert without_wording(actual) == without_wording(row[field]), row
+    if not IS_REWRITING:
+        assert actual == row[field], HINT
+    elif actual != row[field]:
+        rows = [each | {field: actual} if each == row else each for each in recorded(name)]
+        (FOLDER / f"{name}.jsonl").write_text(
+            "".join(json.dumps(each, ensure_ascii=False, separators=(",", ":")) + "\n" for each in rows))
+
+
 @each_line("answers")
 def test_requests_get_the_released_answers(without_rules, row):
-    assert post(without_rules.instance, row["path"], row["body"]) == row["answer"], row["body"]
+    compare("answers", row, "answer", post(without_rules.instance, row["path"], row["body"]),
+            lambda answer: {name: "…" if name in ("error", "hint") else value for name, value in answer.items()})
 
 
 @each_line("rules")
 def test_rules_load_or_are_refused_as_released(without_rules, row):
-    assert reading(without_rules.instance, without_rules.members, row["rule"]) == row["outcome"], row["rule"]
+    compare("rules", row, "outcome", reading(without_rules.instance, without_rules.members, row["rule"]),
+            lambda outcome: (outcome == "loads", re.findall(r'"rules\[[^"]*"', outcome)[:1]))
 
 
 @each_line("decisions")
 def test_rules_decide_as_released(with_rules, row):
     requests = recorded("operations")
-    outcomes = decisions(with_rules.instance, with_rules.members, row["rules"],
-                         [requests[place] for place in row["operations"]])
-    assert [*zip(row["operations"], outcomes)] == [*zip(row["operations"], row["outcomes"])], row["rules"]
+    actual = decisions(with_rules.instance, with_rules.members, row["rules"],
+                       [requests[place] for place in row["operations"]])
+    compare("decisions", row, "outcomes", actual,
+            lambda outcomes: [(status, *entry) for status, _refusal, *entry in outcomes])

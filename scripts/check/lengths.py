@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 """Check that no function in Swift, C, Python or shell has more than 60 lines.
 
-    scripts/check/lengths.py
+    scripts/check/lengths.py [FILE…]
 
 A function counts from the line that declares it to its last one, with comments, empty lines and what is nested in it.
 In Swift, initializers, deinitializers, subscripts, computed properties and observers are functions too.
@@ -137,10 +137,10 @@ LANGUAGES = {".swift": swift_functions, ".c": c_functions, ".h": c_functions, ".
              ".sh": shell_functions}
 
 
-def check(root: pathlib.Path) -> tuple[int, list[str]]:
-    """The number of functions in a repository, and a line for each that is too long."""
-    names = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=root,
-                           capture_output=True, text=True, check=True).stdout.split("\0")
+def check(root: pathlib.Path, names: list[str] | None = None) -> tuple[int, list[str]]:
+    """The number of functions in these files, by default in a whole repository, and a line for each long one."""
+    names = names or subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=root,
+                                    capture_output=True, text=True, check=True).stdout.split("\0")
     count, findings = 0, []
     for name in names:
         file = root / name
@@ -158,8 +158,8 @@ def check(root: pathlib.Path) -> tuple[int, list[str]]:
 
 
 def main():
-    count, findings = check(ROOT)
-    if findings or not count:
+    count, findings = check(ROOT, sys.argv[1:])
+    if findings or not (count or sys.argv[1:]):
         print(f"FAIL functions of more than {LIMIT} lines", *findings, sep="\n     ")
         sys.exit(1)
     print(f"check-lengths: ok, {count} functions")

@@ -2,25 +2,31 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Lints all shell scripts with shellcheck and all Python with ruff, whose rules are in ruff.toml. Checks the types
-# of clients/python with mypy and of clients/typescript with tsc, and the workflows for GitHub with actionlint.
+# Lints the shell scripts among the files with shellcheck, Python with ruff (see ruff.toml), and GitHub workflows with
+# actionlint. If a file belongs to a client, it checks that client's types with mypy or tsc.
 #
-#   scripts/check/scripts.sh
-set -uo pipefail
+#   scripts/check/scripts.sh FILE…
+set -euo pipefail
 
-cd "$(dirname "$0")/../.." || exit 1
+cd "$(dirname "$0")/../.."
+: "${1:?usage: scripts/check/scripts.sh FILE…}"
+files=("$@")
 
-mapfile -t files < <(git ls-files --cached --others --exclude-standard | grep -v '^Tests/Vectors/')
-mapfile -t shell < <(grep -lE '^#! ?/(usr/)?bin/(env )?(ba|da)?sh' -- "${files[@]}" 2>/dev/null)
-mapfile -t python < <(printf '%s\n' "${files[@]}" | grep '\.py$')
+matching() { printf '%s\n' "${files[@]}" | grep -E "$1"; }
 
-shellcheck -x -S warning -- "${shell[@]}" || exit 1
-.build/python/bin/ruff check --quiet -- "${python[@]}" || exit 1
-.build/python/bin/python -m mypy --no-error-summary --cache-dir .build/mypy \
-    --config-file clients/python/pyproject.toml clients/python/src || exit 1
-tsc --project clients/typescript --noEmit || exit 1
+mapfile -t shell < <(grep -lE '^#! ?/(usr/)?bin/(env )?(ba|da)?sh' -- "${files[@]}")
+mapfile -t python < <(matching '\.py$')
+mapfile -t workflows < <(matching '^\.github/workflows/')
+
+[[ ${#shell[@]} -eq 0 ]] || shellcheck -x -S warning -- "${shell[@]}"
+[[ ${#python[@]} -eq 0 ]] || .build/python/bin/ruff check --quiet -- "${python[@]}"
+if matching '^clients/python/' >/dev/null; then
+    .build/python/bin/python -m mypy --no-error-summary --cache-dir .build/mypy \
+        --config-file clients/python/pyproject.toml clients/python/src
+fi
+if matching '^clients/typescript/' >/dev/null; then tsc --project clients/typescript --noEmit; fi
 if actionlint=$(PATH=$PATH:.build/tools/actionlint/bin command -v actionlint); then
-    "$actionlint" .github/workflows/*.yml || exit 1
+    [[ ${#workflows[@]} -eq 0 ]] || "$actionlint" "${workflows[@]}"
 else
     printf 'check-scripts: actionlint is missing, so the workflows are not checked; install it, or micromamba\n'
     [[ -z ${RENCLAVE_REQUIRE_TOOLS:-} ]] || exit 1

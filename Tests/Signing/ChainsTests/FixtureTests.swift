@@ -104,13 +104,16 @@ struct FixtureTests {
 
     private func compare(_ intent: Intent, with fields: JSONBody, of fixture: Fixture) throws {
         let screen = Screen.rows(of: intent).map { $0.label.isEmpty ? $0.text : "\($0.label): \($0.text)" }
-        let own = ["intent": intent.facts, "screen": screen]
-        guard ProcessInfo.processInfo.environment["RENCLAVE_WRITE_FIXTURES"] == nil else {
-            return try fixture.write(fields, replacing: own)
+        func recorded(_ name: String) throws -> [String] {
+            try fields.required(name).elements(atMost: 1000).map { try $0.string() }
         }
-        for (name, lines) in own {
-            #expect(try fields.required(name).elements(atMost: 1000).map { try $0.string() } == lines)
+        // The intent is what rules judge, so only a new fixture gets one written.
+        let isNew = Snapshot.isRewriting && fields["intent"] == nil
+        if !isNew { try #require(recorded("intent") == intent.facts) }
+        if Snapshot.isRewriting {
+            return try fixture.write(fields, replacing: ["intent": intent.facts, "screen": screen])
         }
+        #expect(try recorded("screen") == screen, "\(Snapshot.hint)")
     }
 
     private func decide(_ intent: Intent, by rules: JSONNode) throws {

@@ -41,6 +41,7 @@ class Lines:
         self._config = config
         self._expected = collections.Counter()
         self._reports = collections.defaultdict(list)
+        self._finished = 0
 
     def pytest_collection_finish(self, session):
         self._expected = collections.Counter(file_of(item.nodeid) for item in session.items)
@@ -63,10 +64,12 @@ class Lines:
         reports = self._reports[file]
         reports.append(report)
         is_complete = sum(each.when == "teardown" for each in reports) == self._expected[file]
+        self._finished += is_complete
         if is_complete and not any(each.failed for each in reports):
             passed = sum(each.when == "call" and each.passed for each in reports)
             if passed:
-                self._say(f"ok      {file}: {passed} passed ({sum(each.duration for each in reports):.0f} s)")
+                self._say(f"ok      {file}: {passed} passed ({sum(each.duration for each in reports):.0f} s), "
+                          f"file {self._finished} of {len(self._expected)}")
 
     def _say(self, line):
         terminal = self._config.pluginmanager.get_plugin("terminalreporter")

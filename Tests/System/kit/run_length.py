@@ -6,7 +6,7 @@ import os
 
 
 def run_length(short: int, long: int, variable: str = "") -> int:
-    """`short` in `make test`, unless the environment has the variable."""
+    """`short` in `make test-all`, unless the environment has the variable."""
     return int(os.environ.get(variable) or (long if "RENCLAVE_LONG" in os.environ else short))
 
 

@@ -106,11 +106,10 @@ def test_the_manual_page_has_every_command_and_keeps_the_lines_of_examples(comma
     assert ".nf\nExamples:\n  renclave send " in page
 
 
-def test_the_command_reference_matches_the_help(tmp_path):
+def test_the_command_reference_matches_the_help(tmp_path, snapshot):
     subprocess.run([sys.executable, "-B", ROOT / "scripts/docs/commands.py", find_executables(), tmp_path / "cli.md"],
                    check=True)
-    assert (ROOT / "docs/reference/cli.md").read_text() == (tmp_path / "cli.md").read_text(), (
-        f"the page is outdated; to regenerate it, run: scripts/docs/commands.py {find_executables()}")
+    snapshot((tmp_path / "cli.md").read_text(), ROOT / "docs/reference/cli.md")
 
 
 def test_the_command_reference_has_every_command_with_its_options(commands):

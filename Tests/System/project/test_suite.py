@@ -44,3 +44,12 @@ def test_c(subtests):
     assert ran.returncode == 1 and "AssertionError: row 1" in ran.stdout and "AssertionError: row 2" in ran.stdout
     assert set(re.findall(r"(?m)^(ok|FAILED)  +test_planted.py(\S*)", ran.stdout)) == {
         ("FAILED", "::test_a"), ("FAILED", "::test_c")}
+
+
+def test_a_missing_or_different_snapshot_fails_until_it_is_rewritten(tmp_path):
+    for text in "old", "new":
+        test = f"def test_a(snapshot): snapshot('first'); snapshot('{text}')"
+        assert run(tmp_path, test).returncode == 1
+        assert run(tmp_path, test, "-m", "snapshot", RENCLAVE_WRITE_SNAPSHOTS="1").returncode == 0
+        assert run(tmp_path, test).returncode == 0
+        assert (tmp_path / "snapshots/planted/a.2.txt").read_text() == text

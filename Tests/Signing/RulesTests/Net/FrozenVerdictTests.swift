@@ -76,17 +76,23 @@ struct FrozenVerdictTests {
 
     @Test("each loads or is refused, and decides each request, as it always did")
     func frozen() throws {
-        if ProcessInfo.processInfo.environment["RENCLAVE_WRITE_VERDICTS"] != nil {
-            let lines = (0..<Self.count).map { Transcript(.numbered($0)).line + "\n" }
-            try Data(lines.joined().utf8).write(to: Self.file)
-        }
+        if Snapshot.isRewriting { return try rewriteDigests() }
         let lines = try String(contentsOf: Self.file, encoding: .utf8).split(separator: "\n")
         try #require(lines.count == Self.count)
         for number in 0..<RunLength.of(short: 1000, long: Self.count) {
             let scene = Scene.numbered(number)
             let now = Transcript(scene)
-            try #require(now.line == lines[number], "scene \(number)\n\(scene)\n\(now.texts.joined(separator: "\n"))")
+            try #require(lines[number].hasPrefix("\(now.verdicts) "), "scene \(number)\n\(scene)")
+            try #require(now.line == lines[number], "\(Snapshot.hint)\n\(now.texts.joined(separator: "\n"))")
         }
+    }
+
+    /// Fails if a recorded verdict would change.
+    private func rewriteDigests() throws {
+        let recorded = try String(contentsOf: Self.file, encoding: .utf8).split(separator: "\n")
+        let transcripts = (0..<Self.count).map { Transcript(.numbered($0)) }
+        for (line, now) in zip(recorded, transcripts) { try #require(line.hasPrefix("\(now.verdicts) ")) }
+        try Data(transcripts.map { $0.line + "\n" }.joined().utf8).write(to: Self.file)
     }
 
     @Test("the index leaves out no rule that matches a request, or fails only by a side effect")
