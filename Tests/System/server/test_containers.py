@@ -11,6 +11,8 @@ from budget_trial import ASSETS, DAILY, PAYOUTS, ether
 from instances import MEMBER_ENVIRONMENT, find_executables, wait_until
 from pods import Cluster, Pod, address, end
 
+pytestmark = pytest.mark.usefixtures("real_words")
+
 PRIVATE = "/var/lib/renclave-enclave"
 SERVER = {"mode": "server", "audit": {"enabled": True}, "drainSeconds": 0}
 FINDS_SECRETS = ["sh", "-c", "find /run /var -name identity -o -name state | grep ."]
