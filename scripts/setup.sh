@@ -64,6 +64,8 @@ gcc|gcc|preprocesses those models, and compiles their checkers
 haproxy|-|balances the load in the fleet test
 docker-compose|docker-compose|checks the compose file
 python3-yaml|-|reads the compose file in its check
+softhsm2|softhsm2-util|emulates a hardware token in the tests
+opensc|pkcs11-tool|creates and lists keys on that token
 postgresql|-|stores the signer journal in the tests
 libpq5|-|connects the signer to that database
 chromium|chromium|shows the console in its tests
@@ -81,8 +83,6 @@ systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
-softhsm2|softhsm2-util|emulates a hardware token in the tests
-opensc|pkcs11-tool|creates and lists keys on that token
 litecoind|litecoind|validates Litecoin transactions in a test
 nodejs|node|runs the TypeScript client in its tests
 node-typescript|tsc|checks and compiles that client
