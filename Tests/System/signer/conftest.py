@@ -90,9 +90,9 @@ def node(chain):
     chain.faults.clear()
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def sender(bench, hostile, chain):
-    """With a node, and with ether."""
+    """With a node and ether. A shared one would take consecutive tests for a burst, and skip reading the node."""
     with bench.signer("--node", f"{chain.url}/v3/secret?key=secret", "--result", "object",
                       gateway=hostile.url) as signer:
         chain.fund(signer.address)

@@ -72,11 +72,12 @@ def test_unchanged_web3_deploys_a_contract_and_pays_through_it(bench, sender, no
     assert eth.send_raw_transaction(signed.raw) == signed.tx.hash
 
 
-def test_100_concurrent_payments_are_all_mined(sender, node, first):
+def test_100_concurrent_payments_are_all_mined(sender, node, first, stack):
     prices = {"maxFeePerGas": hex(10**10), "maxPriorityFeePerGas": "0x1"}
 
     def send(_):
         connection = http.client.HTTPConnection("127.0.0.1", sender.port)  # it waits for the 99 others
+        stack.callback(connection.close)
         connection.request("POST", sender.path, json.dumps(
             {"jsonrpc": "2.0", "id": 1, "method": "eth_sendTransaction", "params": [payment(sender, **prices)]}))
         answer = json.load(connection.getresponse())
