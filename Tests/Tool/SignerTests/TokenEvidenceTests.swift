@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Intent
+import Testing
+
+@testable import Signer
+
+@Suite("the evidence for a token payment")
+struct TokenEvidenceTests {
+    private let wallet = EthereumAddress(filledWith: 0xA1)
+    private let ann = EthereumAddress(filledWith: 0xB2)
+    private let stranger = EthereumAddress(filledWith: 0xC3)
+
+    @Test("only a Transfer event from the wallet to the recipient proves the payment")
+    func parties() {
+        #expect(result(ofEventFrom: wallet, to: ann) == .paid)
+        #expect(result(ofEventFrom: wallet, to: stranger) == .unverified)
+        #expect(result(ofEventFrom: stranger, to: ann) == .unverified)
+    }
+
+    /// The result of a payment from the wallet to Ann whose receipt has one event.
+    private func result(ofEventFrom sender: EthereumAddress, to recipient: EthereumAddress) -> Receipt.Result? {
+        let event = NodeReceipt.TransferEvent(sender: sender, transfer: transfer(to: recipient))
+        let mined = MinedTransaction(
+            candidate: .init(id: [1], isCancellation: false, tokenTransfer: transfer(to: ann)),
+            receipt: NodeReceipt(id: [1], block: 1, blockHash: [2], succeeded: true, transfers: [event]))
+        return TokenEvidence(sender: wallet, mined: [mined], knownBlocks: []).result(of: mined)
+    }
+
+    private func transfer(to recipient: EthereumAddress) -> TokenTransfer {
+        TokenTransfer(token: EthereumAddress(filledWith: 0x7C), recipient: recipient, amount: Amount(5))
+    }
+}
