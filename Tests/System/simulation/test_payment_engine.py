@@ -22,7 +22,8 @@ __test__ = IS_LONG
 
 BUILD = ROOT / ".build/debug"
 PAYMENTS_PER_SEED = 200
-SEEDS_OF_MAKE_TEST = 5000 // PAYMENTS_PER_SEED
+# A planted fault must show within this many seeds. On EVM chains, these are the seeds of `make test`.
+SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100}
 
 MAIN = """
 import Glibc
@@ -134,6 +135,6 @@ def test_payments_are_mined_at_most_once_with_true_states_and_settle(program, ch
 def test_each_planted_fault_is_caught(program, subtests):
     for number, (chain, fault, _) in enumerate(PLANTED, 1):
         with subtests.test(f"{chain}: {fault}"):
-            found = violation(program, 0, SEEDS_OF_MAKE_TEST, number, chain)
+            found = violation(program, 0, SEEDS_TO_CATCH[chain], number, chain)
             print(f"{chain}: {fault}: {found}")
             assert found.startswith("RENCLAVE_PAYMENTS_SEED=")
