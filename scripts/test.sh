@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Builds and runs a selection of the tests in Tests/areas.toml. After the build, three lanes run in parallel: the Swift
-# tests, the Python tests and the scripts. It prints one line per suite, file and script, and the details only of
-# failures. A failure ends no lane. All output is saved in .build/test/RUN.
+# Builds and runs a selection of the tests in Tests/areas.toml. After the build, four lanes run in parallel: the Swift
+# tests, Swift's end-to-end tests, the Python tests and the scripts. It prints one line per suite, file and script, and
+# the details only of failures. A failure ends no lane. All output is saved in .build/test/RUN.
 #
 #   scripts/test.sh [RUN]
 #
@@ -22,7 +22,7 @@ unset BASE_URL # each test starts its own processes
 unset RENCLAVE_WRITE_SNAPSHOTS
 
 run=${1:---first-tier}
-declare -a swift_targets swift_options python_options checks
+declare -a swift_targets swift_options end_to_end_options python_options checks
 plan=$(scripts/test/areas.py plan "$run") || exit 2
 eval "$plan"
 
@@ -113,11 +113,11 @@ show_progress() {
 # `step` saves the output, so the progress goes to descriptor 3.
 build() { env "${build_settings[@]}" scripts/build.sh --debug --build-tests 2>&1 | tee >(show_progress >&3); }
 
-# "swift test" would first load the package and all its dependencies again.
+# swift_tests <log> <option>…: "swift test" would first load the package and all its dependencies again.
 swift_tests() {
-    [[ ${#swift_options[@]} -gt 0 ]] || return 0
+    [[ $# -gt 1 ]] || return 0
     NO_COLOR=1 "$RENCLAVE_BIN_DIR/renclavePackageTests.xctest" --testing-library swift-testing \
-        "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
+        "${@:2}" 2>&1 | tee "$output/$1" | summarise_tests
 }
 
 # Tests of faults wait much of their time, so pytest gets more workers than there are cores.
@@ -171,8 +171,9 @@ export RENCLAVE_BIN_DIR # where the end-to-end tests find the executables
 
 begin 'the scripts' scripts "${checks[@]}"
 begin 'the Python tests' python_tests
-begin 'the Swift tests' swift_tests
-finish 'the Swift tests' 'the Python tests' 'the scripts'
+begin 'the Swift tests' swift_tests tests.log "${swift_options[@]}"
+begin 'the end-to-end tests' swift_tests end-to-end.log "${end_to_end_options[@]}"
+finish 'the Swift tests' 'the end-to-end tests' 'the Python tests' 'the scripts'
 printf '\n%s: the tests and %d scripts passed in %d s\n' "$target" "${#checks[@]}" "$SECONDS"
 left_out=$(grep -hE '^skip |skipped: ' "$output"/*.log)
 [[ -z $left_out ]] || printf 'Skipped:\n%s\n' "$left_out"

@@ -18,6 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SWIFT, PYTHON = ROOT / "Tests", ROOT / "Tests/System"
 # These have their own targets in the Makefile; see norecursedirs in pytest.ini.
 OUTSIDE_THE_TIERS = ["nitro", "platforms", "production", "upgrade"]
+END_TO_END = "EndToEndTests"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,6 +40,7 @@ class Plan:
 
     swift_targets: list[str]
     swift_options: list[str]
+    end_to_end_options: list[str]
     python_options: list[str]
     checks: list[str]
 
@@ -85,6 +87,18 @@ def swift_options(option: str, entries: list[str]) -> list[str]:
     return [word for entry in entries for word in (option, swift_pattern(entry))]
 
 
+def swift_lanes(entries: list[str], skipped: list[str] | None = None) -> tuple[list[str], list[str]]:
+    """The options for the tests in one process, and those for the end-to-end tests.
+
+    The latter run one at a time. In the same process, they would wait for all others and then leave a core idle.
+    """
+    def options(lane: list[str]) -> list[str]:
+        return swift_options("--filter", lane) + swift_options("--skip", skipped or []) if lane else []
+
+    end_to_end = [entry for entry in entries if swift_target(entry) == END_TO_END]
+    return options([entry for entry in entries if entry not in end_to_end]), options(end_to_end)
+
+
 def swift_targets(entries: list[str]) -> list[str]:
     return sorted(set(map(swift_target, entries)))
 
@@ -98,23 +112,23 @@ def plan(run: str, areas: dict[str, Area]) -> Plan:
     whole = combined(areas)
     if run == "--first-tier":
         needed = [entry for entry in whole.swift if not is_among(entry, whole.slow_swift)]
-        return Plan(swift_targets(needed), swift_options("--skip", whole.slow_swift), python_paths(whole.journeys),
-                    whole.scripts)
+        targets = swift_targets(needed)
+        return Plan(targets, *swift_lanes(targets, whole.slow_swift), python_paths(whole.journeys), whole.scripts)
     if run == "--second-tier":
-        return Plan(swift_targets(whole.swift), swift_options("--filter", whole.slow_swift), ["--without-journeys"],
+        return Plan(swift_targets(whole.swift), *swift_lanes(whole.slow_swift), ["--without-journeys"],
                     whole.slow_scripts)
     if run == "--long":
         randomized = files_with("RunLength", SWIFT, "*Tests.swift")
-        return Plan(swift_targets(whole.swift), swift_options("--filter", randomized),
+        return Plan(swift_targets(whole.swift), *swift_lanes(randomized),
                     ["-m", "random", "--dist=load", "--maxschedchunk=1"], [])
     if run == "--snapshots":
         writers = files_with(r"\bSnapshot\.(text|isRewriting)", SWIFT, "*Tests.swift")
-        return Plan(swift_targets(writers), swift_options("--filter", writers),
+        return Plan(swift_targets(writers), *swift_lanes(writers),
                     ["-m", "snapshot", *python_paths(python_files(r"\bsnapshot\b"))], [])
     if run not in areas:
         sys.exit(f"There is no area named {run!r}. The areas are: {', '.join(areas)}.")
     area = areas[run]
-    return Plan(swift_targets(area.swift), swift_options("--filter", area.swift), python_paths(area.python),
+    return Plan(swift_targets(area.swift), *swift_lanes(area.swift), python_paths(area.python),
                 area.scripts + area.slow_scripts)
 
 
