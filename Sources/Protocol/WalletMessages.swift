@@ -38,6 +38,8 @@ package struct WalletResult: Codable, Equatable, Sendable {
     package let decision: Decision?
     /// Set for a dry run that lacks approvals, which the inbox may have.
     package var rehearsed: InboxQuery?
+    /// The `payment_id` of a signature or a dry run, under which the inbox may have a rejection.
+    package var paymentID: String?
 
     package init(answer: [UInt8], usesKey: Bool, _ decision: Decision?) {
         self.decision = decision

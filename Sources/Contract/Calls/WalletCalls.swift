@@ -90,6 +90,9 @@ package enum WalletCalls {
         package let flexible = Field(
             "flexible", Object(Flexible.keys).optional,
             "Keeps [approvals valid when the nonce changes](guides/waiting.md#keep-approvals-when-the-nonce-changes).")
+        package let requiresApprovals = Field(
+            "require_approvals", Truth().optional,
+            "If true, only a rule with approvals can permit the request, as if earlier rules' budgets were used up.")
         package let dryRun = Field(
             "dry_run", Truth().optional, "If true, nothing is signed, and the response reports the decision.")
 
@@ -265,7 +268,7 @@ package enum WalletCalls {
             [Field("chain", NetworkName(), "The chain. Use `ethereum` for every EVM chain."), request.path]
                 + SigningKind.allCases.map(request.content) + [
                     request.note, request.paymentID, request.toWallet, request.flexible, request.dryRun,
-                    request.approvals, request.validUntil,
+                    request.requiresApprovals, request.approvals, request.validUntil,
                 ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(
@@ -273,7 +276,7 @@ package enum WalletCalls {
                 answer.signature, answer.psbt, answer.publicKey, answer.address, answer.transaction,
                 answer.transactionID,
                 answer.remark, RulesCalls.receipt, answer.intent, answer.words, answer.decision, answer.rule,
-                answer.explanation, WaitingCause.field, answer.inboxRequest, answer.progress,
+                answer.explanation, WaitingCause.field, answer.inboxRequest, answer.progress, PaymentRequest.list,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,

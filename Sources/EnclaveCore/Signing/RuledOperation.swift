@@ -59,7 +59,7 @@ struct RuledOperation {
             }
         }
         var shortage: Shortage?
-        for match in candidates {
+        for match in candidates where match.rule.approvals > 0 || !approvals.areRequired {
             // Only approvals can permit a repeat. Other rules just explain why it waits.
             if pipeline.isRepeat, match.rule.approvals == 0 {
                 shortage = shortage ?? self.shortage(of: match)
@@ -72,7 +72,7 @@ struct RuledOperation {
             case .permits(let permission):
                 return Ruling(.sign(permission), findings(of: match))
             case .waits(var needed):
-                needed.because = shortage?.cause ?? failedCondition(before: match.rule)
+                needed.because = shortage?.cause ?? requirement(under: match.rule) ?? failedCondition(before: match.rule)
                 return Ruling(.needsApprovals(needed), findings(of: match))
             case .short(let found):
                 shortage = shortage ?? found
@@ -83,6 +83,7 @@ struct RuledOperation {
         switch shortage {
         case .overBudget(let over, _): return Ruling(.refuse(over), findings(of: first))
         case .noGrant(let missing, _): return Ruling(.needsGrant(missing), findings(of: first))
+        case nil where approvals.areRequired: return Ruling(.refuse(RequestError.noApprovers), findings(of: first))
         case nil: throw EnclaveError(.internalFailure)
         }
     }
@@ -178,6 +179,13 @@ struct RuledOperation {
         return Findings(use: use, decision: decision, names: rules.names, rulesVersion: rules.version)
     }
 
+    /// nil unless the caller has asked for approvals.
+    private func requirement(under rule: Rule) -> WaitingCause? {
+        guard approvals.areRequired else { return nil }
+        let text = "The caller requires approvals. A signer does that if the payment was, or may have been, rejected."
+        return WaitingCause(.approvalRequired, rule: rule.name, text)
+    }
+
     /// nil if no earlier rule is for this caller and this chain.
     private func failedCondition(before later: Rule) -> WaitingCause? {
         guard let (rule, failure) = rules.nearest(to: operation.use, by: caller, before: later.name) else { return nil }
@@ -200,6 +208,13 @@ struct RuledOperation {
         }
         return RequestError(.notPermitted, message: message, hint: hint)
     }
+}
+
+extension RequestError {
+    /// For `require_approvals`.
+    static let noApprovers = RequestError(
+        .notPermitted, message: "This request requires approvals, but no rule with approvals applies to it.",
+        hint: "ask the approvers whether it should be paid; if so, send it as a new payment")
 }
 
 extension WaitingCause {

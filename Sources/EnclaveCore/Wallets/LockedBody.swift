@@ -42,6 +42,8 @@ struct BroughtApprovals: Sendable {
     let list: [OperationApproval]
     /// Milliseconds since 1970, UTC; present with approvals.
     let validUntil: Int64?
+    /// Whether the caller has ruled out a signature without approvals.
+    var areRequired = false
 }
 
 extension BroughtApprovals {
@@ -49,6 +51,7 @@ extension BroughtApprovals {
         let keys = WalletCalls.request
         list = try body[keys.approvals]?.map(OperationApproval.init) ?? []
         validUntil = try body[keys.validUntil]
+        areRequired = try body[keys.requiresApprovals] ?? false
         guard list.isEmpty || validUntil != nil else { throw RequestError.missingField(keys.validUntil.name) }
     }
 }

@@ -96,7 +96,9 @@ final class WalletWork: Sendable {
     }
 
     private func result(_ answer: consuming JSONObject, _ record: CallRecord) -> WalletResult {
-        WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, record.summary)
+        var result = WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, record.summary)
+        result.paymentID = call.paymentID
+        return result
     }
 
     // MARK: What rules decide on
@@ -147,6 +149,7 @@ final class WalletWork: Sendable {
         if let account = operation.use.controlledAccount, try !pipeline.hasRules() {
             throw RequestError.foreignOwner(account, own: address)
         }
+        if call.approvals.areRequired, try !pipeline.hasRules() { throw RequestError.noApprovers }
         operation.use.isImported = call.source.networkOfKey != nil
         operation.use.hasPassphrase = call.source.origin != nil && call.source.hasPassphrase
         operation.use.note = call.note

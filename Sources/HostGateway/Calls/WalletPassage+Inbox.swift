@@ -32,9 +32,37 @@ extension WalletPassage {
         return sorted.approved.isEmpty ? await lastStep(sorted) : await stepToRepeat(sorted)
     }
 
+    /// The keys of the entries that peers may know more about: those of the requests that lack approvals, and the
+    /// earlier requests for the payment of a dry run.
+    func inboxKeys(of results: CallResults) -> [[UInt8]] {
+        var keys = results.waitingKeys
+        for case .answered(let result) in results.parts where !result.isSignature {
+            guard let payment = result.callersPayment else { continue }
+            for entry in services.inbox.own.entries(where: { $0.callersPayment == payment }) {
+                if !keys.contains(entry.key) { keys.append(entry.key) }
+            }
+        }
+        return keys
+    }
+
+    /// Tells callers what people have decided about their payment IDs. A signature reports a rejection too, because
+    /// that can arrive after the caller's last dry run.
+    func addingPaymentRequests(to results: CallResults) -> CallResults {
+        var reported = results
+        let inbox = services.inbox.own
+        for case (let place, .answered(let result)) in results.parts.enumerated() {
+            guard let payment = result.callersPayment else { continue }
+            if result.isSignature, inbox.rejectedRequests(for: payment).isEmpty { continue }
+            var added = JSONObject()
+            added.write(PaymentRequest.list.required(), inbox.requests(for: payment)) { $1.write(to: &$0) }
+            reported.parts[place] = .answered(result.adding(added))
+        }
+        return reported
+    }
+
     /// Looks into the fleet's inbox, and claims the approvals that are enough.
     func sort(_ results: CallResults) async -> Sorted {
-        let keys = results.waitingKeys
+        let keys = inboxKeys(of: results)
         let view = await services.inbox.view(
             key: keys.count == 1 ? keys[0] : nil, requestIdentifier: received.requestIdentifier)
         var sorted = Sorted(results: results)
@@ -134,13 +162,21 @@ extension WalletPassage {
 }
 
 extension WalletResult {
+    fileprivate var isSignature: Bool { decision?.operation != nil }
+
     /// The response of a dry run, with its entry in the inbox. So a caller can poll without risking a signature.
     fileprivate func naming(_ entry: InboxEntry, given: Int) -> WalletResult {
         var added = JSONObject()
         added.write(WalletCalls.answer.inboxRequest, entry.identifier)
         added.write(WalletCalls.answer.progress, entry.progress(given: given))
+        return adding(added)
+    }
+
+    fileprivate func adding(_ added: consuming JSONObject) -> WalletResult {
         let members = answer.dropLast() + [UInt8(ascii: ",")] + added.finished().dropFirst()
-        return WalletResult(answer: Array(members), usesKey: usesKey, decision)
+        var result = WalletResult(answer: Array(members), usesKey: usesKey, decision)
+        result.paymentID = paymentID
+        return result
     }
 }
 

@@ -52,7 +52,7 @@ struct WalletPassage: Sendable {
             switch try round.get() {
             case .judged(let results):
                 for part in results.parts { note(part, entry: nil) }
-                guard results.waitingKeys.isEmpty else { return .continued { await stepToInbox(results) } }
+                guard inboxKeys(of: results).isEmpty else { return .continued { await stepToInbox(results) } }
                 return try answer(results)
             case .needsGrant(let otherwise):
                 return .continued { await stepToGrant(otherwise: otherwise) }
@@ -87,10 +87,10 @@ struct WalletPassage: Sendable {
     func note(_ part: CallResults.Part, entry: [UInt8]?) {
         switch part {
         case .answered(let result):
-            guard let decision = result.decision, decision.operation != nil,
-                let signed = services.inbox.noteSignature(result.answer, decision, used: entry)
-            else { return }
-            services.webhook?.send(.signed(signed))
+            guard let decision = result.decision, decision.operation != nil else { return }
+            let signed = services.inbox.noteSignature(result.answer, decision, used: entry)
+            if let signed { services.webhook?.send(.signed(signed)) }
+            if let payment = result.callersPayment { services.inbox.warnOfSignature(for: payment) }
         case .refused(let refusal):
             if let short = refusal.budget { services.webhook?.note(short) }
         case .waits:
@@ -100,7 +100,7 @@ struct WalletPassage: Sendable {
 
     /// - Throws: the refusal of a single call.
     func answer(_ results: CallResults) throws -> Answer {
-        try results.answer(to: kind, requestIdentifier: received.requestIdentifier) { refusal in
+        try addingPaymentRequests(to: results).answer(to: kind, requestIdentifier: received.requestIdentifier) { refusal in
             if let missing { return missing.explain(refusal) }
             // The grant has left in the middle of a batch.
             return refusal.reason == Reason.noGrant.rawValue ? Refusal(RequestError.grantMoves) : refusal

@@ -27,14 +27,16 @@ final class Inbox: Sendable {
 
     /// The oldest first.
     private let kept = Mutex<[Kept]>([])
+    private let keptRejections = Mutex(KeptRejections())
     /// Those that answered at the last look; nil before it.
     private let runs = Mutex<Set<[UInt8]>?>(nil)
     private let knownRules = Mutex(RulesInForce.unknown)
     private let now: @Sendable () -> Int64
 
     /// - Parameter now: milliseconds since 1970.
-    init(_ entries: [InboxEntry] = [], now: @escaping @Sendable () -> Int64 = { Moment.now.milliseconds }) {
+    init(_ entries: [InboxEntry] = [], rejections: [KeptRejection] = [], now: @escaping @Sendable () -> Int64 = { Moment.now.milliseconds }) {
         self.now = now
+        for rejection in rejections { keptRejections.withLock { _ = $0.add(rejection, at: now()) } }
         for entry in entries { merge(entry) }
     }
 
@@ -46,6 +48,19 @@ final class Inbox: Sendable {
     /// Some of them. It copies no others, because each signature asks.
     func entries(where isWanted: (InboxEntry) -> Bool) -> [InboxEntry] {
         withCurrent { $0.compactMap { isWanted($0.entry) ? $0.entry : nil } }
+    }
+
+    var rejections: [KeptRejection] { keptRejections.withLock { $0.all(at: now()) } }
+
+    func rejectedRequests(for payment: CallersPayment) -> [PaymentRequest] {
+        keptRejections.withLock { $0.requests(for: payment, at: now()) }
+    }
+
+    /// All requests for a payment, including rejected ones whose entries have made room.
+    func requests(for payment: CallersPayment) -> [PaymentRequest] {
+        let present = entries { $0.callersPayment == payment }.map(\.paymentRequest)
+        let rejected = rejectedRequests(for: payment)
+        return rejected + present.filter { request in !rejected.contains { $0.identifier == request.identifier } }
     }
 
     /// Takes note of the runs that answer. The entries of others make room, if none is left.
@@ -62,6 +77,17 @@ final class Inbox: Sendable {
     /// - Returns: whether anything has changed.
     @discardableResult
     func merge(_ entry: InboxEntry) -> Bool {
+        let isNewRejection = keepRejection(of: entry)
+        return mergeEntry(entry) || isNewRejection
+    }
+
+    @discardableResult
+    private func keepRejection(of entry: InboxEntry) -> Bool {
+        guard let rejection = KeptRejection(entry) else { return false }
+        return keptRejections.withLock { $0.add(rejection, at: now()) }
+    }
+
+    private func mergeEntry(_ entry: InboxEntry) -> Bool {
         withCurrent { kept in
             guard let place = kept.firstIndex(where: { $0.entry.identifier == entry.identifier }) else {
                 return entry.text.validUntil > now() && add(entry, to: &kept)
@@ -113,7 +139,10 @@ final class Inbox: Sendable {
             let before = kept[place].entry
             var after = before
             try change(&after)
-            return Self.replace(at: place, by: after, in: &kept) ? (before, after) : nil
+            guard Self.replace(at: place, by: after, in: &kept) else { return nil }
+            // Under the same lock, so a signature either closes the entry first, or finds the rejection.
+            keepRejection(of: after)
+            return (before, after)
         }
     }
 

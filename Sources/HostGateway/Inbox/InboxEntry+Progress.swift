@@ -169,6 +169,9 @@ enum PaymentWarning {
     static let silentRun =
         "This payment was already approved for an enclave run that isn't responding and may have signed it. \(risk)"
 
+    static let signedWithSameID =
+        "Another transaction with this payment ID was already signed. Rejecting this request can't stop that one."
+
     static func signed(as transaction: String?) -> String {
         "This payment was already signed\(transaction.map { " as \($0)" } ?? ""). \(risk)"
     }

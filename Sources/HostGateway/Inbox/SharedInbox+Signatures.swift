@@ -60,6 +60,14 @@ extension SharedInbox {
         return closed.first { $0.identifier == used } ?? closed.last
     }
 
+    /// Tells the approvers of a payment's other requests, such as one with an older nonce, that they are too late.
+    func warnOfSignature(for payment: CallersPayment) {
+        for entry in own.entries(where: { $0.isUndecided && $0.warning == nil && $0.callersPayment == payment }) {
+            let changed = own.change(entry.identifier) { $0.warning = PaymentWarning.signedWithSameID }
+            if let changed { publishLater(changed.after) }
+        }
+    }
+
     /// The entry with a warning, if this instance has signed its payment without the inbox before it was made.
     func warningOfRecentSignature(_ entry: InboxEntry) -> InboxEntry {
         guard entry.isUndecided, entry.payment.isFlexible, entry.warning == nil,

@@ -61,7 +61,7 @@ final class SharedInbox: ServiceLifecycle.Service {
     private let later = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     init(file: InboxFile?, enclave: any EnclaveAccess, peers: InboxPeers?, webhook: Webhook?, logger: Logger) {
-        own = Inbox(file?.content.entries ?? [])
+        own = Inbox(file?.content.entries ?? [], rejections: file?.content.rejections ?? [])
         pages.replace(with: file?.content.origins ?? [])
         self.webhook = webhook
         self.file = file
@@ -180,7 +180,7 @@ final class SharedInbox: ServiceLifecycle.Service {
         do {
             try await disk.runIfActive { [self] in
                 // One write serves all who have waited for it.
-                try file.write(StoredInbox(entries: own.entries, origins: pages.all))
+                try file.write(StoredInbox(entries: own.entries, origins: pages.all, rejections: own.rejections))
             }
         } catch {
             logger.error("\(error)")

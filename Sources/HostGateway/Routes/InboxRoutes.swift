@@ -66,9 +66,18 @@ struct InboxRoutes: RouteGroup {
 
     private func reject(_ received: Received, _ body: JSONBody) async throws -> Answer {
         let (signature, reason) = (try ApproverSignature(body), try body[InboxCalls.reason])
+        guard inbox.own.rejections.count < KeptRejections.mostAccepted else {
+            throw RequestError(
+                .busy, message: "The gateway can't store another rejection until earlier ones expire.",
+                hint: "have the caller cancel the payment; to stop all payments, run renclave freeze")
+        }
         let (_, after, reach) = try await decide(received, body, by: signature, reason: reason) { entry, now in
             entry.rejection = InboxEntry.Rejection(name: signature.name, reason: reason, at: now)
         }
+        // A peer can have signed it while the rejection was on its way there.
+        let copies = await inbox.view(key: after.key, requestIdentifier: received.requestIdentifier).entries
+        let isTooLate = copies.contains { $0.identifier == after.identifier && $0.state == .signed }
+        guard !isTooLate else { throw RequestError.alreadySigned }
         webhook?.send(.rejected(after))
         // A rejection stands although the disk is full. The enclave then keeps its entry until there is room.
         try? await audit?.written(nil, on: loops.any()).get()
@@ -115,11 +124,17 @@ struct InboxRoutes: RouteGroup {
     }
 }
 
+extension RequestError {
+    fileprivate static let alreadySigned = RequestError(
+        .requestClosed, message: "This request has already been signed, so it's too late to approve or reject it.",
+        hint: "ask the caller whether the payment was mined")
+}
+
 extension InboxEntry {
     fileprivate func requireOpen() throws(RequestError) {
         switch state {
         case .waiting, .approved: return
-        case .signed: throw RequestError(.requestClosed, message: "This request has already been signed.")
+        case .signed: throw RequestError.alreadySigned
         case .rejected:
             throw RequestError(.requestClosed, message: "\(rejection?.name ?? "") has already rejected this request.")
         case .stale:

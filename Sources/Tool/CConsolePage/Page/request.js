@@ -43,7 +43,7 @@ function causeOf({ approval, because }) {
 
 function progressOf(entry, isFrozen) {
   const { state, approvers, approvals, rejection, transaction, warning } = entry;
-  const [tone, word] = STATES[state];
+  const [tone, word] = state === "signed" && rejection ? ["bad", "Signed despite a rejection"] : STATES[state];
   const names = approvals.map((each) => each.name);
   const others = approvers.filter((name) => !names.includes(name));
   return [
@@ -128,6 +128,8 @@ class Card {
     input.addEventListener("keydown", (event) => event.key === "Escape" && cancel());
     fill(this.outcome);
     fill(this.actions, form(() => this.reject(input.value.trim()), reason,
+      el("p.muted", "The signer won't pay a rejected payment ID without new approvals. A request without an ID, or " +
+        "from a caller that signs without the signer, can still be signed if a budget or a rule later permits it."),
       el("div.buttons", button("", "Cancel", cancel), el("button.danger", "Reject"))));
     input.focus();
   }

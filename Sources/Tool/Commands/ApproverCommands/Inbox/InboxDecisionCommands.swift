@@ -201,11 +201,18 @@ struct InboxRejectCommand: ToolCommand {
     private func reject(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws {
         try decision.show(entry, whole: true, under: manifest, in: session)
         let person = try await decision.person(under: manifest, in: session)
+        session.output.remark(
+            entry.text.paymentID == nil
+                ? "This request has no payment ID, so the caller can still get it signed if a budget or a rule later "
+                    + "permits it. To stop that, run: renclave freeze"
+                : "The signer won't pay this ID without new approvals. A caller that signs without the signer can "
+                    + "still get it signed if a budget or a rule later permits it.")
         try Confirmation.ask("Reject this request?", isGiven: decision.yes, in: session)
-        let peers = try await decision.send(entry, as: person, rejectingFor: reason, in: session).peers
+        let result = try await decision.send(entry, as: person, rejectingFor: reason, in: session)
         try session.output.lines(["Rejected as \(person.alias.quoted). The caller sees your reason when it retries."]
         )
-        guard let peers else { return }
+        if let warning = result.entry.warning { session.output.remark("Warning: \(warning)") }
+        guard let peers = result.peers else { return }
         let count = "\(peers.stored) of \(peers.all) \(peers.all == 1 ? "peer" : "peers") stored the rejection."
         guard peers.stored < peers.all else { return session.output.remark(count) }
         let risk = """
@@ -268,7 +275,7 @@ struct InboxDecisionOptions: ParsableArguments {
         for line in page.lines + [""] { session.output.remark(line) }
         guard entry.state != .signed, entry.state != .rejected else {
             throw CommandFailure.failed(
-                "This request has already been \(entry.state.rawValue). There is nothing left to decide.")
+                "This request has already been \(entry.state.rawValue), so it's too late to approve or reject it.")
         }
     }
 
