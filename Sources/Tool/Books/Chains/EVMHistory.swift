@@ -165,12 +165,7 @@ struct EVMHistory: HistoryReader {
         _ id: String, by signer: String, nonce: Int64, coins: [Flow], _ events: TransferEvents
     ) async throws -> Execution? {
         guard let receipt = try await node.call("eth_getTransactionReceipt", .string(id))?.object() else { return nil }
-        func product(_ one: String, _ other: String) throws -> Amount {
-            try (receipt[one]?.amount() ?? .zero) * (receipt[other]?.amount() ?? .zero)
-        }
-        let gas = try receipt.required("gasUsed").amount() * receipt.required("effectiveGasPrice").amount()
-        // Rollups of the OP Stack charge for their data on top.
-        let fee = try gas + product("blobGasUsed", "blobGasPrice") + (receipt["l1Fee"]?.amount() ?? .zero)
+        let fee = try ChainReader.fee(inEVMReceipt: receipt)
         let succeeded = try receipt.required("status").whole() == 1
         let tokens = try receipt.required("logs").list().compactMap { try events.flow(in: $0.object()) }
         return Execution(

@@ -36,6 +36,7 @@ package struct LoggedPayments: Sendable {
     package private(set) var hasOtherPayers = false
     /// Without a nonce, each has a number of its own.
     private var signatures: [(nonce: UInt64, time: Int64, json: JSONValue)] = []
+    private var requests: [(isRejected: Bool, time: Int64, json: JSONValue)] = []
     /// Whether earlier entries have the first actions of the next signature.
     private var hasMoreActions = false
 
@@ -50,6 +51,7 @@ package struct LoggedPayments: Sendable {
     package mutating func add(_ entry: AuditEntry) {
         let (event, facts) = (entry.event, entry.event.facts)
         lastTime = max(lastTime ?? 0, event.time)
+        if event.kind == .rejection || event.kind == .wait { addRequest(event) }
         let isLong = hasMoreActions
         if event.kind != .approval { hasMoreActions = event.kind == .actions }
         let movements = entry.movements
@@ -79,6 +81,23 @@ package struct LoggedPayments: Sendable {
             "token": plain?.asset.flatMap { $0 == "coin" ? nil : .string($0) },
         ])
         signatures.append((nonce ?? UInt64(count), event.time, json))
+    }
+
+    private mutating func addRequest(_ event: AuditEvent) {
+        let facts = event.facts
+        guard let id = facts.paymentID else { return }
+        let json = JSONValue.fields([
+            "id": .string(id), "caller": event.decision.caller.map(JSONValue.string), "time_ms": .number(event.time),
+            "note": facts.note.map(JSONValue.string), "rejected_by": facts.rejectedBy.map(JSONValue.string),
+            "rejection_reason": facts.rejectionReason.map(JSONValue.string),
+        ])
+        requests.append((event.kind == .rejection, event.time, json))
+    }
+
+    /// All rejections of payments, and the requests that people can still reject.
+    package func requestPages(of size: Int, at now: Moment) -> [[JSONValue]] {
+        let kept = requests.filter { $0.isRejected || $0.time + Limits.approvalMilliseconds > now.milliseconds }
+        return stride(from: 0, to: kept.count, by: size).map { kept[$0...].prefix(size).map(\.json) }
     }
 
     /// In the order of the nonces. No page ends between two signatures for one nonce.

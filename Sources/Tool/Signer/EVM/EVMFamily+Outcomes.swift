@@ -120,7 +120,7 @@ extension EVMFamily {
             let isGone =
                 isRolledBack && receipt.block > view.head && slot >= view.count && view.count >= stored.finalCount
             if isFinal(receipt, survey, view) {
-                findings.append(finalize(receipt, in: slot))
+                findings.append(finalize(survey.dated(receipt), in: slot))
             } else if hash != nil && hash != receipt.blockHash || isGone {
                 findings.append(Finding(slot: slot, status: .open))
             }
@@ -139,7 +139,7 @@ extension EVMFamily {
         }
         for (lookup, receipt) in survey.lookups where book.mined[lookup.slot] == nil {
             let (slot, ids) = (lookup.slot, book.occupants(of: lookup.slot).compactMap(\.attempt.id))
-            if let receipt {
+            if let receipt = receipt.map(survey.dated) {
                 // The transaction can have been withdrawn meanwhile.
                 guard ids.contains(receipt.transaction) else { continue }
                 findings.append(Finding(slot: slot, status: .mined(receipt)))

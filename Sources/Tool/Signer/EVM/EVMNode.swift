@@ -3,6 +3,7 @@
 
 import Chains
 import Intent
+import TextFormats
 
 /// The calls of an Ethereum node that payments need. Behind a load balancer, each call can reach another node.
 protocol EVMNode {
@@ -45,6 +46,7 @@ struct BlockHeader: Sendable {
     let hash: [UInt8]?
     /// nil on a chain without EIP-1559.
     let baseFee: Amount?
+    var time: Moment?
 }
 
 /// A receipt as the node gives it.
@@ -60,6 +62,8 @@ struct NodeReceipt: Sendable {
     let blockHash: [UInt8]
     let succeeded: Bool
     var transfers: [TransferEvent] = []
+    /// In wei; nil if the node doesn't report it.
+    var fee: Amount?
 }
 
 // MARK: - Broadcasting

@@ -3,6 +3,7 @@
 
 import Chains
 import Intent
+import TextFormats
 
 /// What to ask a node about the nonces that are not final.
 struct EVMSurveyRequest: Sendable {
@@ -53,11 +54,25 @@ struct EVMSurvey: Sendable {
     var view: ChainView?
     /// The canonical hashes of some blocks, read after ``ChainView/lastFinalBlock``.
     var blockHashes: [Int64: [UInt8]] = [:]
+    /// By the blocks' hashes.
+    var blockTimes: [[UInt8]: Moment] = [:]
     /// For the nonces that the chain counts.
     var lookups: [(lookup: EVMSurveyRequest.Lookup, receipt: Receipt?)] = []
     var isPartial = false
     /// What was found before it stays valid.
     var failure: SignerError?
+
+    /// The receipt with its block's time, if this survey has read that.
+    func dated(_ receipt: Receipt) -> Receipt {
+        var receipt = receipt
+        if let time = blockTimes[receipt.blockHash] { receipt.details.blockTime = time }
+        return receipt
+    }
+
+    fileprivate mutating func record(_ header: BlockHeader?, at number: Int64) {
+        blockHashes[number] = header?.hash
+        if let hash = header?.hash { blockTimes[hash] = header?.time }
+    }
 }
 
 extension EVMNode {
@@ -88,6 +103,15 @@ extension EVMNode {
         return survey
     }
 
+    /// Reads the times of the new receipts' blocks. If the node fails, a payment gets its time once it is final.
+    func readBlockTimes(into survey: inout EVMSurvey) async {
+        let undated = survey.lookups.compactMap(\.receipt).filter { survey.blockTimes[$0.blockHash] == nil }
+        for number in Set(undated.map(\.block)).sorted() {
+            guard let header = try? await header(of: .number(number)), let hash = header.hash else { return }
+            survey.blockTimes[hash] = header.time
+        }
+    }
+
     private func readFinality(into view: inout ChainView, _ request: EVMSurveyRequest) async throws(SignerError) {
         if let confirmations = request.confirmations {
             view.lastFinalBlock = view.head + 1 - confirmations
@@ -106,7 +130,7 @@ extension EVMNode {
         let final = request.blocks.prefix { $0 <= view.lastFinalBlock ?? -1 }
         // A node prunes its oldest blocks, and those must not use up the bound.
         for number in final.reversed().prefix(Self.mostBlocks) {
-            survey.blockHashes[number] = try await header(of: .number(number))?.hash
+            survey.record(try await header(of: .number(number)), at: number)
         }
         if final.count > Self.mostBlocks, !survey.blockHashes.isEmpty { survey.isPartial = true }
         for number in request.blocks.dropFirst(final.count).reversed().drop(while: { $0 > view.head }).prefix(
@@ -141,14 +165,14 @@ extension EVMNode {
             survey.lookups.append(
                 (
                     lookup,
-                    Receipt(transaction: receipt.id, block: receipt.block, blockHash: receipt.blockHash, result: result)
+                    Receipt(transaction: receipt.id, block: receipt.block, blockHash: receipt.blockHash, result: result, details: evidence.details(of: mined))
                 ))
         }
         if let failure { throw failure }
         for number in Set(survey.lookups.compactMap(\.receipt?.block)).sorted()
         where number <= view.lastFinalBlock ?? -1 {
             if survey.blockHashes[number] == nil {
-                survey.blockHashes[number] = try await header(of: .number(number))?.hash
+                survey.record(try await header(of: .number(number)), at: number)
             }
         }
     }

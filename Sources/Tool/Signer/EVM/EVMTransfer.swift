@@ -134,7 +134,7 @@ extension EthereumTransaction {
             return PaymentSummary(
                 recipient: transfer.recipient.description, amount: "\(transfer.amount) units of \(transfer.token)")
         }
-        let coins = "\(value.text(decimals: Network.ethereum.coin.decimals)) coins"
+        let coins = "\(value.text(decimals: Network.ethereum.coin.decimals)) \(PaymentSummary.unnamedCoin)"
         return PaymentSummary(recipient: to?.description, amount: value == .zero ? nil : coins)
     }
 

@@ -37,6 +37,16 @@ struct TokenEvidence: Sendable {
         return emitsEvents ? .movedNothing : nil
     }
 
+    func details(of transaction: MinedTransaction) -> ReceiptDetails {
+        var details = ReceiptDetails(fee: transaction.receipt.fee)
+        guard let wanted = transaction.candidate.tokenTransfer else { return details }
+        let events = transaction.receipt.transfers.filter {
+            $0.sender == sender && $0.transfer.token == wanted.token && $0.transfer.recipient == wanted.recipient
+        }
+        details.compare(sent: wanted.amount, received: events.map(\.transfer.amount))
+        return details
+    }
+
     /// For a transaction without an event. Other transfers in its block can blur the balances, and then nothing is
     /// claimed, because both `mined` and `failed` could be false.
     func result(

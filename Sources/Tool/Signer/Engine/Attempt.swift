@@ -26,6 +26,7 @@ struct Receipt: Equatable, Sendable {
     let block: Int64
     let blockHash: [UInt8]
     var result: Result
+    var details = ReceiptDetails()
 }
 
 /// What the chain has done with a slot.

@@ -54,6 +54,7 @@ extension Engine {
         guard order.id != nil || !settings.requiresID || family.isCancellation(order.transfer) else {
             throw .idRequired
         }
+        try requireNoRejection(of: order)
         var earlier = jobs[0].key.flatMap { book[$0] }
         if retry.awaitsApprovals, let earlier, startPoll(of: earlier) { return }
         if let earlier { try requireFreeSlot(for: earlier, order) }
@@ -69,7 +70,8 @@ extension Engine {
         if retry.awaitsApprovals, jobs[0].call != nil, let earlier, earlier.maxFee == nil {
             guard earlier.attempts.last?.slot == draft.slot else { throw .approvalsOvertaken }
         }
-        if Family.transactionsExpire, !jobs[0].hasPolled { return rehearse(draft, for: order, after: earlier) }
+        let needsDryRun = Family.transactionsExpire || earlier?.review.needsInbox == true
+        if needsDryRun, !jobs[0].hasPolled { return rehearse(draft, for: order, after: earlier) }
         try requestFirstSignature(of: draft, for: order, after: earlier)
     }
 
@@ -98,14 +100,16 @@ extension Engine {
             return .failure(.conflict(with: payment, of: family.accountDescription))
         }
         if let first = payment.firstTransaction { return .success(.transaction(first)) }
-        if payment.isCancelRequested { return order.continues ? .success(.recorded) : .failure(.cancelled) }
+        let isUnpaid = [.failed, .replaced, .cancelled].contains(payment.state.name)
+        let closed: Result<Reply, SignerError> =
+            order.continues ? .success(.recorded) : .failure(isUnpaid ? .cancelled : .stillCancelling)
+        if payment.isCancelRequested { return closed }
         switch payment.state {
         case .sent where payment.hasExpiredTooOften: return nil
         case .waiting where order.continues && payment.continues(as: settings.caller): return .success(.recorded)
         case .waiting, .rejected: return nil
         case .outcomeUnknown: return .failure(.mayBePaid(payment))
-        case .sent, .mined, .failed, .replaced, .cancelled, .withdrawn:
-            return order.continues ? .success(.recorded) : .failure(.cancelled)
+        case .sent, .mined, .failed, .replaced, .cancelled, .withdrawn: return closed
         }
     }
 
@@ -125,8 +129,11 @@ extension Engine {
         let note = earlier?.refusal?.request == nil ? order.note : earlier?.note
         let request = SignatureOrder<Family>(
             slot: draft.slot, transaction: draft.transaction, id: order.id, note: earlier?.marked(note) ?? note,
-            maxFee: draft.maxFee, toWallet: order.summary.toWallet)
+            maxFee: draft.maxFee, toWallet: order.summary.toWallet,
+            requiresApprovals: earlier?.review.requiresApprovals ?? false)
         poll(request, of: earlier?.key)
+        // With nonces, an attempt costs nothing, and the real request's refusal has more details.
+        if !Family.transactionsExpire { jobs[0].stage = .reviewing }
     }
 
     /// Spares the node a quote while the payment can't make an attempt anyway.
@@ -146,15 +153,19 @@ extension Engine {
         payment.wait(
             for: order, payment.refusal, continues: payment.continues(as: settings.caller), as: settings.caller, at: now
         )
+        // Most repeats of a refused payment are refused again, and clients must get no events for those.
+        if let earlier, case .rejected = earlier.phase, !Family.transactionsExpire { payment.phase = earlier.phase }
         payment.maxFee = draft.maxFee
-        try requestSignature(Job.Signing(key: payment.key, draft: draft, phaseBefore: payment.phase), of: payment)
+        if order.id != nil { payment.review.beginRequest(at: now) }
+        try requestSignature(
+            Job.Signing(key: payment.key, draft: draft, phaseBefore: payment.phase, requested: now), of: payment)
     }
 
-    private mutating func newPayment(for order: Order<Family>) -> Payment<Family> {
+    mutating func newPayment(for order: Order<Family>) -> Payment<Family> {
         let key = book.newKey()
         jobs[0].key = key
         return Payment(
-            key: key, id: order.id, effect: order.effect, created: now, summary: order.summary,
+            key: key, id: order.id, effect: order.effect, created: now, note: order.note, summary: order.summary,
             phase: .waiting(nil, continues: false), since: now)
     }
 

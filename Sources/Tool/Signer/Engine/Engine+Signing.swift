@@ -34,8 +34,11 @@ extension Engine {
     mutating func dryRunEnded(_ result: Result<DryRun, SignerError>) throws(SignerError) {
         switch jobs[0].stage {
         case .polling(let key):
+            let run = try result.get()
+            try review(run)
+            if case .refused(let error) = run.verdict { throw error }
             // Without its entry, the request must be opened again.
-            guard case .needsApprovals(let entry?) = try result.get(), let key,
+            guard case .needsApprovals(let entry?) = run.verdict, let key,
                 entry.request == book[key]?.refusal?.request
             else {
                 jobs[0].stage = .ready
@@ -50,13 +53,18 @@ extension Engine {
             }
             noteProgress(entry, of: key)
             finish(.success(.stillAwaitsApprovals))
+        case .reviewing:
+            try review(result.get())
+            jobs[0].stage = .ready
         case .checkingApprovals(var signing):
             // New flexible approvals could pay once more, in another slot. So a replacement is flexible only while
             // the payment's own approvals still cover it.
-            switch result {
+            switch result.map(\.verdict) {
             case .success(.wouldSign): break
-            case .failure(let error) where error.setback == .outage: throw error
-            case .success(.needsApprovals), .failure: signing.draft.maxFee = nil
+            case .success(.needsApprovals): signing.draft.maxFee = nil
+            case .success(.refused(let error)), .failure(let error):
+                if error.setback == .outage { throw error }
+                signing.draft.maxFee = nil
             }
             guard let payment = book[signing.key] else { throw .tooLate }
             try requestSignature(signing, of: payment)
@@ -72,8 +80,9 @@ extension Engine {
 
     // MARK: The signature
 
-    mutating func signingEnded(_ result: Result<SignedBytes, SignerError>) throws(SignerError) {
+    mutating func signingEnded(_ result: Result<SignedBytes, SignerError>, _ rejections: [Rejection]) throws(SignerError) {
         guard case .signing(var signing) = jobs[0].stage else { return }
+        try review(result, rejections, of: signing)
         if case .failure(let error) = result, error.isOfLimit, let cheaper = signing.draft.fallback.take(),
             let payment = book[signing.key]
         {
@@ -187,7 +196,8 @@ extension Engine {
             describeDelay(in: slot)
         case (.pay(let order, _), _):
             guard let payment = jobs[0].key.flatMap({ book[$0] }) else { return hold(order, after: error) }
-            if [.waiting, .rejected].contains(payment.state.name) { return hold(order, after: error) }
+            let isRejectedRetry = payment.hasExpiredTooOften && error.reason == Reason.rejected.rawValue
+            if [.waiting, .rejected].contains(payment.state.name) || isRejectedRetry { return hold(order, after: error) }
             if let id = order.id, id == payment.id, let first = payment.firstTransaction {
                 return finish(.success(.transaction(first)))
             }
@@ -209,7 +219,8 @@ extension Payment {
     ) -> SignatureOrder<Chain> {
         SignatureOrder(
             slot: slot, transaction: transaction, id: id, note: marked(note), maxFee: maxFee,
-            toWallet: isCancellation ? nil : summary.toWallet)
+            toWallet: isCancellation ? nil : summary.toWallet,
+            requiresApprovals: review.requiresApprovals && firstTransaction == nil)
     }
 
     /// Tells approvers why they see a payment again that they have approved before.

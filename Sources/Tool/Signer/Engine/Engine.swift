@@ -89,7 +89,7 @@ struct Engine<Family: ChainFamily>: Sendable {
             jobs[place].quote = .received(quote)
             if case .quoting = jobs[place].stage { jobs[place].stage = .ready }
         case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
-        case .signed(let result): continueJob { engine throws(SignerError) in try engine.signingEnded(result) }
+        case .signed(let result, let rejections): continueJob { engine throws(SignerError) in try engine.signingEnded(result, rejections) }
         case .broadcastEnded(let reply): continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
         case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
         case .surveyed(let survey): surveyEnded(survey)
@@ -206,6 +206,8 @@ struct Job<Family: ChainFamily>: Sendable {
         case detectingDrops
         /// For a dry run that shows whether a real request is of any use.
         case polling(PaymentKey?)
+        /// For a dry run that shows what people have decided since the last request.
+        case reviewing
         case quoting
         /// For a dry run that shows whether the payment's flexible approvals cover this replacement.
         case checkingApprovals(Signing)
@@ -227,6 +229,8 @@ struct Job<Family: ChainFamily>: Sendable {
         let phaseBefore: PaymentPhase?
         /// Whether the signer has sent these very bytes before.
         var isRepeat = false
+        /// When a first signature was requested; nil for a replacement.
+        var requested: Moment?
     }
 
     let number: Int

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import TextFormats
 
 /// Names a client's request until the engine has replied to it.
@@ -15,7 +16,8 @@ enum Event<Family: ChainFamily>: Sendable {
     case delivered(CallID)
     case quoted(job: Int, Result<Family.Quote, SignerError>)
     case dryRunEnded(Result<DryRun, SignerError>)
-    case signed(Result<SignedBytes, SignerError>)
+    /// - Parameter rejections: those that the gateway has reported with the signature.
+    case signed(Result<SignedBytes, SignerError>, rejections: [Rejection] = [])
     case broadcastEnded(BroadcastReply)
     case rebroadcastEnded(BroadcastReply)
     case surveyed(Family.Survey)
@@ -100,13 +102,23 @@ struct SignatureOrder<Chain: ChainTypes>: Sendable {
     /// Makes the approvals flexible.
     let maxFee: String?
     var toWallet: OwnWallet?
+    var requiresApprovals = false
 }
 
 /// What the enclave would do with a transaction, by the gateway's word.
-enum DryRun: Equatable, Sendable {
-    case wouldSign
-    /// - Parameter entry: nil if the inbox has no open entry for it.
-    case needsApprovals(entry: Refusal?)
+struct DryRun: Sendable {
+    enum Verdict: Sendable {
+        case wouldSign
+        /// - Parameter entry: nil if the inbox has no open entry for it.
+        case needsApprovals(entry: Refusal?)
+        case refused(SignerError)
+    }
+
+    let verdict: Verdict
+    /// The inbox's requests with the same payment ID; nil from an earlier release.
+    var requests: [PaymentRequest]?
+    /// The name of the rule that would decide.
+    var rule: String?
 }
 
 /// A signed transaction.

@@ -30,6 +30,7 @@ struct Payment<Chain: ChainTypes>: Sendable {
     var repeatMark: RepeatMark?
     /// Whether the node was ever found not to have it. An equal request is warned of that only once.
     var wasDropped = false
+    var review = Review()
 
     /// The ID that a repeated request gets; nil while the payment may still be signed.
     var firstTransaction: TransactionID? {
@@ -94,6 +95,8 @@ struct Sending: Equatable, Sendable {
 
 /// A payment in a person's terms.
 struct PaymentSummary: Equatable, Sendable {
+    static let unnamedCoin = "coins"
+
     /// nil for a new contract.
     var recipient: String?
     /// The recipient's name in the rules.
@@ -101,6 +104,14 @@ struct PaymentSummary: Equatable, Sendable {
     var amount: String?
     /// Set if the recipient is one of the quorum's wallets. The enclave checks that.
     var toWallet: OwnWallet?
+    /// The symbol of the coin that pays the fee, if the rules define one.
+    var coin: String?
+
+    /// The parts of an amount such as `25 USDC`; nil if it has no symbol from the rules, as over JSON-RPC.
+    var money: (quantity: String, symbol: String)? {
+        let words = amount?.split(separator: " ") ?? []
+        return words.count == 2 && words[1] != Self.unnamedCoin ? (String(words[0]), String(words[1])) : nil
+    }
 }
 
 /// Why the next request that equals a payment without an id may be a repeat of it.
@@ -123,4 +134,6 @@ struct Order<Chain: ChainTypes>: Sendable {
     let summary: PaymentSummary
     /// Whether the signer requests the signature again by itself, as for `POST payments`.
     let continues: Bool
+    /// What a recovery has found for its ID.
+    var recoveredReview: Review?
 }

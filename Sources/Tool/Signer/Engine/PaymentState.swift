@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Intent
 import TextFormats
 
 /// A payment's state as the API names it. `docs/reference/signer.md` explains each.
@@ -53,7 +54,11 @@ enum PaymentState: Equatable, Sendable {
         case .sent(let sending):
             let sentences = [sending.problem, sending.replacement?.explanation].compactMap(\.self)
             return sentences.isEmpty ? nil : sentences.joined(separator: " ")
-        case .mined: return nil
+        case .mined(let receipt):
+            return receipt.details.withheld.map {
+                "The recipient got less than the amount: the token kept \($0.description.withThousands) of its "
+                    + "smallest unit as a transfer fee."
+            }
         case .failed(let receipt) where receipt.result == .movedNothing:
             return "The transaction was mined, but no tokens were transferred. Only the fee was paid."
         case .failed: return "The transaction was mined but reverted. Only the fee was paid."

@@ -96,6 +96,10 @@ extension SignerError {
     static let cancelled = SignerError(
         .paymentClosed, "The payment with this ID was cancelled.", hint: "if you still want to pay, use a new ID")
 
+    static let stillCancelling = SignerError(
+        .outcomeUnknown, "The payment with this ID is being cancelled, but can still be mined.",
+        hint: #"do not pay again until its state is "cancelled""#)
+
     /// Only a bump gets it, and its payment is then reported as stuck.
     static let feeLimitReached = SignerError(
         .failed, .outOfRange,
@@ -111,7 +115,7 @@ extension SignerError {
         .needsConfirmation, "Transactions from before the restore can still be mined, so they must expire first.",
         hint: "try again in a few minutes", field: expiryField, mayPass: true)
 
-    static let tooLate = SignerError(.paymentClosed, "The payment has already ended.")
+    static let tooLate = SignerError(.failed, .busy, "The payment changed during this call.", hint: "try again")
 
     static let approvalsOvertaken = SignerError(
         endingWait:
@@ -122,7 +126,9 @@ extension SignerError {
             """, request: nil)
 
     static func cannotCancel(_ cause: String) -> SignerError {
-        SignerError(.paymentClosed, "\(cause), so the payment cannot be cancelled.")
+        SignerError(
+            .cannotCancel, "\(cause), so the payment cannot be cancelled.",
+            hint: "check the payment's state; do not pay it again under a new ID unless that says it was never paid")
     }
 
     /// Libraries know this error by its first words.

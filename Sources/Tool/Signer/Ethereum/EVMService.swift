@@ -94,7 +94,8 @@ final class EVMService: ChainService {
     /// All of one survey is from one node.
     func survey(_ request: EVMSurveyRequest, for payer: Payer) async throws(SignerError) -> EVMSurvey {
         try await nodes.withFailover { node throws(SignerError) in
-            let survey = await node.survey(request)
+            var survey = await node.survey(request)
+            if survey.failure == nil { await node.readBlockTimes(into: &survey) }
             if let failure = survey.failure, survey.view == nil, failure.isOf(.nodeUnavailable) { throw failure }
             // Another node may have the receipts that this one lacks.
             if survey.failure != nil || survey.lookups.contains(where: { $0.receipt == nil }) { nodes.passOver(node) }

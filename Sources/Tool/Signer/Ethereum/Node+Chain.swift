@@ -33,7 +33,7 @@ extension Node: EVMNode {
             return nil
         }
         guard let found else { return nil }
-        guard let fields = try? found.members(["number", "hash", "baseFeePerGas"]) else {
+        guard let fields = try? found.members(["number", "hash", "baseFeePerGas", "timestamp"]) else {
             throw unavailable("returned something other than a block for \(method)")
         }
         return BlockHeader(
@@ -41,7 +41,8 @@ extension Node: EVMNode {
             hash: try? fields["hash"]?.hex(count: 32),
             baseFee: try fields["baseFeePerGas"].map { fee throws(SignerError) in
                 try number(in: fee, of: method, bits: Self.priceBits)
-            })
+            },
+            time: (try? fields["timestamp"]?.amount(bits: 36)).map { Moment(milliseconds: 1000 * Int64($0.low)) })
     }
 
     func count(of address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> Int64 {
@@ -131,7 +132,8 @@ extension Node: EVMNode {
         return NodeReceipt(
             id: id, block: Int64(try block.amount(bits: countBits).low), blockHash: blockHash,
             succeeded: try fields.required("status").amount(bits: 1) != .zero,
-            transfers: try fields.required("logs").elements(atMost: mostLogs).compactMap(transferEvent))
+            transfers: try fields.required("logs").elements(atMost: mostLogs).compactMap(transferEvent),
+            fee: try? ChainReader.fee(inEVMReceipt: node.object()))
     }
 
     private static func transferEvent(_ log: JSONNode) throws -> NodeReceipt.TransferEvent? {

@@ -144,6 +144,6 @@ extension Payment {
         }
         return Payment<UnreadChain>(
             key: key, id: id, effect: effect, created: created, note: note, summary: summary, caller: caller,
-            phase: phase, since: since, attempts: attempts)
+            phase: phase, since: since, attempts: attempts, review: review)
     }
 }

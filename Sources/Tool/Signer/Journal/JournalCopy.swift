@@ -13,6 +13,8 @@ struct JournalCopy {
         Table(name: "attempts", keys: ["payment", "position"]), Table(name: "events", keys: ["number"]),
         Table(name: "webhooks", keys: ["url"]), Table(name: "signed_ids", keys: ["id", "claim"]),
     ]
+    /// A source before version 6 doesn't have it.
+    private static let reviews = Table(name: "reviews", keys: ["id", "caller"])
     private static let pageSize = 500
 
     /// Both must be in a transaction.
@@ -23,8 +25,9 @@ struct JournalCopy {
     func run() throws -> Int64 {
         // A signer that has only started has left its webhook there.
         try target.database.run("DELETE FROM webhooks")
-        for table in Self.tables { try copy(table) }
-        for table in Self.tables { try compare(table) }
+        let tables = try source.database.hasTable(Self.reviews.name) ? Self.tables + [Self.reviews] : Self.tables
+        for table in tables { try copy(table) }
+        for table in tables { try compare(table) }
         if try source.stopsNewAccounts() { try target.stopNewAccounts() }
         return try target.countOfPayments()
     }

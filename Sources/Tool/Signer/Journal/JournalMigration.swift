@@ -86,6 +86,7 @@ enum JournalMigration {
                 if version <= 2 { try migrateVersion2(database) }
                 if version == 3 { try database.execute(script: JournalSchema.additions) }
                 if (3...4).contains(version) { try database.execute(script: JournalSchema.ownWallets) }
+                if (3...5).contains(version) { try database.execute(script: JournalSchema.reviews) }
                 try database.execute(script: JournalSchema.stamp)
             }
         } catch {
@@ -114,7 +115,7 @@ enum JournalMigration {
             throw JournalFault.damaged("a payment has no sender")
         }
         try restoreNamedNonces(in: database)
-        try database.execute(script: dropping + JournalSchema.additions + JournalSchema.ownWallets)
+        try database.execute(script: dropping + JournalSchema.additions + JournalSchema.ownWallets + JournalSchema.reviews)
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {

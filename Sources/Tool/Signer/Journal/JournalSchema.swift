@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 5
+    static let version: Int64 = 6
     /// "rncl".
     private static let application: Int64 = 0x726E_636C
 
@@ -43,13 +43,20 @@ enum JournalSchema {
         """
     /// What version 5 adds, in both stores.
     static let ownWallets = "ALTER TABLE payments ADD COLUMN to_wallet text;"
+    /// What version 6 adds.
+    static let reviews = """
+        ALTER TABLE payments ADD COLUMN review BLOB;
+        ALTER TABLE payments ADD COLUMN coin TEXT;
+        ALTER TABLE attempts ADD COLUMN details BLOB;
+        CREATE TABLE reviews (id TEXT NOT NULL, caller TEXT NOT NULL, review BLOB NOT NULL, PRIMARY KEY (id, caller));
+        """
     static let stamp = "PRAGMA user_version = \(version);"
 
     /// Each is a transaction of its own, so that the pages reach the disk.
     static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
 
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
-        let all = tables + additions + ownWallets + stamp
+        let all = tables + additions + ownWallets + reviews + stamp
         try database.execute(script: "BEGIN; \(all) PRAGMA application_id = \(application); COMMIT;")
     }
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import Networks
 import Session
 import TextFormats
 
@@ -13,6 +14,8 @@ struct PaymentReport: Sendable {
     /// The newest block that is known.
     var head: Int64
     var isRestored: Bool
+    /// About the recipient; only in the response of `POST payments`.
+    var warning: String?
     private let continues: Bool
 
     /// - Parameter caller: of the signer that reports; nil for a reader of the journal, which speaks for every signer.
@@ -37,7 +40,26 @@ struct PaymentReport: Sendable {
         }
     }
 
-    var json: WrittenJSON {
+    /// Such as `0.000021 ETH`.
+    private var fee: String? {
+        let coin = account.chain.network.coin
+        let symbol = payment.summary.coin ?? (account.chain.evmID == nil ? coin.symbol : PaymentSummary.unnamedCoin)
+        return receipt?.details.fee.map { "\($0.text(decimals: coin.decimals)) \(symbol)" }
+    }
+
+    var json: WrittenJSON { .object(members + details) }
+
+    private var details: WrittenJSON.Members {
+        let money = payment.summary.money
+        let texts: [(String, String?)] = [
+            ("quantity", money?.quantity), ("symbol", money?.symbol), ("fee", fee),
+            ("block_time", receipt?.details.blockTime?.rfc3339), ("rejected_by", payment.standingRejection?.name),
+            ("warning", warning),
+        ]
+        return texts.map { ($0, $1.map(WrittenJSON.text)) }
+    }
+
+    private var members: WrittenJSON.Members {
         func number(_ value: Int64) -> WrittenJSON { WrittenJSON(.number(value)) }
         func flag(_ isSet: Bool) -> WrittenJSON? { isSet ? WrittenJSON(.bool(true)) : nil }
         let (state, receipt, summary) = (payment.state, receipt, payment.summary)
@@ -49,9 +71,9 @@ struct PaymentReport: Sendable {
         let refusal = isOpen ? payment.refusal : nil
         let mayBePaid = state.name == .outcomeUnknown && payment.firstTransaction == nil
         let reason = mayBePaid ? SignerError.Cause.outcomeUnknown.rawValue : refusal?.reason
-        return .object([
+        return [
             ("number", number(self.number)), ("id", payment.id.map(WrittenJSON.text)),
-            ("note", payment.note.map(WrittenJSON.text)), ("state", .text(state.name.rawValue)),
+            ("note", payment.note.map { .text($0.withoutNulls) }), ("state", .text(state.name.rawValue)),
             ("final", WrittenJSON(.bool(payment.isReportedAsFinal(whileRestored: isRestored)))),
             ("chain", .text(account.chain.word)),
             ("chain_id", .text(account.chain.id)), ("from", .text(account.sender.description)),
@@ -63,7 +85,7 @@ struct PaymentReport: Sendable {
             ("cancelling", flag(isCancelling)), ("goes_on", flag(continues)),
             ("request", refusal?.request.map(WrittenJSON.text)), ("reason", reason.map(WrittenJSON.text)),
             ("explanation", state.explanation.map(WrittenJSON.text)), ("created", .text(payment.created.rfc3339)),
-        ])
+        ]
     }
 }
 

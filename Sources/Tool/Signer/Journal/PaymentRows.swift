@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import TextFormats
 
 /// A payment with its place in the journal.
@@ -15,13 +16,13 @@ extension Records {
     private static let upsert = """
         INSERT INTO payments (id, account, key, effect, created_ms, note, recipient, name, amount, caller, transfer,
             max_fee, phase, continues, is_stuck, problem, reason, explanation, request, since_ms, repeat_mark,
-            was_dropped, state, is_open, to_wallet)
+            was_dropped, state, is_open, to_wallet, review, coin)
         VALUES (?, ?, ?, ?, ?, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22,
-            ?23, ?24, ?25)
+            ?23, ?24, ?25, ?26, ?27)
         ON CONFLICT (account, key) DO UPDATE SET note = ?6, recipient = ?7, name = ?8, amount = ?9, caller = ?10,
             transfer = ?11, max_fee = ?12, phase = ?13, continues = ?14, is_stuck = ?15, problem = ?16, reason = ?17,
             explanation = ?18, request = ?19, since_ms = ?20, repeat_mark = ?21, was_dropped = ?22, state = ?23,
-            is_open = ?24, to_wallet = ?25
+            is_open = ?24, to_wallet = ?25, review = ?26, coin = ?27
         RETURNING number
         """
 
@@ -38,7 +39,7 @@ extension Records {
                     summary.name, summary.amount, payment.caller, payment.transfer, payment.maxFee, phase.name,
                     phase.continues, payment.sending.isStuck, payment.sending.problem, phase.refusal?.reason,
                     phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
-                    payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet,
+                    payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet, payment.review, summary.coin,
                 ])
         } catch {
             if case .constraint = error { throw IDTaken() }
@@ -69,11 +70,11 @@ extension Records {
         var result = receipt?.result.rawValue
         if case .unprovable(let reason) = attempt.status { result = reason }
         try database.run(
-            "INSERT INTO attempts VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+            "INSERT INTO attempts VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
             [
                 payment, Int64(position), account, attempt.slot, attempt.transaction, attempt.isCancellation,
                 attempt.id, attempt.isSent, raw, attempt.rank, attempt.status.name, receipt?.transaction,
-                receipt?.block, receipt?.blockHash, result, requested,
+                receipt?.block, receipt?.blockHash, result, requested, receipt?.details,
             ])
     }
 
@@ -129,13 +130,13 @@ extension Records {
         return found.first
     }
 
-    /// The ids of the payments that move the same, and are paid or still can be.
+    /// The ids of the payments that move the same, and are paid, still can be, or were rejected by a person.
     func idsOfPayments(withEffect effect: [UInt8]) throws -> [String] {
         let sql = """
             SELECT id FROM payments INDEXED BY payments_by_effect WHERE effect = ? AND id IS NOT NULL
-            AND state NOT IN ('rejected', 'failed', 'replaced', 'cancelled')
+            AND (state NOT IN ('rejected', 'failed', 'replaced', 'cancelled') OR state = 'rejected' AND reason = ?)
             """
-        return try database.run(sql, [effect]).map { try $0["id"] }
+        return try database.run(sql, [effect, Reason.rejected.rawValue]).map { try $0["id"] }
     }
 
     func countOfPayments(in state: StateName, of account: Int64) throws -> Int64 {
@@ -195,6 +196,7 @@ extension Payment where Chain: StoredChain {
             caller: row["caller"], transfer: row["transfer"], maxFee: row["max_fee"], phase: PaymentPhase(row),
             since: row["since_ms"], attempts: attempts.map(Attempt.init), repeatMark: row["repeat_mark"],
             wasDropped: row["was_dropped"])
+        review = try row.added("review") ?? Review(ofEarlierRelease: self)
     }
 }
 
@@ -218,7 +220,8 @@ extension SlotStatus {
     fileprivate init(_ row: Row) throws {
         func receipt() throws -> Receipt {
             try Receipt(
-                transaction: row["mined_hash"], block: row["block"], blockHash: row["block_hash"], result: row["result"]
+                transaction: row["mined_hash"], block: row["block"], blockHash: row["block_hash"], result: row["result"],
+ details: row.added("details") ?? ReceiptDetails()
             )
         }
         switch try row["status"] as String {
@@ -253,7 +256,7 @@ extension Receipt.Result: ColumnValue {}
 extension PaymentSummary {
     fileprivate init(_ row: Row) throws {
         try self.init(recipient: row["recipient"], name: row["name"], amount: row["amount"])
-        // A reader doesn't migrate a journal in PostgreSQL, so version 4 can lack the column.
-        if row.column("to_wallet") != nil { toWallet = try row["to_wallet"] }
+        toWallet = try row.added("to_wallet")
+        coin = try row.added("coin")
     }
 }

@@ -28,6 +28,13 @@ struct Row {
 
     func column(_ name: String) -> Column? { places[name].map { columns[$0] } }
 
+    /// For a column that a later version has added. A reader doesn't migrate a journal in PostgreSQL.
+    func added<Value: ColumnValue>(_ name: String) throws(JournalFault) -> Value? {
+        guard let column = column(name), column != .null else { return nil }
+        let value: Value = try self[name]
+        return value
+    }
+
     /// A column that is missing or has another type is damage, never a default.
     subscript<Value: ColumnValue>(name: String) -> Value {
         get throws(JournalFault) {

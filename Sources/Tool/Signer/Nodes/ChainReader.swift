@@ -49,6 +49,15 @@ package struct ChainReader: Sendable {
         }
     }
 
+    /// All that a transaction has cost, in wei.
+    package static func fee(inEVMReceipt receipt: JSONBody) throws -> Amount {
+        func optional(_ name: String) throws -> Amount { try receipt[name]?.amount(bits: 120) ?? .zero }
+        let price = try receipt.required("effectiveGasPrice").amount(bits: 120)
+        let gas = try receipt.required("gasUsed").amount(bits: 64) * price
+        // Rollups of the OP Stack charge for their data on top.
+        return try gas + optional("blobGasUsed") * optional("blobGasPrice") + optional("l1Fee")
+    }
+
     private func ask<Value>(_ work: (Node) async throws(SignerError) -> Value) async throws(Failure) -> Value {
         do { return try await nodes.withFailover(work) } catch {
             throw Failure(error.sentence, isRevert: error.isOfNode && error.isOfExecution)

@@ -62,6 +62,11 @@ enum SignerSchemas {
         ("from", .text, "The sender's address."),
     ]
 
+    private static let rejectedBy: JSONValue.Property = ("rejected_by", .text, "Who rejected it, if a person did.")
+    private static let warning: JSONValue.Property = (
+        "warning", .text, "When a payment is submitted or checked: the recipient resembles an address in the rules."
+    )
+
     private static var payment: JSONValue {
         let required: [JSONValue.Property] = [
             ("number", .count, "The payment's sequence number in the journal."),
@@ -83,6 +88,10 @@ enum SignerSchemas {
                 ("note", .text, "The client's note."),
                 ("to", .text, "The recipient's address."), ("name", .text, "The recipient's name in the rules."),
                 ("amount", .text, "The amount, with its symbol except for payments made over JSON-RPC."),
+                ("quantity", .text, #"The amount's number, such as "25.5". Absent for JSON-RPC payments."#),
+                ("symbol", .text, "The amount's symbol. Absent for JSON-RPC payments."),
+                ("fee", .text, #"The network fee that was paid, such as "0.000021 ETH", if it is known."#),
+                ("block_time", .time, "When the transaction was mined, if the node reports it."), rejectedBy, warning,
                 ("nonce", .count, "The transaction's nonce. EVM chains only."),
                 (
                     "transaction_id", .text,
@@ -151,7 +160,8 @@ enum SignerSchemas {
             chain[0], chain[2],
             ("token", .text, "The token's contract or mint address, if the row still has to be paid."),
             ("forecast", .choice(forecasts), "What the rules would decide, if the row still has to be paid."),
-            ("explanation", .text, "The reason for the forecast."),
+            ("explanation", .text, "The reason for the forecast."), rejectedBy, warning,
+            ("rejected", .truth, "True if a person rejected this ID. Only new approvals can pay it."),
             ("payment", .schema("Payment"), "The payment that the journal already has under this ID."),
         ])
         let budget = JSONValue.object(
@@ -199,6 +209,7 @@ enum SignerSchemas {
     private static var signatures: JSONValue {
         .object(optional: [
             ("signatures", .list(of: ["type": "object"]), "Signatures from the verified audit log."),
+            ("requests", .list(of: ["type": "object"]), "Requests for approvals and rejections from that log."),
             ("complete", .truth, "Whether all signatures have now been imported."),
         ])
     }

@@ -96,7 +96,9 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     ) async throws(SignerError) -> Reply {
         try context.journal.requireDurable()
         do {
-            return try await ask(payer, for: client) { records, account, _ in
+            return try await ask(payer, for: client) { [caller = context.caller] records, account, _ in
+                var order = order
+                order.recoveredReview = try records.recoveredReview(of: id, caller: caller)
                 if try records.hasPayment(withID: id, outside: account.number) { throw try records.conflict(with: id) }
                 guard let earlier: JournalEntry<Family> = try records.entry(withID: id) else {
                     try records.requireUnsigned(id)
@@ -106,7 +108,6 @@ final class ChainPayments<Service: ChainService>: PayingChain {
                 if Family.transactionsExpire, earlier.payment.attempts.allSatisfy({ $0.transaction == nil }) {
                     try records.requireUnsigned(id)
                 }
-                var order = order
                 order.id = earlier.payment.id
                 return .pay(order, earlier: earlier.payment, retry)
             }

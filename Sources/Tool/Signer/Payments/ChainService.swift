@@ -4,6 +4,7 @@
 import Contract
 import GatewayAccess
 import Intent
+import Rules
 import TextFormats
 
 /// All that the payments of one chain use.
@@ -113,9 +114,12 @@ extension ChainService {
             }
             return .quoted(job: job, quote)
         case .dryRun(let order):
-            return .dryRunEnded(
-                await result { try await context.client.dryRun(node(of: order), by: payer, labels: order.labels) })
-        case .sign(let order): return .signed(await result { try await sign(order, by: payer, on: chain) })
+            let run = await result {
+                try await request(order, by: payer) { try await context.client.dryRun($0, by: payer, labels: $1) }
+            }
+            return .dryRunEnded(run)
+        case .sign(let order):
+            do { return try await sign(order, by: payer, on: chain) } catch { return .signed(.failure(SignerError(error))) }
         case .broadcast(let broadcast): return .broadcastEnded(await send(broadcast, from: payer))
         case .rebroadcast(let broadcast): return .rebroadcastEnded(await send(broadcast, from: payer))
         case .survey(let request):
@@ -133,17 +137,37 @@ extension ChainService {
         }
     }
 
-    private func node(of order: SignatureOrder<Family>) throws -> JSONNode {
-        try content(of: order.transaction).node(named: "transaction")
-    }
-
-    /// Only the signature is taken from the response.
-    private func sign(_ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName) async throws -> SignedBytes
-    {
-        let signature = try await context.client.signature(of: node(of: order), by: payer, labels: order.labels)
+    /// Only the signature and the rejections are taken from the response.
+    private func sign(_ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName) async throws -> Event<Family> {
+        let (signature, rejections) = try await request(order, by: payer) {
+            try await context.client.signature(of: $0, by: payer, labels: $1)
+        }
         guard let signed = signed(order.transaction, with: signature, by: payer) else { throw SignerError.forged }
         context.monitor.log(signed: signed.id, in: order.slot, by: payer, on: chain)
-        return signed
+        return .signed(.success(signed), rejections: rejections)
+    }
+
+    /// An enclave of an earlier release doesn't know `require_approvals`. So that approved payments continue during an
+    /// upgrade, it gets the request without that field, unless a dry run shows that it would sign without approvals.
+    private func request<Value>(
+        _ order: SignatureOrder<Family>, by payer: Payer, _ send: (JSONNode, SignatureLabels) async throws -> Value
+    ) async throws -> Value {
+        let transaction = try content(of: order.transaction).node(named: "transaction")
+        var labels = order.labels
+        do {
+            return try await send(transaction, labels)
+        } catch let error as SignerError where labels.requiresApprovals && error.reason == Reason.unknownField.rawValue {
+            labels.requiresApprovals = false
+        }
+        let run = try await context.client.dryRun(transaction, by: payer, labels: labels)
+        if case .wouldSign = run.verdict {
+            guard try await context.rules.fresh().rules.contains(where: { $0.name == run.rule && $0.approvals > 0 }) else {
+                throw SignerError(
+                    endingWait: "This payment may have been rejected, and the enclave is too old to require approvals.",
+                    hint: "upgrade the enclave and the gateway", request: nil)
+            }
+        }
+        return try await send(transaction, labels)
     }
 
     private func result<Value>(_ work: () async throws -> Value) async -> Result<Value, SignerError> {

@@ -11,9 +11,13 @@ protocol ExpiringService: ChainService where Family == ExpiringFamily<Chain> {
     func chain(of payer: Payer) -> Chain
     func reader(of node: Node, for payer: Payer) -> Reader
     func send(_ signed: SignedBytes, to node: Node) async throws(SignerError)
+    /// Adds the fees and block times that the chain's receipts don't have.
+    func addDetails(to survey: inout ExpiringSurvey, for lookups: [ExpiringLookup<Chain>], from node: Node) async
 }
 
 extension ExpiringService {
+    func addDetails(to survey: inout ExpiringSurvey, for lookups: [ExpiringLookup<Chain>], from node: Node) async {}
+
     var newLedger: ExpiryLedger { ExpiryLedger() }
 
     func family(of payer: Payer, on name: ChainName, stored: ExpiryLedger, at now: Moment) -> ExpiringFamily<Chain> {
@@ -28,7 +32,8 @@ extension ExpiringService {
     /// All of one survey is from one node.
     func survey(_ request: ExpiringSurveyRequest<Chain>, for payer: Payer) async throws(SignerError) -> ExpiringSurvey {
         try await nodes.withFailover { node throws(SignerError) in
-            let survey = await reader(of: node, for: payer).survey(request)
+            var survey = await reader(of: node, for: payer).survey(request)
+            await addDetails(to: &survey, for: request.lookups, from: node)
             if let failure = survey.failure, survey.finality == nil, failure.isOf(.nodeUnavailable) { throw failure }
             // Another node may have the history that this one lacks, or may deliver what this one has dropped.
             let hasFailed = survey.sightings.values.contains { sighting in

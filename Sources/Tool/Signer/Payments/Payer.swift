@@ -51,10 +51,12 @@ struct SignatureLabels: Sendable {
     var note: String?
     var flexible: FlexibleTerms?
     var toWallet: OwnWallet?
+    var requiresApprovals = false
 
     func write(to object: inout JSONObject) {
         object.write(WalletCalls.request.paymentID, identifier)
         object.write(WalletCalls.request.note, note)
+        object.write(WalletCalls.request.requiresApprovals, requiresApprovals ? true : nil)
         flexible?.write(to: &object)
         toWallet?.write(to: &object)
     }
@@ -65,39 +67,45 @@ extension SignatureOrder {
     /// at another signer. The enclave signs one nonce for each approval.
     var labels: SignatureLabels {
         let flexible = maxFee.map { FlexibleTerms(identifier: id ?? "eth_sendTransaction", maxFee: $0) }
-        return SignatureLabels(identifier: id, note: note, flexible: flexible, toWallet: toWallet)
+        return SignatureLabels(identifier: id, note: note, flexible: flexible, toWallet: toWallet, requiresApprovals: requiresApprovals)
     }
 }
 
 extension WalletClient {
     /// The caller must verify it.
-    func signature(of transaction: JSONNode, by payer: Payer, labels: SignatureLabels) async throws -> [UInt8] {
+    func signature(of transaction: JSONNode, by payer: Payer, labels: SignatureLabels) async throws -> (bytes: [UInt8], rejections: [Rejection]) {
         let request = payer.body {
             $0.write(WalletCalls.request.content(.transaction), transaction)
             labels.write(to: &$0)
         }
-        guard let signature = try await granted(.sign, request)[WalletCalls.answer.signature].flatMap(Hex.decode) else {
+        let answer = try await granted(.sign, request)
+        guard let signature = try answer[WalletCalls.answer.signature].flatMap(Hex.decode) else {
             throw SignerError.forged
         }
-        return signature
+        return (signature, try answer[PaymentRequest.list]?.map(PaymentRequest.init).rejections ?? [])
     }
 
     /// Its result is only the gateway's word.
-    ///
-    /// - Throws: the refusal that the real request would get, unless that is for lack of approvals.
     func dryRun(_ transaction: JSONNode, by payer: Payer, labels: SignatureLabels) async throws -> DryRun {
         let request = payer.body {
             $0.write(WalletCalls.request.content(.transaction), transaction)
             $0.write(WalletCalls.request.dryRun, true)
             labels.write(to: &$0)
         }
-        let (answer, keys) = (try await granted(.sign, request), WalletCalls.answer)
+        let answer = try await granted(.sign, request)
+        return try DryRun(
+            verdict: Self.verdict(in: answer), requests: answer[PaymentRequest.list]?.map(PaymentRequest.init),
+            rule: answer[WalletCalls.answer.rule])
+    }
+
+    private static func verdict(in answer: Exchange) throws -> DryRun.Verdict {
+        let keys = WalletCalls.answer
         let decision = try answer[keys.decision]
         let explanation = try answer[keys.explanation] ?? "The request would be refused."
         if decision == "sign" { return .wouldSign }
         // A later release can have other reasons, and the real request then tells them.
         guard let reason = decision.flatMap(Reason.init(rawValue:)) else { return .needsApprovals(entry: nil) }
-        guard reason == .approvalRequired else { throw SignerError(.failed, reason, explanation) }
+        guard reason == .approvalRequired else { return .refused(SignerError(.failed, reason, explanation)) }
         guard let entry = try answer[keys.inboxRequest].map({ Hex.encode($0) }) else {
             return .needsApprovals(entry: nil)
         }

@@ -52,6 +52,26 @@ struct ImportedSignature: Sendable {
     }
 }
 
+/// A request for approvals, or its rejection, that `POST payments/recover` has received.
+struct ImportedRequest: Sendable {
+    let id: PaymentID
+    let caller: String
+    let review: Review
+
+    init(_ node: JSONNode) throws {
+        let fields = try node.object(["id", "caller", "note", "time_ms", "rejected_by", "rejection_reason"])
+        id = PaymentID(try fields.required("id").string())
+        caller = try fields["caller"]?.string() ?? ""
+        if let name = try fields["rejected_by"]?.string() {
+            let reason = try fields["rejection_reason"]?.string()
+            review = Review(rejections: [Rejection(note: try fields["note"]?.note(), name: name, reason: reason)])
+        } else {
+            let time = Moment(milliseconds: Int64(try fields.required("time_ms").amount(bits: 48).low))
+            review = Review(exposure: .possible(since: time))
+        }
+    }
+}
+
 /// Answers `POST payments/recover`. `renclave payments recover` verifies the audit log, and sends its signatures here
 /// in pages. A client of the signer can already confirm the journal, so this trusts it with nothing new.
 struct Recovery: Sendable {
@@ -62,7 +82,8 @@ struct Recovery: Sendable {
 
     func answer(_ body: [UInt8]) async throws -> WrittenJSON {
         try payments.journal.requireDurable()
-        let object = try JSONNode(body: body).object(["signatures", "complete"])
+        let object = try JSONNode(body: body).object(["signatures", "requests", "complete"])
+        let requests = try (object["requests"]?.elements(atMost: Self.pageSize) ?? []).map(ImportedRequest.init)
         let signatures = try (object["signatures"]?.elements(atMost: 20 * Self.pageSize) ?? []).map(
             ImportedSignature.init)
         let isComplete = try object["complete"]?.truth() == true
@@ -73,7 +94,10 @@ struct Recovery: Sendable {
             }
             _ = try chain.context.payer(signature.sender)
         }
-        try await payments.journal.write { try $0.markAsRecovered() }
+        try await payments.journal.write { records in
+            try records.markAsRecovered()
+            for each in requests { try records.addRecovered(each.review, of: each.id, caller: each.caller) }
+        }
         var (accounts, obstacles) = ([WrittenJSON](), [WrittenJSON]())
         var (conflicts, surveys) = ([String](), [Reply]())
         var recovered: [(any PayingChain, Payer)] = []

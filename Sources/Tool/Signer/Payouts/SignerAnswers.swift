@@ -33,6 +33,11 @@ package struct ReportedPayment: Sendable {
     /// Whether it is not yet signed, and a signer asks again by itself.
     package var goesOn: Bool { json.member("goes_on") == .bool(true) }
 
+    /// Unlike a refusal by the rules, this doesn't end by itself. A sent payment's `reason` is about its fee bump.
+    package var isRejectedByPerson: Bool {
+        [.waiting, .rejected].contains(state) && !goesOn && json.text("reason") == Reason.rejected.rawValue
+    }
+
     /// Whether its state can no longer change.
     var isFinal: Bool { json.member("final") == .bool(true) }
 
@@ -113,6 +118,11 @@ package struct CheckedList: Sendable {
         package let explanation: String?
         /// What the journal has for its id.
         package let payment: ReportedPayment?
+        /// Whether a person has rejected its ID, and who, if that is known.
+        package let wasRejected: Bool
+        package let rejectedBy: String?
+        /// About the recipient.
+        package let warning: String?
     }
 
     package let json: JSONValue
@@ -137,7 +147,9 @@ package struct CheckedList: Sendable {
                 Entry(
                     to: to, name: row.text("name"), amount: amount, chain: chain, namesChain: row.text("chain") != nil,
                     from: row.text("from") ?? from, token: row.text("token"), forecast: row.text("forecast"),
-                    explanation: row.text("explanation"), payment: payment))
+                    explanation: row.text("explanation"), payment: payment,
+                    wasRejected: row.member("rejected") == .bool(true) || payment?.isRejectedByPerson == true,
+                    rejectedBy: row.text("rejected_by"), warning: row.text("warning")))
         }
     }
 }

@@ -112,6 +112,11 @@ package struct SignerClient: Sendable {
             answer: await call("/recover", .fields(["signatures": .array(signatures), "complete": .bool(isComplete)])))
     }
 
+    /// Imports requests for approvals and their rejections, at most ``recoveryPage`` at a time.
+    package func recover(requests: [JSONValue]) async throws {
+        _ = try await call("/recover", .fields(["requests": .array(requests)]))
+    }
+
     private static func body(_ row: PaymentList.Row, from sender: String?) -> JSONValue {
         .fields([
             "id": .string(row.id), "to": .string(row.to), "amount": .string(row.amount),

@@ -39,6 +39,15 @@ enum PostgresSchema {
         CREATE TABLE signed_ids (id text COLLATE "C" NOT NULL, claim bytea NOT NULL, PRIMARY KEY (id, claim));
         """
 
+    /// What version 6 adds.
+    private static let reviews = """
+        ALTER TABLE payments ADD COLUMN review bytea, ADD COLUMN coin text;
+        ALTER TABLE attempts ADD COLUMN details bytea;
+        CREATE TABLE reviews (
+            id text COLLATE "C" NOT NULL, caller text COLLATE "C" NOT NULL, review bytea NOT NULL,
+            PRIMARY KEY (id, caller));
+        """
+
     private static let numbering = ["accounts", "payments", "events"].map { table in
         """
         CREATE FUNCTION next_of_\(table)() RETURNS bigint LANGUAGE plpgsql
@@ -59,7 +68,7 @@ enum PostgresSchema {
             if try database.run("SELECT 1 FROM pg_namespace WHERE nspname = '\(name)'").isEmpty {
                 try database.execute(script: "CREATE SCHEMA \(name)")
             }
-            try database.execute(script: tables + JournalSchema.ownWallets + numbering.joined())
+            try database.execute(script: tables + JournalSchema.ownWallets + reviews + numbering.joined())
             try database.execute(script: JournalHistory.tables)
         }
         try requireOwn(database)
@@ -67,8 +76,9 @@ enum PostgresSchema {
 
     /// The row of `journal` must keep telling whether the database was restored from a dump.
     private static func migrate(_ database: PostgresDatabase) throws {
-        guard try !database.run("SELECT 1 FROM journal WHERE version = 4").isEmpty else { return }
-        try database.execute(script: JournalSchema.ownWallets)
+        guard let row = try database.run("SELECT version FROM journal WHERE version IN (4, 5)").first else { return }
+        if row.column("version") == .integer(4) { try database.execute(script: JournalSchema.ownWallets) }
+        try database.execute(script: reviews)
         try JournalHistory(database: database).raiseVersion()
     }
 

@@ -36,14 +36,17 @@ struct SignerError: Error, Sendable {
         case noncePending = "nonce_pending"
         case insufficientFunds = "insufficient_funds"
         case unknownPayment = "unknown_payment"
+        /// The payment was never paid, and its ID can't be used again.
         case paymentClosed = "payment_closed"
+        /// Says nothing about whether the payment is paid.
+        case cannotCancel = "cannot_cancel"
         case unknownCursor = "unknown_cursor"
 
         fileprivate var status: Int {
             switch self {
             case .unknownAccount, .unknownPayment: 404
             case .idConflict, .needsConfirmation, .addressInUse, .journalRequired, .insufficientFunds, .paymentClosed,
-                .unknownCursor:
+                .cannotCancel, .unknownCursor:
                 409
             case .gatewayUnavailable, .forgedAnswer, .nodeUnavailable, .nodeRefused, .outcomeUnknown: 502
             case .journalUnavailable, .noncePending: 503
@@ -133,6 +136,18 @@ struct SignerError: Error, Sendable {
             [("request", request.map(WrittenJSON.text)), ("hint", .text(hint))])
     }
 
+    /// A rejection from the journal or a dry run, with the fields that the gateway gives it.
+    init(_ rejection: Rejection) {
+        self.init(
+            .failed, status: Reason.rejected.status, reason: Reason.rejected.rawValue, rejection.sentence,
+            [
+                ("hint", .text("to request approval again, change the note")),
+                ("request", rejection.request.map(WrittenJSON.text)),
+                ("rejected_by", rejection.name.map(WrittenJSON.text)),
+                ("rejection_reason", rejection.reason.map(WrittenJSON.text)),
+            ])
+    }
+
     /// The node's own error, such as the data of a revert.
     ///
     /// - Parameter isLimited: whether it came with HTTP 429. Some providers report their limits with 200 instead.
@@ -180,7 +195,10 @@ struct SignerError: Error, Sendable {
 
     static var forged: Self { Self(CommandFailure.forged) }
 
-    var hint: String? { try? body.node(named: "").members(["hint"])["hint"]?.string() }
+    var hint: String? { text("hint") }
+
+    /// A field of its body.
+    func text(_ name: String) -> String? { try? body.node(named: "").members([name])[name]?.string() }
 
     func isOf(_ cause: Cause) -> Bool { refusal == nil && reason == cause.rawValue }
 

@@ -79,7 +79,8 @@ struct SolanaChain: ExpiringChain {
             message: transfer.message(
                 from: address, reference: reference(for: draft.paymentID), blockhash: blockhash.hash, price: price),
             firstSlot: blockhash.slot, lastValidHeight: blockhash.lastValidHeight,
-            fee: Self.fee(for: transfer, price: price, withRent: terms.isDestinationMissing))
+            fee: Self.fee(for: transfer, price: price, withRent: terms.isDestinationMissing),
+            networkFee: Amount(Self.fee(for: transfer, price: price, withRent: false)))
         if let shortage = shortage(for: transaction, beside: draft.inFlight, terms) { throw shortage }
         if let failure = terms.failure { throw SignerError(expectedToFail: failure) }
         return transaction

@@ -41,6 +41,29 @@ struct SolanaService: ExpiringService {
 
     func head(of node: Node) async throws(SignerError) -> Int64 { try await node.position(at: "confirmed").slot }
 
+    /// The message fixes the fee, so this takes one call for each block instead of one for each payment.
+    func addDetails(to survey: inout ExpiringSurvey, for lookups: [ExpiringLookup<SolanaChain>], from node: Node) async {
+        var times: [Int64: Moment] = [:]
+        for known in lookups.compactMap(\.receipt) { times[known.block] = known.details.blockTime }
+        var asksNode = survey.failure == nil
+        func detailed(_ receipt: Receipt, _ transaction: SolanaTransaction?) async -> Receipt {
+            if asksNode, times[receipt.block] == nil {
+                times[receipt.block] = try? await node.time(ofSlot: receipt.block)
+                asksNode = times[receipt.block] != nil
+            }
+            var receipt = receipt
+            receipt.details = ReceiptDetails(fee: transaction?.networkFee, blockTime: times[receipt.block])
+            return receipt
+        }
+        for lookup in lookups {
+            switch survey.sightings[lookup.slot] {
+            case .mined(let receipt): survey.sightings[lookup.slot] = .mined(await detailed(receipt, lookup.transaction))
+            case .final(let receipt): survey.sightings[lookup.slot] = .final(await detailed(receipt, lookup.transaction))
+            default: continue
+            }
+        }
+    }
+
     // MARK: People's terms
 
     static func effect(of transfer: SolanaTransfer) -> [UInt8] { transfer.effect }

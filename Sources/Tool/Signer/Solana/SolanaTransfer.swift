@@ -47,6 +47,8 @@ struct SolanaTransaction: Equatable, Sendable {
     let lastValidHeight: Int64
     /// In lamports, with the rent of a token account that was missing when it was built.
     let fee: UInt64
+    /// The same without rent; nil if an earlier release built it.
+    var networkFee: Amount?
 }
 
 /// One instruction of a message.
@@ -154,13 +156,14 @@ extension SolanaTransaction: JSONColumn {
         try self.init(
             transfer: SolanaTransfer(fields.required("transfer").object()), message: fields.required("message").hex(),
             firstSlot: fields.count("first_slot"), lastValidHeight: fields.count("last_valid_height"),
-            fee: UInt64(fields.count("fee")))
+            fee: UInt64(fields.count("fee")), networkFee: fields["network_fee"]?.amount())
     }
 
     var json: JSONValue {
         .fields([
             "transfer": transfer.json, "message": .hex(message), "first_slot": .number(firstSlot),
             "last_valid_height": .number(lastValidHeight), "fee": .number(fee),
+            "network_fee": networkFee.map { .string("\($0)") },
         ])
     }
 }

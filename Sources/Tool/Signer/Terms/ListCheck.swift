@@ -25,7 +25,9 @@ struct ListCheck: Sendable {
     private enum Row {
         case invalid(SignerError)
         /// With its payment, if it was requested before.
-        case toPay(Payable, earlier: WrittenJSON?)
+        case toPay(Payable, earlier: WrittenJSON?, Review)
+        /// A person has rejected it, and the row doesn't ask again.
+        case rejected(Payable, earlier: WrittenJSON?, Rejection)
         /// It is signed or cancelled, so a request changes nothing.
         case settled(PaymentSummary, AccountRow, WrittenJSON)
     }
@@ -45,7 +47,7 @@ struct ListCheck: Sendable {
             let chosen = try choice.defaultChoice(from: sender)
             parts[chosen.place] = ChainPart(payments.chains[chosen.place], chosen)
         }
-        for case .toPay(let payable, let earlier) in rows {
+        for case .toPay(let payable, let earlier, _) in rows {
             try await parts[payable.place]?.add(payable, isNew: earlier == nil)
         }
         let holder = rules.budgets.isEmpty ? nil : try await terms.rules.runs().holder
@@ -102,6 +104,7 @@ struct ListCheck: Sendable {
     private func rows(
         _ written: [Result<WrittenPayment, SignerError>], resolved: [Result<Payable, SignerError>]
     ) async throws -> [Row] {
+        let isList = written.count > 1
         let listed = Set(written.compactMap { try? $0.get().id.text })
         return try await payments.journal.read { records in
             var seen: Set<String> = []
@@ -111,7 +114,7 @@ struct ListCheck: Sendable {
                     guard try seen.insert(written.get().id.text).inserted else {
                         throw RequestError(.duplicateKey, "id", "is already used by an earlier payment in the list")
                     }
-                    return try row(written.get(), resolved, in: records) { effect in
+                    return try row(written.get(), resolved, isList: isList, in: records) { effect in
                         if let known = similar[effect] { return known }
                         let others = SimilarIDs(
                             try records.idsOfPayments(withEffect: effect).filter { !listed.contains($0) })
@@ -130,14 +133,24 @@ struct ListCheck: Sendable {
 
     /// The id is looked up first, so that a paid row stays paid whatever has become of its name.
     private func row(
-        _ written: WrittenPayment, _ resolved: Result<Payable, SignerError>, in records: Records,
+        _ written: WrittenPayment, _ resolved: Result<Payable, SignerError>, isList: Bool, in records: Records,
         others: ([UInt8]) throws -> SimilarIDs
     ) throws -> Row {
+        /// Only a single payment can ask again, because a list's notes can change with every export.
+        func unsigned(_ payable: Payable, after report: PaymentReport?) throws -> Row {
+            var review = report?.payment.review ?? Review()
+            review.merge(recovered: try records.recoveredReview(of: written.id, caller: payments.caller) ?? Review())
+            let rejection = isList ? review.rejections.last : review.rejection(ofNote: written.note)
+            guard let rejection, report?.payment.continues(as: payments.caller) != true else {
+                return .toPay(payable, earlier: report?.json, review)
+            }
+            return .rejected(payable, earlier: report?.json, rejection)
+        }
         guard let report = try records.report(withID: written.id, caller: payments.caller) else {
             let payable = try resolved.get()
             try records.requireUnsigned(written.id)
             guard let earlier = try others(payable.resolved.effect).first(like: written.id.text) else {
-                return .toPay(payable, earlier: nil)
+                return try unsigned(payable, after: nil)
             }
             throw SignerError(
                 .idConflict,
@@ -155,7 +168,7 @@ struct ListCheck: Sendable {
             // A payment with an unknown outcome is never signed again, so it must not count against the balance.
             let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
             return isSettled
-                ? .settled(payable.named.summary, report.account, report.json) : .toPay(payable, earlier: report.json)
+                ? .settled(payable.named.summary, report.account, report.json) : try unsigned(payable, after: report)
         } catch {
             guard written.repeats(report, from: sender, among: payments) else { throw error }
             return .settled(report.payment.summary, report.account, report.json)
@@ -170,15 +183,22 @@ struct ListCheck: Sendable {
                 ("from", sender.map { .text($0.description) }),
             ]
         }
+        func members(of rejection: Rejection?) -> WrittenJSON.Members {
+            guard let rejection else { return [] }
+            return [("rejected", WrittenJSON(.bool(true))), ("rejected_by", rejection.name.map(WrittenJSON.text))]
+        }
         switch row {
         case .invalid(let error): return .object([("error", error.body)])
         case .settled(let summary, let account, let payment):
             return .object(understood(summary, account.chain, account.sender) + [("payment", payment)])
-        case .toPay(let payable, let earlier):
+        case .rejected(let payable, let earlier, let rejection):
+            let payment = understood(payable.named.summary, payable.named.chain, parts[payable.place]?.payer.address)
+            return .object(payment + members(of: rejection) + [("explanation", .text(rejection.sentence)), ("payment", earlier)])
+        case .toPay(let payable, let earlier, let review):
             let (named, part) = (payable.named, parts[payable.place])
-            let outcome = try part.map { forecast.add(try $0.use(of: payable)) }
+            let outcome = try part.map { forecast.add(try $0.use(of: payable), requiringApprovals: review.requiresApprovals) }
             return .object(
-                understood(named.summary, named.chain, part?.payer.address) + [
+                understood(named.summary, named.chain, part?.payer.address) + members(of: review.rejections.last) + [
                     ("token", named.asset.contract.map { .text($0.description) }),
                     ("forecast", .text(outcome?.reason?.rawValue ?? "permitted")),
                     ("explanation", outcome?.explanation.map(WrittenJSON.text)), ("payment", earlier),

@@ -147,6 +147,11 @@ extension JSONNode {
     func note() throws(RequestError) -> String {
         let (text, limit) = (try string(), SignatureOrder<UnreadChain>.mostNoteBytes)
         guard text.utf8.count <= limit else { throw refusal(.outOfRange, "must be at most \(limit) bytes long") }
-        return text
+        return text.withoutNulls
     }
+}
+
+extension String {
+    /// PostgreSQL's `jsonb` can't store a null character, so a backend would never acknowledge an event that has one.
+    var withoutNulls: String { utf8.contains(0) ? String(decoding: utf8.filter { $0 != 0 }, as: UTF8.self) : self }
 }

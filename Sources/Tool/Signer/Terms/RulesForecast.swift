@@ -36,11 +36,11 @@ struct RulesForecast {
     }
 
     /// The first rule that matches decides. If its budgets are short, its fallbacks do.
-    mutating func add(_ use: WalletUse) -> Outcome {
+    mutating func add(_ use: WalletUse, requiringApprovals: Bool = false) -> Outcome {
         guard let first = rules.match(use, by: caller) else { return refusal(of: use) }
         for (budget, cost) in Self.costs(of: first) { wanted[budget.name] = wanted[budget.name, default: .zero] + cost }
         var shortage: Outcome?
-        for match in rules.fallbacks(from: first, use, by: caller) {
+        for match in rules.fallbacks(from: first, use, by: caller) where match.rule.approvals > 0 || !requiringApprovals {
             let costs = Self.costs(of: match)
             if let found = costs.compactMap({ self.shortage(of: $0.budget, for: $0.cost) }).first {
                 shortage = shortage ?? found
@@ -50,7 +50,10 @@ struct RulesForecast {
             guard match.rule.approvals == 0 else { return Self.approvals(under: match.rule, after: shortage) }
             return Outcome(reason: nil, explanation: nil)
         }
-        return shortage ?? refusal(of: use)
+        if let shortage { return shortage }
+        let explanation =
+            "This ID was, or may have been, rejected, so it requires approvals. No rule with approvals applies to it."
+        return Outcome(reason: .notPermitted, explanation: explanation)
     }
 
     /// The budgets that the payments count against.

@@ -125,7 +125,7 @@ extension Node: TronCalls {
 
     static func receipt(_ node: JSONNode, of id: TransactionID) throws -> TronReceipt? {
         guard try !node.object().names.isEmpty else { return nil }
-        let fields = try node.members(["id", "blockNumber", "result", "receipt", "log"])
+        let fields = try node.members(["id", "blockNumber", "result", "receipt", "log", "fee", "blockTimeStamp"])
         guard try fields.required("id").hex() == id else {
             throw node.refusal(.outOfRange, "belongs to a different transaction")
         }
@@ -134,7 +134,10 @@ extension Node: TronCalls {
         return try TronReceipt(
             block: fields.count("blockNumber"),
             succeeded: results.allSatisfy { [nil, "SUCCESS", "SUCESS"].contains($0) },
-            transfers: (fields["log"]?.elements(atMost: mostInBlock) ?? []).compactMap(transferEvent))
+            transfers: (fields["log"]?.elements(atMost: mostInBlock) ?? []).compactMap(transferEvent),
+            details: ReceiptDetails(
+                fee: fields["fee"]?.amount(bits: 64) ?? .zero,
+                blockTime: fields["blockTimeStamp"].map { Moment(milliseconds: Int64(try $0.amount(bits: 46).low)) }))
     }
 
     private static func transferEvent(_ log: JSONNode) throws -> TronReceipt.TransferEvent? {

@@ -68,6 +68,7 @@ struct TronReceipt: Sendable {
     let block: Int64
     let succeeded: Bool
     var transfers: [TransferEvent] = []
+    var details = ReceiptDetails()
 }
 
 /// Asks a node about the payments of one address.
@@ -148,14 +149,16 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
     /// A token counts as paid only with its `Transfer` event. Nodes keep no earlier balances to compare.
     private func receipt(_ found: TronReceipt, of id: TransactionID, _ lookup: Lookup) -> Receipt {
         var result: Receipt.Result = found.succeeded ? .paid : .reverted
+        var details = found.details
         if found.succeeded, let transfer = lookup.transaction?.transfer ?? lookup.transfer, let token = transfer.token {
-            let hasEvent = found.transfers.contains {
+            let events = found.transfers.filter {
                 ($0.token, $0.sender, $0.recipient) == (token, chain.address.bytes, transfer.recipient)
                     && $0.amount != .zero
             }
-            result = hasEvent ? .paid : .unverified
+            result = events.isEmpty ? .unverified : .paid
+            details.compare(sent: transfer.amount, received: events.map(\.amount))
         }
-        return Receipt(transaction: id, block: found.block, blockHash: [], result: result)
+        return Receipt(transaction: id, block: found.block, blockHash: [], result: result, details: details)
     }
 
     // MARK: The proof of absence
@@ -201,7 +204,8 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
                 reason: "The transaction is in block \(block.number), but the node has no receipt showing whether the "
                     + "tokens were transferred. Add a node that keeps its transaction history.")
         }
-        return .final(receipt(TronReceipt(block: block.number, succeeded: succeeded), of: id, lookup))
+        let details = ReceiptDetails(blockTime: Moment(milliseconds: block.time))
+        return .final(receipt(TronReceipt(block: block.number, succeeded: succeeded, details: details), of: id, lookup))
     }
 
     /// A block that is at most a little earlier than a time; nil if the node doesn't have it.

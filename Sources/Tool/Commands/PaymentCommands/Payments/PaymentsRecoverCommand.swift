@@ -56,6 +56,7 @@ struct PaymentsRecoverCommand: ToolCommand {
                         + "doesn't serve. If those addresses use this journal, also run the recovery with their "
                         + "wallets and nodes.")
             }
+            obstacles += try await importRequests(of: log, into: client)
             var conflicts: Set<String> = []
             for page in log.pages(of: SignerClient.recoveryPage) + [[]] {
                 var answer = try await client.recover(page)
@@ -94,6 +95,18 @@ struct PaymentsRecoverCommand: ToolCommand {
             guard let chain = account.text("chain_id").flatMap(ChainName.init), let address = account.text("address")
             else { return nil }
             return LoggedPayments.Account(network: chain.network, chainID: chain.id, address: address)
+        }
+    }
+
+    /// - Returns: why the journal may lack rejections.
+    private func importRequests(of log: LoggedPayments, into client: SignerClient) async throws -> [String] {
+        do {
+            for page in log.requestPages(of: SignerClient.recoveryPage, at: .now) {
+                try await client.recover(requests: page)
+            }
+            return []
+        } catch let refusal as SignerRefusal where refusal.reason == Reason.unknownField.rawValue {
+            return ["The signer is too old to import rejections, so it could pay a rejected ID. Upgrade the signer."]
         }
     }
 

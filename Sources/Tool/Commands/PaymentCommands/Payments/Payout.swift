@@ -13,6 +13,8 @@ struct Payout {
     private enum Progress {
         case notAsked
         case refused(SignerRefusal)
+        /// A recovery has imported its rejection, and the journal has no payment that shows it.
+        case rejectedEarlier
         case recorded(ReportedPayment)
 
         var payment: ReportedPayment? {
@@ -49,6 +51,7 @@ struct Payout {
         self.access = access
         self.output = output
         progress = plan.items.map { item in
+            if item.staysRejected, item.entry.payment?.isRejectedByPerson != true { return .rejectedEarlier }
             guard !item.isDue, let payment = item.entry.payment else { return .notAsked }
             return .recorded(payment)
         }
@@ -204,6 +207,7 @@ struct Payout {
             switch each {
             case .notAsked: "not yet sent"
             case .refused: "refused"
+            case .rejectedEarlier: StateName.rejected.rawValue
             case .recorded(let payment): payment.state.rawValue
             }
         }
@@ -220,11 +224,29 @@ struct Payout {
 
     var isComplete: Bool { progress.allSatisfy { $0.payment?.state == .mined } }
 
+    /// One sentence for each person who has rejected rows.
+    private var rejections: [String] {
+        var names: [String?] = []
+        for (item, each) in zip(plan.items, progress) {
+            switch each {
+            case .rejectedEarlier: names.append(item.entry.rejectedBy)
+            case .recorded(let payment) where payment.isRejectedByPerson: names.append(payment.json.text("rejected_by"))
+            case .refused(let refusal) where refusal.reason == Reason.rejected.rawValue:
+                names.append(refusal.json.text("rejected_by"))
+            case .notAsked, .recorded, .refused: continue
+            }
+        }
+        return Dictionary(grouping: names) { $0?.quoted ?? "an approver" }.sorted { $0.key < $1.key }.map { name, rows in
+            "\(rows.count) \(rows.count == 1 ? "was" : "were") rejected by \(name), and won't be paid."
+        }
+    }
+
     var lines: [String] {
         var lines: [String] = []
         for (item, each) in zip(plan.items, progress) {
             switch each {
             case .notAsked: continue
+            case .rejectedEarlier: lines.append("\(subject(item)) was rejected. \(item.entry.explanation ?? "")")
             case .refused(let refusal):
                 let line = "\(subject(item)) was refused (\(refusal.reason)). \(refusal.sentence)"
                 switch refusal.hint {
@@ -233,7 +255,8 @@ struct Payout {
                 case nil: lines.append(line)
                 }
             case .recorded(let payment) where plan.isList:
-                if ![.mined, .sent].contains(payment.state), !payment.isQueued {
+                let arrivedShort = payment.state == .mined && payment.explanation != nil
+                if ![.mined, .sent].contains(payment.state) || arrivedShort, !payment.isQueued {
                     lines.append(line(for: payment, of: item))
                 }
             case .recorded(let payment):
@@ -241,7 +264,7 @@ struct Payout {
                 if let advice = payment.advice(options: access.repeated) { lines.append("  \(advice)") }
             }
         }
-        if plan.isList { lines.append(counts) }
+        if plan.isList { lines.append(([counts] + rejections).joined(separator: " ")) }
         let wasOver = plan.items.allSatisfy { !$0.isDue && $0.entry.payment?.isOpen == false }
         guard wasOver else { return lines }
         return lines + [isComplete ? "Already paid. Nothing was paid this time." : "Nothing was paid this time."]
@@ -251,6 +274,11 @@ struct Payout {
         let payments = zip(plan.items, progress).map { item, each -> JSONValue in
             switch each {
             case .notAsked: .fields(["id": .string(item.row.id)])
+            case .rejectedEarlier:
+                .fields([
+                    "id": .string(item.row.id), "state": .string(StateName.rejected.rawValue),
+                    "rejected_by": item.entry.rejectedBy.map(JSONValue.string),
+                ])
             case .refused(let refusal): .fields(["id": .string(item.row.id), "error": refusal.json])
             case .recorded(let payment): payment.json
             }

@@ -14,9 +14,16 @@ struct PayoutPlan {
     struct Item {
         let row: PaymentList.Row
         let entry: CheckedList.Entry
+        let isInList: Bool
+
+        /// Whether a person's rejection stands. Only a single payment with a changed note asks again.
+        var staysRejected: Bool { entry.wasRejected && entry.payment?.goesOn != true && (isInList || entry.forecast == nil) }
+
+        /// For a row that isn't due.
+        var state: StateName? { staysRejected ? .rejected : entry.payment?.state }
 
         /// Whether the signer must be asked for it: it is not signed, and does not go on by itself.
-        var isDue: Bool { entry.forecast != nil && entry.payment?.goesOn != true }
+        var isDue: Bool { entry.forecast != nil && entry.payment?.goesOn != true && !staysRejected }
 
         /// With the address that was shown, so that a change of the rules cannot move the name meanwhile.
         var request: PaymentList.Row {
@@ -48,7 +55,7 @@ struct PayoutPlan {
             case .failure(let refusal):
                 faults.append(PaymentList.Fault(row: row.number, Self.sentence(refusal, about: row)))
             case .success(let entry):
-                let item = Item(row: row, entry: entry)
+                let item = Item(row: row, entry: entry, isInList: isList)
                 if let contradiction = Self.contradiction(in: item) {
                     faults.append(PaymentList.Fault(row: row.number, contradiction))
                 } else if item.isDue, entry.forecast == Reason.notPermitted.rawValue {
@@ -131,7 +138,7 @@ struct PayoutPlan {
     var table: [String] {
         guard isList else { return [] }
         let rows = items.map { item in
-            let state = item.isDue ? item.entry.forecast : item.entry.payment?.state.rawValue
+            let state = item.isDue ? item.entry.forecast : item.state?.rawValue
             let amount = item.entry.amount.withThousands + (chains.count > 1 ? " on \(item.entry.chain)" : "")
             return [item.row.id.quoted, amount, item.receiver, state ?? "", item.row.note?.quoted ?? ""]
         }
@@ -151,6 +158,9 @@ struct PayoutPlan {
                 "\((budget.text("name") ?? "").quoted): \(left) \(limit); this needs \(needed)")
         }
         addForecasts(to: &page)
+        for item in items where item.isDue {
+            if let warning = item.entry.warning { page.add("LOOK-ALIKE", (isList ? "row \(item.row.number): " : "") + warning) }
+        }
         return page.lines
     }
 
@@ -177,7 +187,7 @@ struct PayoutPlan {
 
     private func addList(to page: inout LabelledLines) {
         let due = items.count(where: \.isDue)
-        let earlier = Dictionary(grouping: items.filter { !$0.isDue }) { $0.entry.payment?.state.rawValue ?? "" }
+        let earlier = Dictionary(grouping: items.filter { !$0.isDue }) { $0.state?.rawValue ?? "" }
         let counts = earlier.map { "; \($0.value.count) already \($0.key)" }.sorted().joined()
         page.add("Payments", "\(due) of \(items.count) to pay\(counts)")
         if !otherColumns.isEmpty { page.add("Ignored columns", otherColumns.map(\.shown).joined(separator: ", ")) }

@@ -69,7 +69,7 @@ extension ReportedPayment {
         case .replaced, .outcomeUnknown:
             return "Check the transactions of \(json.text("from") ?? "the wallet") before you pay under another ID."
         case .rejected:
-            return json.text("reason") == Reason.rejected.rawValue ? "To request approval again, change the note." : nil
+            return isRejectedByPerson ? "To request approval again, send it alone, with a different note." : nil
         case .sent, .mined: return nil
         }
     }
@@ -90,6 +90,9 @@ extension ReportedPayment {
         add("Created", json.text("created"))
         add("Nonce", json.integer("nonce").map { "\($0)" })
         add("Transaction", transaction)
+        add("Mined", json.text("block_time"))
+        add("Fee", json.text("fee"))
+        add("Warning", state == .mined ? explanation : nil)
         add("Confirmations", state == .mined ? json.integer("confirmations").map { "\($0)" } : nil)
         add("Final", json.member("final").map { $0 == .bool(true) ? "yes" : "no" })
         add("Next", advice)

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import Session
+import TextFormats
+
+// Why a payment that a person has rejected is never paid without new approvals, if the gateway is honest.
+//
+// 1. The gateway keeps a rejection until its request would have expired. Until then, it reports the rejection with
+//    every dry run and every signature for that ID. The engine discards a signature that comes with a new rejection.
+// 2. The journal records that approvers may see a payment before the request leaves. If the inbox no longer has that
+//    request, a rejection may have expired unseen, and the payment requires approvals from then on.
+// 3. The journal keeps each rejection for good, and a recovery imports them from the audit log.
+// 4. A rejected note is never requested again. Any other note gives approvers a new text to sign, and is requested
+//    with `require_approvals`, so no budget can sign it.
+
+/// What the signer knows about people's decisions on a payment with an ID.
+struct Review: Equatable, Sendable {
+    /// Whether people can have rejected the payment without the signer's knowledge.
+    enum Exposure: Equatable, Sendable {
+        /// No request for it has entered the inbox.
+        case unseen
+        /// A request may have entered the inbox, but the signer has no response that names it.
+        case possible(since: Moment)
+        /// Its oldest request, which expires before any other.
+        case inInbox(request: String)
+        /// The inbox can no longer tell what people decided.
+        case unknown
+    }
+
+    /// For how long the gateway certainly keeps a rejection, allowing an hour for clocks that differ.
+    static let retention = Duration.milliseconds(Limits.approvalMilliseconds) - .seconds(3600)
+
+    var exposure = Exposure.unseen
+    /// The oldest first.
+    var rejections: [Rejection] = []
+
+    var requiresApprovals: Bool { exposure == .unknown || !rejections.isEmpty }
+
+    /// Whether a dry run must show the inbox before the payment is requested again.
+    var needsInbox: Bool {
+        if case .inInbox = exposure { !requiresApprovals } else { false }
+    }
+
+    func rejection(ofNote note: String?) -> Rejection? { rejections.last { $0.note ?? "" == note ?? "" } }
+
+    /// Must be in the journal before a signature is requested.
+    mutating func beginRequest(at now: Moment) {
+        switch exposure {
+        case .unseen: exposure = .possible(since: now)
+        case .possible(let since): if now.hasReached(since.adding(Self.retention)) { exposure = .unknown }
+        case .inInbox, .unknown: break
+        }
+    }
+
+    /// Records the gateway's response to the request that began at `start`.
+    ///
+    /// - Parameter request: the inbox request that the response names.
+    mutating func endRequest(begunAt start: Moment, waitingAs request: String?) {
+        // The response says nothing about an earlier request whose own response was lost.
+        guard exposure == .possible(since: start) else { return }
+        exposure = request.map(Exposure.inInbox) ?? .unseen
+    }
+
+    /// Compares the exposure with the result of a dry run.
+    ///
+    /// - Parameter requests: the oldest first; nil if the gateway or the enclave is too old to report them.
+    mutating func compare(withInbox requests: [PaymentRequest]?, at now: Moment) {
+        let present = (requests ?? []).map { Hex.encode($0.identifier) }
+        switch exposure {
+        case .inInbox(let request): if !present.contains(request) { exposure = .unknown }
+        case .possible(let since) where now.hasReached(since.adding(Self.retention)): exposure = .unknown
+        case .unseen, .possible: if let oldest = present.first { exposure = .inInbox(request: oldest) }
+        case .unknown: break
+        }
+    }
+
+    /// - Returns: the last of those that are new.
+    @discardableResult
+    mutating func add(_ reported: [Rejection]) -> Rejection? {
+        let count = rejections.count
+        for each in reported where rejection(ofNote: each.note) == nil { rejections.append(each) }
+        return rejections.count > count ? rejections.last : nil
+    }
+
+    /// Adds what a recovery has found in the audit log.
+    mutating func merge(recovered: Review) {
+        add(recovered.rejections)
+        if exposure == .unseen { exposure = recovered.exposure }
+    }
+}
+
+/// A person's rejection of a payment.
+struct Rejection: Equatable, Sendable {
+    /// The note that the request had.
+    let note: String?
+    /// Both are nil if an earlier release recorded the rejection.
+    var name: String?
+    var reason: String?
+    /// Its ID in the inbox, if that is known.
+    var request: String?
+
+    var sentence: String {
+        "\(name?.quoted ?? "An approver") rejected this request\(reason.map { ": \($0.quoted)" } ?? "")."
+    }
+}
+
+extension [PaymentRequest] {
+    var rejections: [Rejection] {
+        compactMap { request in request.rejection.map { Rejection(note: request.note, name: $0.name, reason: $0.reason, request: Hex.encode(request.identifier)) } }
+    }
+}
+
+extension Payment {
+    /// The rejection that a repeat with this note gets; nil if the repeat asks again, or continues an open request.
+    func rejection(ofRepeatWithNote note: String?) -> Rejection? {
+        if case .waiting(let refusal, _) = phase, refusal?.request != nil {
+            return review.rejection(ofNote: marked(self.note))
+        }
+        return review.rejection(ofNote: marked(note)) ?? review.rejection(ofNote: note)
+    }
+
+    /// Set while a person's rejection is the reason why it isn't paid.
+    var standingRejection: Rejection? {
+        guard case .rejected(let refusal) = phase, refusal.reason == Reason.rejected.rawValue, firstTransaction == nil
+        else { return nil }
+        return review.rejections.last
+    }
+}
