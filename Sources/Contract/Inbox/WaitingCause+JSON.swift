@@ -17,7 +17,9 @@ extension WaitingCause {
     private struct Keys: FieldSet {
         static let keys = Keys()
 
-        let reason = Field("reason", Text(1...64), "`over_budget`, `no_grant` or `not_permitted`.")
+        let reason = Field(
+            "reason", Text(1...64),
+            "`over_budget`, `no_grant`, `not_permitted`, or `approval_required` for `require_approvals`.")
         let rule = Field("rule", Text(1...256), "The earlier rule.")
         let budget = Field("budget", Text(1...256).optional, "For `over_budget`: the budget's name.")
         let left = Field("left", Text(1...256).optional, "What that budget had left.")

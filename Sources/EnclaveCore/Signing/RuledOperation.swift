@@ -72,7 +72,8 @@ struct RuledOperation {
             case .permits(let permission):
                 return Ruling(.sign(permission), findings(of: match))
             case .waits(var needed):
-                needed.because = shortage?.cause ?? requirement(under: match.rule) ?? failedCondition(before: match.rule)
+                needed.because =
+                    shortage?.cause ?? requirement(under: match.rule) ?? failedCondition(before: match.rule)
                 return Ruling(.needsApprovals(needed), findings(of: match))
             case .short(let found):
                 shortage = shortage ?? found

@@ -100,7 +100,8 @@ struct WalletPassage: Sendable {
 
     /// - Throws: the refusal of a single call.
     func answer(_ results: CallResults) throws -> Answer {
-        try addingPaymentRequests(to: results).answer(to: kind, requestIdentifier: received.requestIdentifier) { refusal in
+        try addingPaymentRequests(to: results).answer(to: kind, requestIdentifier: received.requestIdentifier) {
+            refusal in
             if let missing { return missing.explain(refusal) }
             // The grant has left in the middle of a batch.
             return refusal.reason == Reason.noGrant.rawValue ? Refusal(RequestError.grantMoves) : refusal

@@ -34,7 +34,10 @@ final class Inbox: Sendable {
     private let now: @Sendable () -> Int64
 
     /// - Parameter now: milliseconds since 1970.
-    init(_ entries: [InboxEntry] = [], rejections: [KeptRejection] = [], now: @escaping @Sendable () -> Int64 = { Moment.now.milliseconds }) {
+    init(
+        _ entries: [InboxEntry] = [], rejections: [KeptRejection] = [],
+        now: @escaping @Sendable () -> Int64 = { Moment.now.milliseconds }
+    ) {
         self.now = now
         for rejection in rejections { keptRejections.withLock { _ = $0.add(rejection, at: now()) } }
         for entry in entries { merge(entry) }

@@ -18,7 +18,8 @@ struct StoredInbox {
 
 extension StoredInbox: StoredLines {
     private enum Head {
-        static let version = Field("renclave_inbox", Whole<Int>(1...3), "Version 1 has no other field. Version 3 adds rejections.")
+        static let version = Field(
+            "renclave_inbox", Whole<Int>(1...3), "Version 1 has no other field. Version 3 adds rejections.")
         static let hash = Field("sha256", Digits(32).optional, "Of the other lines, without their line feeds.")
         static let origins = Field("origins", List(Text()).optional, "The pages of the passkeys in the last rules.")
         static let fields = Fields([version, hash, origins])
@@ -36,7 +37,8 @@ extension StoredInbox: StoredLines {
     init?(head: [UInt8], lines: [[UInt8]]) {
         self.init(salvaging: lines)
         guard let head = try? JSONBody(answer: head, Head.fields), let version = try? head[Head.version],
-            entries.count + rejections.count == lines.count, version == 1 || (try? head[Head.hash]) == lines.flatMap(\.self).sha256
+            entries.count + rejections.count == lines.count,
+            version == 1 || (try? head[Head.hash]) == lines.flatMap(\.self).sha256
         else { return nil }
         origins = (try? head[Head.origins]) ?? []
     }

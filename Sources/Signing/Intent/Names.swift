@@ -43,12 +43,23 @@ package final class Names: Sendable {
         package let address: Address
         /// Exchanges share one address among all customers, and tell them apart by this.
         package let memo: [UInt8]?
+        /// nil for every chain of the network. A Safe or an exchange's deposit address may exist on only one.
+        package let chainIDs: Set<ChainID>?
 
-        package init(_ name: String, on network: Network, address: Address, memo: [UInt8]?) {
+        package init(
+            _ name: String, on network: Network, address: Address, memo: [UInt8]?, chainIDs: Set<ChainID>? = nil
+        ) {
             self.name = name
             self.network = network.name
             self.address = address
             self.memo = memo
+            self.chainIDs = chainIDs
+        }
+
+        /// Whether the name applies on a chain. nil stands for a signature that is valid on every chain.
+        package func isOn(_ chain: ChainID?) -> Bool {
+            guard let chainIDs else { return true }
+            return chain.map(chainIDs.contains) ?? false
         }
     }
 
@@ -88,6 +99,8 @@ package final class Names: Sendable {
     package let assets: [KnownAsset]
     package let addresses: [KnownAddress]
     package let wallets: [KnownWallet]
+    /// By the networks' names.
+    let lookAlikes: [String: LookAlikes]
     private let assetsByNetwork: [Network: [KnownAsset]]
     private let entriesByAddress: [Address: [KnownAddress]]
 
@@ -97,6 +110,7 @@ package final class Names: Sendable {
         self.addresses = addresses
         assetsByNetwork = Dictionary(uniqueKeysWithValues: Network.all.map { ($0, Self.assets(on: $0, among: assets)) })
         entriesByAddress = Dictionary(grouping: addresses, by: \.address)
+        lookAlikes = Dictionary(grouping: addresses, by: \.network).mapValues { LookAlikes(among: $0.map(\.address)) }
     }
 
     /// The assets of a network. A coin needs no entry, unless the network has many chains.
@@ -109,7 +123,7 @@ package final class Names: Sendable {
     package func wallet(of use: WalletUse) -> KnownWallet? { wallets.first { $0.isUsed(by: use) } }
 
     /// The entries of an address, in the order of the rules.
-    func entries(of address: Address, on network: Network) -> [KnownAddress] {
+    package func entries(of address: Address, on network: Network) -> [KnownAddress] {
         entriesByAddress[address]?.filter { $0.network == network.name } ?? []
     }
 

@@ -12,25 +12,28 @@ extension Screen {
         let ownRows = own?.rows(names: names) ?? []
         let speller = Speller(intent, names: names)
         var seen: Set<Address> = []
-        let unnamed = intent.transfers.filter { !$0.receiver.isOwn && !$0.isFee }
+        let recipients = intent.transfers.filter { !$0.receiver.isOwn && !$0.isFee }
             .map { $0.owner ?? $0.receiver.address }
-            .filter { $0 != intent.payer && $0 != own?.address }
-            .filter { speller.name(of: $0) == nil && seen.insert($0).inserted }
-        guard !unnamed.isEmpty else { return ownRows }
-
-        let known = names.addresses.filter { $0.network == intent.network.name }
-        let byEnding = Dictionary(grouping: known, by: \.address.ending)
-        let lookAlikes = unnamed.lazy.compactMap { address -> Statement? in
-            guard let entry = byEnding[address.ending]?.first(where: { $0.address != address }) else { return nil }
-            return ("LOOK-ALIKE", "\(address) has the same ending as \"\(entry.name)\", but is a DIFFERENT address")
+            .filter { $0 != intent.payer && $0 != own?.address && seen.insert($0).inserted }
+        let lookAlikes = recipients.lazy.compactMap {
+            lookAlike($0, isNamed: speller.name(of: $0) != nil, on: intent.network, names)
         }
-        let who = unnamed.count == 1 ? "a recipient has" : "\(unnamed.count) recipients have"
-        return ownRows + [("Unnamed", "\(who) no name in the rules")] + lookAlikes.prefix(mostLookAlikes)
+        let count = recipients.count { speller.name(of: $0) == nil }
+        let who = count == 1 ? "a recipient has" : "\(count) recipients have"
+        let unnamed: [Statement] = count == 0 ? [] : [("Unnamed", "\(who) no name in the rules")]
+        return ownRows + unnamed + lookAlikes.prefix(mostLookAlikes)
     }
-}
 
-extension Address {
-    /// Apps shorten an address to its ends, so thieves make one with the same last characters. The first ones are the
-    /// same for all addresses of some networks.
-    fileprivate var ending: String { description.suffix(4).lowercased() }
+    /// For a stranger, the same ending is suspicious enough.
+    private static func lookAlike(_ address: Address, isNamed: Bool, on network: Network, _ names: Names) -> Statement?
+    {
+        func row(_ likeness: String, _ other: Address) -> Statement? {
+            names.entries(of: other, on: network).first.map {
+                ("LOOK-ALIKE", "\(address) \(likeness) \"\($0.name)\", but is a DIFFERENT address")
+            }
+        }
+        guard let known = names.lookAlikes[network.name] else { return nil }
+        if !isNamed, let other = known.first(endingLike: address) { return row("has the same ending as", other) }
+        return known.first(like: address).flatMap { row("resembles", $0) }
+    }
 }

@@ -38,7 +38,7 @@ package struct Speller {
 
     /// The name of an address. One with a memo has its name only beside that memo.
     package func name(of address: Address) -> String? {
-        let entries = names.entries(of: address, on: network)
+        let entries = names.entries(of: address, on: network).filter { $0.isOn(chainID) }
         return (entries.first { [$0.memo] == memos } ?? entries.first { $0.memo == nil })?.name
     }
 

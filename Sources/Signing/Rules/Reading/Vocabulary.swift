@@ -101,7 +101,7 @@ final class Vocabulary: Sendable {
     }
 
     private static func address(_ node: JSONNode, _ formats: any AddressFormats) throws -> Names.KnownAddress {
-        let object = try node.object(["name", "chain", "address", "memo"])
+        let object = try node.object(["name", "chain", "chain_ids", "address", "memo"])
         let written = try object.required("name")
         let name = try written.visibleName()
         let network = try NetworkName().read(object.required("chain"))
@@ -117,15 +117,25 @@ final class Vocabulary: Sendable {
         if let memo, let tag = payee.memo, memo != tag {
             throw try object.required("memo").refusal(.badRules, "doesn't match the tag embedded in the address")
         }
-        return Names.KnownAddress(name, on: network, address: payee.address, memo: payee.memo ?? memo)
+        if !network.family.hasManyCoins, let chains = object["chain_ids"] {
+            throw chains.refusal(.badRules, "does not apply to this chain")
+        }
+        return Names.KnownAddress(
+            name, on: network, address: payee.address, memo: payee.memo ?? memo,
+            chainIDs: try object["chain_ids"]?.set { try ChainID($0, on: network) })
     }
 
     /// What members vouch for with these entries.
     var statements: [Statement] {
         names.wallets.map(\.statement) + names.assets.map(\.statement)
-            + names.addresses.map {
-                ("Address", "\"\($0.name)\" on \($0.network) is \(Payee($0.address, memo: $0.memo))")
-            }
+            + names.addresses.map(\.statement)
+    }
+}
+
+extension Names.KnownAddress {
+    fileprivate var statement: Statement {
+        let chains = chainIDs.map { " " + $0.map { "\($0)" }.sorted().joined(separator: ", ") } ?? ""
+        return ("Address", "\"\(name)\" on \(network)\(chains) is \(Payee(address, memo: memo))")
     }
 }
 

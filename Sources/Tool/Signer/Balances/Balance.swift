@@ -111,26 +111,25 @@ extension Records {
     /// Those that are signed, or that wait and continue by themselves.
     func amountsInFlight(from address: Address, on chain: ChainName) throws -> AmountsInFlight {
         func sums<Chain: StoredChain>(
-            _ payments: [Payment<Chain>], _ money: (Chain.Transfer) -> ([UInt8]?, Amount)
+            _ payments: [Payment<Chain>], _ money: (Chain.Transfer) -> MovedAmount
         ) -> AmountsInFlight {
             let moving = payments.filter {
                 [.sent, .stuck].contains($0.state.name) || $0.continues(as: $0.caller ?? "")
             }
-            return AmountsInFlight(moving.compactMap(\.transfer).map(money), uniquingKeysWith: +)
+            return AmountsInFlight(
+                moving.compactMap(\.transfer).map { money($0) as ([UInt8]?, Amount) }, uniquingKeysWith: +)
         }
         guard let row = try accounts().first(where: { $0.chain == chain && $0.sender == address }) else { return [:] }
         switch chain.network.family {
         case .solana:
             let open: [Payment<SolanaService.Family>] = try openPayments(of: row.number)
-            return sums(open) { ($0.token?.mint, Amount($0.amount)) }
+            return sums(open, SolanaService.money)
         case .tron:
             let open: [Payment<TronService.Family>] = try openPayments(of: row.number)
-            return sums(open) { ($0.token, $0.amount) }
+            return sums(open, TronService.money)
         default:
             let open: [Payment<EVMFamily>] = try openPayments(of: row.number)
-            return sums(open) { transfer in
-                transfer.template.tokenTransfer.map { ($0.token.bytes, $0.amount) } ?? (nil, transfer.template.value)
-            }
+            return sums(open, EVMService.money)
         }
     }
 }

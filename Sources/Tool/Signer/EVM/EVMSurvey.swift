@@ -165,7 +165,9 @@ extension EVMNode {
             survey.lookups.append(
                 (
                     lookup,
-                    Receipt(transaction: receipt.id, block: receipt.block, blockHash: receipt.blockHash, result: result, details: evidence.details(of: mined))
+                    Receipt(
+                        transaction: receipt.id, block: receipt.block, blockHash: receipt.blockHash, result: result,
+                        details: evidence.details(of: mined))
                 ))
         }
         if let failure { throw failure }

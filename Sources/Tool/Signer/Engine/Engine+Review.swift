@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAccess
 import TextFormats
 
 // Keeps the review of the active job's payment up to date. `Review.swift` has the argument.
@@ -34,7 +35,9 @@ extension Engine {
             updateReview { $0.endRequest(begunAt: start, waitingAs: nil) }
             try record(rejections)
         case .failure(let error):
-            if error.isDecisionOfGateway { updateReview { $0.endRequest(begunAt: start, waitingAs: error.openRequest) } }
+            if error.isDecisionOfGateway {
+                updateReview { $0.endRequest(begunAt: start, waitingAs: error.openRequest) }
+            }
             if let rejection = error.rejection(ofNote: payment.marked(payment.note)) {
                 updateReview { $0.add([rejection]) }
             }
@@ -68,6 +71,7 @@ extension SignerError {
     /// nil unless the gateway has responded with `rejected`.
     fileprivate func rejection(ofNote note: String?) -> Rejection? {
         guard reason == Reason.rejected.rawValue else { return nil }
-        return Rejection(note: note, name: text("rejected_by"), reason: text("rejection_reason"), request: refusal?.inboxRequest)
+        return Rejection(
+            note: note, name: text("rejected_by"), reason: text("rejection_reason"), request: refusal?.inboxRequest)
     }
 }

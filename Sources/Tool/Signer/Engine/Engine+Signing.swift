@@ -80,7 +80,9 @@ extension Engine {
 
     // MARK: The signature
 
-    mutating func signingEnded(_ result: Result<SignedBytes, SignerError>, _ rejections: [Rejection]) throws(SignerError) {
+    mutating func signingEnded(
+        _ result: Result<SignedBytes, SignerError>, _ rejections: [Rejection]
+    ) throws(SignerError) {
         guard case .signing(var signing) = jobs[0].stage else { return }
         try review(result, rejections, of: signing)
         if case .failure(let error) = result, error.isOfLimit, let cheaper = signing.draft.fallback.take(),
@@ -197,7 +199,9 @@ extension Engine {
         case (.pay(let order, _), _):
             guard let payment = jobs[0].key.flatMap({ book[$0] }) else { return hold(order, after: error) }
             let isRejectedRetry = payment.hasExpiredTooOften && error.reason == Reason.rejected.rawValue
-            if [.waiting, .rejected].contains(payment.state.name) || isRejectedRetry { return hold(order, after: error) }
+            if [.waiting, .rejected].contains(payment.state.name) || isRejectedRetry {
+                return hold(order, after: error)
+            }
             if let id = order.id, id == payment.id, let first = payment.firstTransaction {
                 return finish(.success(.transaction(first)))
             }

@@ -89,7 +89,8 @@ struct Engine<Family: ChainFamily>: Sendable {
             jobs[place].quote = .received(quote)
             if case .quoting = jobs[place].stage { jobs[place].stage = .ready }
         case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
-        case .signed(let result, let rejections): continueJob { engine throws(SignerError) in try engine.signingEnded(result, rejections) }
+        case .signed(let result, let rejections):
+            continueJob { engine throws(SignerError) in try engine.signingEnded(result, rejections) }
         case .broadcastEnded(let reply): continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
         case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
         case .surveyed(let survey): surveyEnded(survey)
@@ -175,11 +176,12 @@ struct Engine<Family: ChainFamily>: Sendable {
     mutating func requestQuote(for goal: Goal<Family>?, at place: Int) {
         guard case .missing = jobs[place].quote else { return }
         jobs[place].quote = .requested
-        var accepted: Order<Family>?
-        if case .pay(let order, let earlier?, _) = goal, jobs[place].call == nil, earlier.attempts.isEmpty {
-            accepted = order
+        let (number, request) = (jobs[place].number, family.quoteRequest(for: goal, in: book, at: now))
+        guard case .pay(let order, let earlier, _) = goal, order.continues else {
+            return perform(.quote(job: number, request, order: nil, wasAccepted: false))
         }
-        perform(.quote(job: jobs[place].number, family.quoteRequest(for: goal, in: book, at: now), accepted: accepted))
+        let wasAccepted = jobs[place].call == nil && earlier?.attempts.isEmpty == true
+        perform(.quote(job: number, request, order: order, wasAccepted: wasAccepted))
     }
 
     mutating func reply(_ result: Result<Reply, SignerError>, to call: CallID) {

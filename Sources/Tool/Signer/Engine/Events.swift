@@ -54,8 +54,10 @@ enum EngineRequest<Family: ChainFamily>: Sendable {
 enum EngineAction<Family: ChainFamily>: Sendable {
     /// - Parameter awaitsDelivery: whether the engine needs `delivered` or `clientLeft` afterwards.
     case reply(CallID, Result<Reply, SignerError>, awaitsDelivery: Bool)
-    /// - Parameter accepted: set if the payment was accepted earlier, under rules that may have changed since.
-    case quote(job: Int, Family.QuoteRequest, accepted: Order<Family>?)
+    /// - Parameters:
+    ///   - order: set for a payment in people's terms, which the chain must confirm.
+    ///   - wasAccepted: whether it was accepted earlier, under rules that may have changed since.
+    case quote(job: Int, Family.QuoteRequest, order: Order<Family>?, wasAccepted: Bool)
     case dryRun(SignatureOrder<Family>)
     case sign(SignatureOrder<Family>)
     case broadcast(Broadcast<Family>)

@@ -109,7 +109,11 @@ struct Rejection: Equatable, Sendable {
 
 extension [PaymentRequest] {
     var rejections: [Rejection] {
-        compactMap { request in request.rejection.map { Rejection(note: request.note, name: $0.name, reason: $0.reason, request: Hex.encode(request.identifier)) } }
+        compactMap { request in
+            request.rejection.map {
+                Rejection(note: request.note, name: $0.name, reason: $0.reason, request: Hex.encode(request.identifier))
+            }
+        }
     }
 }
 

@@ -112,7 +112,9 @@ final class EVMService: ChainService {
 
     static func effect(of transfer: EVMTransfer) -> [UInt8] { transfer.template.effect }
 
-    static func token(of transfer: EVMTransfer) -> [UInt8]? { transfer.template.tokenTransfer?.token.bytes }
+    static func money(of transfer: EVMTransfer) -> MovedAmount {
+        transfer.template.tokenTransfer.map { ($0.token.bytes, $0.amount) } ?? (nil, transfer.template.value)
+    }
 
     static func recovered(
         _ logged: LoggedTransfer, on chain: ChainName

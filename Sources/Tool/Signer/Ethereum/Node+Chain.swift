@@ -57,7 +57,14 @@ extension Node: EVMNode {
         of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
     ) async throws(SignerError) -> Amount? {
         let data = TokenTransfer.balanceSelector + Amount(bytes: address.bytes).word
-        let request = WrittenJSON.object([("from", address.json), ("to", token.json), ("data", .data(data))])
+        return try await number(calling: token.bytes, data: data, from: address.bytes, at: block)
+    }
+
+    /// nil if the call reverts, or doesn't return one word.
+    func number(
+        calling contract: [UInt8], data: [UInt8], from sender: [UInt8], at block: BlockTag
+    ) async throws(SignerError) -> Amount? {
+        let request = WrittenJSON.object([("from", .data(sender)), ("to", .data(contract)), ("data", .data(data))])
         do {
             let result = try await call("eth_call", .list([request, block.json]))
             return (try? result?.hex(count: 32)).map { Amount(bytes: $0) }

@@ -115,7 +115,8 @@ enum JournalMigration {
             throw JournalFault.damaged("a payment has no sender")
         }
         try restoreNamedNonces(in: database)
-        try database.execute(script: dropping + JournalSchema.additions + JournalSchema.ownWallets + JournalSchema.reviews)
+        try database.execute(
+            script: dropping + JournalSchema.additions + JournalSchema.ownWallets + JournalSchema.reviews)
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {

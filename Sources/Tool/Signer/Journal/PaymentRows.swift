@@ -39,7 +39,8 @@ extension Records {
                     summary.name, summary.amount, payment.caller, payment.transfer, payment.maxFee, phase.name,
                     phase.continues, payment.sending.isStuck, payment.sending.problem, phase.refusal?.reason,
                     phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
-                    payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet, payment.review, summary.coin,
+                    payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet, payment.review,
+                    summary.coin,
                 ])
         } catch {
             if case .constraint = error { throw IDTaken() }
@@ -220,8 +221,9 @@ extension SlotStatus {
     fileprivate init(_ row: Row) throws {
         func receipt() throws -> Receipt {
             try Receipt(
-                transaction: row["mined_hash"], block: row["block"], blockHash: row["block_hash"], result: row["result"],
- details: row.added("details") ?? ReceiptDetails()
+                transaction: row["mined_hash"], block: row["block"], blockHash: row["block_hash"],
+                result: row["result"],
+                details: row.added("details") ?? ReceiptDetails()
             )
         }
         switch try row["status"] as String {

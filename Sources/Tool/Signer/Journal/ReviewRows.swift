@@ -7,7 +7,9 @@ import TextFormats
 extension Review: JSONColumn {
     init(_ fields: JSONBody) throws {
         self.init()
-        if let since = fields["possible_since_ms"] { exposure = .possible(since: Moment(milliseconds: try since.count())) }
+        if let since = fields["possible_since_ms"] {
+            exposure = .possible(since: Moment(milliseconds: try since.count()))
+        }
         if let request = fields["request"] { exposure = .inInbox(request: try request.string()) }
         if try fields["unknown"]?.truth() == true { exposure = .unknown }
         rejections = try fields.required("rejections").elements(atMost: .max).map { node in

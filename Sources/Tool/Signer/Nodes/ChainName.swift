@@ -25,6 +25,7 @@ package struct ChainName: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads a name or an id, in any case and with any punctuation, such as `Base`, `eip155:8453` or `Solana mainnet`.
     package init?(_ text: String) {
+        guard text.utf8.count <= JSONNode.longestTerm else { return nil }
         func plain(_ text: String) -> String { text.lowercased().filter { $0.isLetter || $0.isNumber } }
         let digits = text.lowercased().trimmingPrefix("eip155:")
         if digits.allSatisfy({ $0.isASCII && $0.isNumber }), let number = UInt64(digits) {
@@ -88,6 +89,7 @@ package struct ChainName: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads the ID of a transaction on any of these chains.
     static func transactionID(in text: String) -> TransactionID? {
+        guard text.utf8.count <= JSONNode.longestTerm else { return nil }
         if let hash = Hex.decode(text), hash.count == 32 { return hash }
         return Base58.usual.decode(text).flatMap { $0.count == 64 ? $0 : nil }
     }
@@ -104,7 +106,7 @@ extension Network {
 
     /// Reads an address, and writes it in its usual form.
     func address(in node: JSONNode) throws -> Address {
-        guard self == .ethereum else { return try ChainAddresses().address(in: node, on: self) }
+        guard self == .ethereum else { return try ChainAddresses().address(in: node.short(), on: self) }
         guard (try? node.hex(count: 20)) != nil else {
             throw node.refusal(.badEncoding, "must be an address: 0x and 40 hexadecimal digits")
         }

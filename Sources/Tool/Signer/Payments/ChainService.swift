@@ -19,7 +19,11 @@ struct ChainContext: Sendable {
     let options: SendingOptions
     /// The name under which the signer calls the enclave; empty without a caller.
     let caller: String
+    let tokens = TokenDecimals()
 }
+
+/// An amount in the smallest unit. Its token is nil for the coin.
+typealias MovedAmount = (token: [UInt8]?, units: Amount)
 
 /// The I/O of a ``ChainFamily``, and its part in reading people's terms. It decides nothing about a payment's state.
 protocol ChainService: Sendable {
@@ -50,8 +54,7 @@ protocol ChainService: Sendable {
     ) async throws -> [Result<Family.Transfer, SignerError>]
     /// See ``Order/effect``.
     static func effect(of transfer: Family.Transfer) -> [UInt8]
-    /// nil for the coin.
-    static func token(of transfer: Family.Transfer) -> [UInt8]?
+    static func money(of transfer: Family.Transfer) -> MovedAmount
     static func recovered(
         _ logged: LoggedTransfer, on chain: ChainName
     ) throws -> (effect: [UInt8], transfer: Family.Transfer?)
@@ -103,14 +106,15 @@ extension ChainService {
     /// - Parameter chain: the engine's. It can come from the journal while no node has told its own.
     func perform(_ action: EngineAction<Family>, for payer: Payer, on chain: ChainName) async -> Event<Family>? {
         switch action {
-        case .quote(let job, let request, let accepted):
+        case .quote(let job, let request, let order, let wasAccepted):
             let quote = await result {
                 try await requireNode(on: chain)
-                if let accepted {
+                guard let order else { return try await self.quote(request, for: payer) }
+                if wasAccepted {
                     try await context.rules.names(on: chain)
-                        .requireUnchanged(accepted.summary, token: Self.token(of: accepted.transfer))
+                        .requireUnchanged(order.summary, token: Self.money(of: order.transfer).token)
                 }
-                return try await self.quote(request, for: payer)
+                return try await self.quote(request, for: order, from: payer, on: chain)
             }
             return .quoted(job: job, quote)
         case .dryRun(let order):
@@ -119,7 +123,9 @@ extension ChainService {
             }
             return .dryRunEnded(run)
         case .sign(let order):
-            do { return try await sign(order, by: payer, on: chain) } catch { return .signed(.failure(SignerError(error))) }
+            do { return try await sign(order, by: payer, on: chain) } catch {
+                return .signed(.failure(SignerError(error)))
+            }
         case .broadcast(let broadcast): return .broadcastEnded(await send(broadcast, from: payer))
         case .rebroadcast(let broadcast): return .rebroadcastEnded(await send(broadcast, from: payer))
         case .survey(let request):
@@ -137,8 +143,34 @@ extension ChainService {
         }
     }
 
+    private func quote(
+        _ request: Family.QuoteRequest, for order: Order<Family>, from payer: Payer, on chain: ChainName
+    ) async throws -> Family.Quote {
+        let (token, units) = Self.money(of: order.transfer)
+        guard let token else { return try await quote(request, for: payer) }
+        if let decimals = try await context.tokens.decimals(of: token, at: nodes, as: payer) {
+            try TokenDecimals.require(order.summary, toBe: units, decimals: decimals)
+        }
+        do {
+            return try await quote(request, for: payer)
+        } catch let error as SignerError where error.isOfNode && error.isOfExecution {
+            // Most tokens revert without saying that the balance is too low.
+            let assets = try await context.rules.names(on: chain).currencies
+            guard let asset = assets.first(where: { $0.contract?.bytes == token }),
+                let balance = try await nodes.balance(of: asset, heldBy: payer.address), balance < units
+            else { throw error }
+            throw SignerError(
+                .insufficientFunds,
+                "insufficient funds: \(payer.address) has \(asset.text(balance).withThousands), which is "
+                    + "\(asset.text(units.reduced(by: balance)).withThousands) less than this payment needs.",
+                hint: "fund that address, then send the payment again with the same ID")
+        }
+    }
+
     /// Only the signature and the rejections are taken from the response.
-    private func sign(_ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName) async throws -> Event<Family> {
+    private func sign(
+        _ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName
+    ) async throws -> Event<Family> {
         let (signature, rejections) = try await request(order, by: payer) {
             try await context.client.signature(of: $0, by: payer, labels: $1)
         }
@@ -156,12 +188,14 @@ extension ChainService {
         var labels = order.labels
         do {
             return try await send(transaction, labels)
-        } catch let error as SignerError where labels.requiresApprovals && error.reason == Reason.unknownField.rawValue {
+        } catch let error as SignerError where labels.requiresApprovals && error.reason == Reason.unknownField.rawValue
+        {
             labels.requiresApprovals = false
         }
         let run = try await context.client.dryRun(transaction, by: payer, labels: labels)
         if case .wouldSign = run.verdict {
-            guard try await context.rules.fresh().rules.contains(where: { $0.name == run.rule && $0.approvals > 0 }) else {
+            guard try await context.rules.fresh().rules.contains(where: { $0.name == run.rule && $0.approvals > 0 })
+            else {
                 throw SignerError(
                     endingWait: "This payment may have been rejected, and the enclave is too old to require approvals.",
                     hint: "upgrade the enclave and the gateway", request: nil)

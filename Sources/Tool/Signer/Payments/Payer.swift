@@ -67,13 +67,16 @@ extension SignatureOrder {
     /// at another signer. The enclave signs one nonce for each approval.
     var labels: SignatureLabels {
         let flexible = maxFee.map { FlexibleTerms(identifier: id ?? "eth_sendTransaction", maxFee: $0) }
-        return SignatureLabels(identifier: id, note: note, flexible: flexible, toWallet: toWallet, requiresApprovals: requiresApprovals)
+        return SignatureLabels(
+            identifier: id, note: note, flexible: flexible, toWallet: toWallet, requiresApprovals: requiresApprovals)
     }
 }
 
 extension WalletClient {
     /// The caller must verify it.
-    func signature(of transaction: JSONNode, by payer: Payer, labels: SignatureLabels) async throws -> (bytes: [UInt8], rejections: [Rejection]) {
+    func signature(
+        of transaction: JSONNode, by payer: Payer, labels: SignatureLabels
+    ) async throws -> (bytes: [UInt8], rejections: [Rejection]) {
         let request = payer.body {
             $0.write(WalletCalls.request.content(.transaction), transaction)
             labels.write(to: &$0)

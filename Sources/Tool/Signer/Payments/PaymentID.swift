@@ -21,7 +21,7 @@ package struct PaymentID: Sendable {
     }
 
     init(_ node: JSONNode) throws {
-        self.init(try node.string())
+        self.init(try node.short().string())
         let hasControls = given.unicodeScalars.contains { $0.properties.generalCategory == .control }
         guard Self.byteCounts.contains(text.utf8.count), !hasControls else {
             throw node.refusal(

@@ -11,8 +11,8 @@ extension Node: SolanaCalls {
     static let mostSolanaAccounts = 100
 
     private static let historyPage = 1000
-    /// Enough to tell a mint from a token account, also under Token-2022.
-    private static let accountBytes = 166
+    /// Enough for all of a Token-2022 mint's extensions of fixed length, which come before its metadata.
+    private static let accountBytes = 2048
     /// Agave's codes for a block that is pruned, missing, skipped or not indexed yet, or for a node without history.
     private static let missingBlockCodes = [-32001, -32004, -32007, -32009, -32011, -32014]
     private static let noHistoryCode = -32011
@@ -45,6 +45,12 @@ extension Node: SolanaCalls {
         try await read("getEpochInfo", [["commitment": commitment]]) { result in
             let fields = try result.members(["absoluteSlot", "blockHeight"])
             return try (fields.count("absoluteSlot"), fields.count("blockHeight"))
+        }
+    }
+
+    func epoch() async throws(SignerError) -> UInt64 {
+        try await read("getEpochInfo", [["commitment": "finalized"]]) {
+            UInt64(try $0.members(["epoch"]).count("epoch"))
         }
     }
 

@@ -48,17 +48,6 @@ struct SolanaBlock: Sendable {
     let signatures: Set<String>
 }
 
-/// An account, with the start of its data.
-struct SolanaAccountState: Sendable {
-    let lamports: UInt64
-    let owner: [UInt8]
-    let isExecutable: Bool
-    let data: [UInt8]
-
-    /// A token account begins with its mint, its owner and its balance.
-    var tokenBalance: UInt64 { data.dropFirst(64).prefix(8).reversed().reduce(0) { $0 << 8 | UInt64($1) } }
-}
-
 /// A transaction in a block.
 struct SolanaInclusion: Sendable {
     let id: TransactionID

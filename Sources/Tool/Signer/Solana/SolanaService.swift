@@ -14,10 +14,7 @@ import TextFormats
 struct SolanaService: ExpiringService {
     typealias Chain = SolanaChain
     typealias Family = ExpiringFamily<SolanaChain>
-
-    /// A mint has this many bytes. A longer account is a token account, unless Token-2022 marks it as a mint.
-    private static let mintBytes = 82
-    private static let tokenAccountBytes = 165
+    typealias Accounts = [[UInt8]: SolanaAccountState]
 
     let context: ChainContext
 
@@ -42,7 +39,8 @@ struct SolanaService: ExpiringService {
     func head(of node: Node) async throws(SignerError) -> Int64 { try await node.position(at: "confirmed").slot }
 
     /// The message fixes the fee, so this takes one call for each block instead of one for each payment.
-    func addDetails(to survey: inout ExpiringSurvey, for lookups: [ExpiringLookup<SolanaChain>], from node: Node) async {
+    func addDetails(to survey: inout ExpiringSurvey, for lookups: [ExpiringLookup<SolanaChain>], from node: Node) async
+    {
         var times: [Int64: Moment] = [:]
         for known in lookups.compactMap(\.receipt) { times[known.block] = known.details.blockTime }
         var asksNode = survey.failure == nil
@@ -57,8 +55,10 @@ struct SolanaService: ExpiringService {
         }
         for lookup in lookups {
             switch survey.sightings[lookup.slot] {
-            case .mined(let receipt): survey.sightings[lookup.slot] = .mined(await detailed(receipt, lookup.transaction))
-            case .final(let receipt): survey.sightings[lookup.slot] = .final(await detailed(receipt, lookup.transaction))
+            case .mined(let receipt):
+                survey.sightings[lookup.slot] = .mined(await detailed(receipt, lookup.transaction))
+            case .final(let receipt):
+                survey.sightings[lookup.slot] = .final(await detailed(receipt, lookup.transaction))
             default: continue
             }
         }
@@ -68,7 +68,7 @@ struct SolanaService: ExpiringService {
 
     static func effect(of transfer: SolanaTransfer) -> [UInt8] { transfer.effect }
 
-    static func token(of transfer: SolanaTransfer) -> [UInt8]? { transfer.token?.mint }
+    static func money(of transfer: SolanaTransfer) -> MovedAmount { (transfer.token?.mint, Amount(transfer.amount)) }
 
     /// The log has a token account where a transfer has its owner, so it gives only the effect.
     static func recovered(_ logged: LoggedTransfer, on chain: ChainName) -> (effect: [UInt8], transfer: SolanaTransfer?)
@@ -80,36 +80,63 @@ struct SolanaService: ExpiringService {
     func resolve(
         _ transfers: [NamedTransfer], from payer: Payer
     ) async throws -> [Result<SolanaTransfer, SignerError>] {
-        let keys = Array(Set(transfers.flatMap { [$0.recipient.bytes] + ($0.asset.contract.map { [$0.bytes] } ?? []) }))
-        var accounts: [[UInt8]: SolanaAccountState] = [:]
+        let mints = Set(transfers.compactMap(\.asset.contract?.bytes))
+        var accounts = try await existing(among: mints.union(transfers.map(\.recipient.bytes)))
+        let keyless = transfers.filter { Self.kind(ofRecipient: $0, accounts) == .keyless }
+        let ofVaults = Set(keyless.compactMap { Self.tokenAccount(ofRecipient: $0, accounts) })
+        accounts.merge(try await existing(among: ofVaults)) { first, _ in first }
+        var epoch: UInt64 = 0
+        if mints.contains(where: { accounts[$0]?.endOfTransferFee ?? 0 > 0 }) {
+            epoch = try await nodes.withFailover { node throws(SignerError) in try await node.epoch() }
+        }
+        return transfers.map { named in
+            Result { try Self.transfer(named, from: payer.address.bytes, accounts, epoch: epoch) }.mapError(
+                SignerError.init)
+        }
+    }
+
+    private func existing(among wanted: Set<[UInt8]>) async throws -> Accounts {
+        let keys = Array(wanted)
+        var accounts: Accounts = [:]
         for start in stride(from: 0, to: keys.count, by: Node.mostSolanaAccounts) {
             let page = Array(keys[start...].prefix(Node.mostSolanaAccounts))
             let found = try await nodes.withFailover { node throws(SignerError) in try await node.accounts(page) }
             for (key, account) in zip(page, found.accounts) { accounts[key] = account }
         }
-        return transfers.map { named in
-            Result { try Self.transfer(named, from: payer.address.bytes, accounts) }.mapError(SignerError.init)
-        }
+        return accounts
+    }
+
+    /// nil for SOL, and for a mint that doesn't exist.
+    private static func tokenAccount(ofRecipient named: NamedTransfer, _ accounts: Accounts) -> [UInt8]? {
+        guard let mint = named.asset.contract?.bytes else { return nil }
+        return try? program(of: named.asset, accounts[mint]).associatedAccount(of: named.recipient.bytes, mint: mint)
+    }
+
+    private static func kind(ofRecipient named: NamedTransfer, _ accounts: Accounts) -> AccountKind {
+        let address = named.recipient.bytes
+        if let account = accounts[address] { return account.kind }
+        if Ed25519.isPoint(address) { return .wallet }
+        // A multisig's vault has no key either, and has no account of its own while it holds only tokens.
+        let tokens = tokenAccount(ofRecipient: named, accounts).flatMap { accounts[$0] }
+        return tokens?.kind == .tokenAccount ? .wallet : .keyless
     }
 
     static func transfer(
-        _ named: NamedTransfer, from payer: [UInt8], _ accounts: [[UInt8]: SolanaAccountState]
+        _ named: NamedTransfer, from payer: [UInt8], _ accounts: Accounts, epoch: UInt64
     ) throws -> SolanaTransfer {
         try named.requireAmount(fitsBits: 64)
         let recipient = named.recipient.bytes
-        let kind = accounts[recipient].flatMap(kind)
-        if let kind, named.name == nil {
-            throw RequestError(
-                .outOfRange, "to", "is \(kind.rawValue), not a wallet",
-                hint: """
-                    pay the wallet that owns it; if you do mean this address, ask the members to give it a name in the \
-                    rules
-                    """)
-        }
+        let kind = kind(ofRecipient: named, accounts)
+        try kind.requirePayable(isInRules: named.isInRules)
         guard let mint = named.asset.contract?.bytes else {
             return SolanaTransfer(recipient: recipient, amount: named.amount.low, token: nil)
         }
         let program = try program(of: named.asset, accounts[mint])
+        if let account = accounts[mint], epoch < account.endOfTransferFee {
+            throw RequestError(
+                .outOfRange, "amount", "is in a token that charges a transfer fee, so the recipient would get less",
+                hint: "pay in another token, or build the transaction yourself and sign it with renclave wallet sign")
+        }
         if kind == .tokenAccount, accounts[recipient]?.data.starts(with: mint) != true {
             throw RequestError(.outOfRange, "to", "is a token account for a token other than \(named.asset.symbol)")
         }
@@ -122,22 +149,8 @@ struct SolanaService: ExpiringService {
         return SolanaTransfer(recipient: recipient, amount: named.amount.low, token: token)
     }
 
-    /// What an account is that can't be a wallet.
-    private enum Kind: String {
-        case mint = "a token mint"
-        case tokenAccount = "a token account"
-        case program = "a program"
-    }
-
-    private static func kind(of account: SolanaAccountState) -> Kind? {
-        if account.isExecutable { return .program }
-        guard [SolanaProgram.token.key, SolanaProgram.token2022.key].contains(account.owner) else { return nil }
-        let isMint = account.data.count == mintBytes || account.data.dropFirst(tokenAccountBytes).first == 1
-        return isMint ? .mint : .tokenAccount
-    }
-
     static func program(of asset: Currency, _ account: SolanaAccountState?) throws(SignerError) -> SolanaProgram {
-        guard let account, kind(of: account) == .mint else {
+        guard let account, account.kind == .mint else {
             throw SignerError(
                 .nodeRefused,
                 "The node's cluster has no mint at the address that the rules specify for \(asset.symbol).",

@@ -39,6 +39,12 @@ struct ChainChoice: Sendable {
             // The first chain then explains what is wrong with the payment.
             places = fitting.isEmpty || networks.isEmpty ? [fitting.first ?? places[0]] : fitting
         }
+        if places.count > 1 {
+            let fitting = places.filter {
+                (try? options[$0].names.get())?.recipients.isForOtherChains(payment.to) != true
+            }
+            places = fitting.isEmpty ? [places[0]] : fitting
+        }
         guard places.count == 1 || payment.symbol == nil else { throw try question(among: places) }
         let option = options[places[0]]
         return (places[0], try payer(sender, of: option), try option.names.get())
@@ -85,6 +91,11 @@ struct ChainChoice: Sendable {
         let text = try node.string()
         let named = names.addresses.filter { $0.name == text }.compactMap { Network(named: $0.network) }
         guard named.isEmpty else { return named }
+        if text.hasPrefix("41"), Hex.decode(text)?.count == 21 {
+            throw node.refusal(
+                .outOfRange, "is a Tron address in hexadecimal form, which has no checksum",
+                hint: "use the form that starts with T")
+        }
         // The long addresses of Aptos and Sui begin with 0x too.
         let paying = Network.all.filter { $0.mayHaveAddress(text) && ($0 != .ethereum || text.count <= 42) }
         if paying.contains(where: { (try? $0.address(in: node)) != nil }) { return paying }

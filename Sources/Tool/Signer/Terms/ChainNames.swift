@@ -4,6 +4,7 @@
 import Contract
 import Intent
 import Networks
+import Rules
 import TextFormats
 
 /// A chain's coin, or a token.
@@ -25,9 +26,14 @@ struct NamedTransfer: Sendable {
     let name: String?
     let amount: Amount
     let asset: Currency
+    /// As ``Recipient`` has them.
+    var isInRules = false
+    var warning: String?
+    /// The symbol of the chain's coin.
+    var coin: String?
 
     var summary: PaymentSummary {
-        PaymentSummary(recipient: recipient.description, name: name, amount: asset.text(amount))
+        PaymentSummary(recipient: recipient.description, name: name, amount: asset.text(amount), coin: coin)
     }
 
     func requireAmount(fitsBits bits: Int) throws(RequestError) {
@@ -41,15 +47,14 @@ struct ChainNames: Sendable {
     static let unnamedCoin = "of the chain's coin"
 
     let chain: ChainName
-    private let speller: Speller
     /// The coin first, if the rules give it a symbol.
     let currencies: [Currency]
-    private let addresses: [String: Names.KnownAddress]
+    let recipients: KnownRecipients
 
-    init(_ names: Names, on chain: ChainName) {
+    init(_ names: Names, rules: [Rule] = [], on chain: ChainName) {
         let (network, chainID) = (chain.network, chain.evmID.map(ChainID.number))
         self.chain = chain
-        speller = Speller(network, chainID: chainID, names: names)
+        let speller = Speller(network, chainID: chainID, names: names)
         let coin = speller.unit(of: .coin).map { Currency(symbol: $0.symbol, decimals: $0.decimals, contract: nil) }
         let tokens = names.assets(on: network).filter { $0.isOn(chainID) }.compactMap { asset in
             asset.contract.map {
@@ -57,8 +62,7 @@ struct ChainNames: Sendable {
             }
         }
         currencies = (coin.map { [$0] } ?? []) + tokens
-        let entries = names.addresses.filter { $0.network == network.name }.map { ($0.name, $0) }
-        addresses = Dictionary(entries) { first, _ in first }
+        recipients = KnownRecipients(names, rules: rules, tokens: tokens.compactMap(\.contract), on: chain)
     }
 
     /// The coin, which pays the fees, even if the rules give it no symbol.
@@ -70,48 +74,28 @@ struct ChainNames: Sendable {
     func has(symbol: String) -> Bool { currencies.contains { $0.symbol == symbol } }
 
     func transfer(to written: JSONNode, amount: JSONNode) throws -> NamedTransfer {
-        let (recipient, name) = try recipient(written)
-        let isToken = currencies.contains { $0.contract == recipient }
-        guard !isToken, recipient.bytes.contains(where: { $0 != 0 }) else {
-            throw written.refusal(
-                .outOfRange, "is \(isToken ? "a token's contract" : "the zero address"), so the money would be lost")
-        }
+        let recipient = try recipients.judge(written)
         let (units, asset) = try money(amount)
-        return NamedTransfer(chain: chain, recipient: recipient, name: name, amount: units, asset: asset)
+        return NamedTransfer(
+            chain: chain, recipient: recipient.address, name: recipient.name, amount: units, asset: asset,
+            isInRules: recipient.isInRules, warning: recipient.warning,
+            coin: currencies.first { $0.contract == nil }?.symbol)
     }
 
     /// Refuses a payment that was accepted under earlier rules, if its name or its symbol now means something else.
     ///
     /// - Parameter token: the one that the payment moves; nil for the coin.
     func requireUnchanged(_ summary: PaymentSummary, token: [UInt8]?) throws(SignerError) {
-        let named = summary.name.flatMap { addresses[$0] }
-        let symbol = summary.amount?.split(separator: " ").last.map(String.init)
+        let named = summary.name.flatMap(recipients.address)
+        let symbol = summary.money?.symbol
         let asset = currencies.first { $0.symbol == symbol }
-        let hasOtherRecipient = named.map { chain.address($0.address.bytes).description != summary.recipient } ?? false
+        let hasOtherRecipient = named.map { $0.description != summary.recipient } ?? false
         let hasOtherAsset = asset.map { $0.contract?.bytes != token } ?? false
         guard hasOtherRecipient || hasOtherAsset else { return }
         throw SignerError(
             .failed, .notPermitted,
             "While the payment was waiting, the rules changed what its recipient name or asset symbol refers to.",
             hint: "check the recipient and the asset, then send the payment with a new ID")
-    }
-
-    private func recipient(_ node: JSONNode) throws -> (address: Address, name: String?) {
-        let text = try node.string()
-        if let known = addresses[text] {
-            guard known.memo == nil else {
-                throw node.refusal(.notSupported, "refers to an address with a memo, which this payment cannot include")
-            }
-            return (chain.address(known.address.bytes), known.name)
-        }
-        guard chain.network.mayHaveAddress(text) else {
-            let similar = addresses.keys.filter { $0.lowercased() == text.lowercased() }.min()
-            throw node.refusal(
-                .outOfRange, "is neither an address nor a name in the rules",
-                hint: similar.map { "did you mean \(ForeignText.quoted($0))?" })
-        }
-        let address = try chain.network.address(in: node)
-        return (address, speller.name(of: address))
     }
 
     private func money(_ node: JSONNode) throws -> (amount: Amount, asset: Currency) {
@@ -128,6 +112,11 @@ struct ChainNames: Sendable {
                     ? #"ask the members to add it to "assets" in the rules"# : "the rules define \(known)")
         }
         let asset = matches[0]
+        guard !words[0].contains(",") else {
+            throw node.refusal(
+                .outOfRange, "must not contain a comma",
+                hint: "leave out thousands separators, and use a point only before a fraction: 1500 or 1500.25")
+        }
         guard let amount = Amount(String(words[0]), decimals: asset.decimals), amount.bitCount <= 256 else {
             throw node.refusal(
                 .outOfRange,

@@ -20,9 +20,9 @@ struct WrittenPayment: Sendable {
     init(_ object: JSONBody) throws {
         id = try PaymentID(object.required("id"))
         note = try object["note"]?.note()
-        to = try object.required("to")
-        amount = try object.required("amount")
-        chain = object["chain"]
+        to = try object.required("to").short()
+        amount = try object.required("amount").short()
+        chain = try object["chain"]?.short()
     }
 
     /// A row of a list. Read on its own, it gets the errors that `POST payments` would give.
@@ -69,21 +69,24 @@ struct PaymentTerms: Sendable {
         let object = try JSONNode(body: body).object(WrittenPayment.fields + ["from", "to_wallet"])
         let (written, sender) = (try WrittenPayment(object), object["from"])
         let toWallet = try object["to_wallet"].map(OwnWallet.init)
+        var warning: String?
         do {
-            try await pay(written, from: sender, toWallet: toWallet)
+            warning = try await pay(written, from: sender, toWallet: toWallet)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
                 written.repeats(report, from: sender, among: payments)
             else { throw error }
         }
-        guard let report = try await payments.report(withID: written.id) else {
+        guard var report = try await payments.report(withID: written.id) else {
             throw SignerError(.failed, .internal, "The payment is missing from the journal.")
         }
+        report.warning = warning
         return await payments.withConfirmations(report)
     }
 
-    private func pay(_ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?) async throws {
+    /// - Returns: a warning about the recipient.
+    private func pay(_ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?) async throws -> String? {
         let choice = await choice(under: try await rules.recentOrLast(), needing: [written])
         let (place, payer, names) = try choice.choose(for: written, from: sender)
         let named = try names.transfer(to: written.to, amount: written.amount)
@@ -92,6 +95,7 @@ struct PaymentTerms: Sendable {
         do {
             let resolved = try await payments.chains[place].resolve([named], from: payer)[0].get()
             try await resolved.pay(written.id, written.note, summary)
+            return named.warning
         } catch let error as SignerError where error.isOfNode && error.lacksFunds {
             // People get the way out. Programs get the node's own error, which their libraries know.
             throw SignerError(
@@ -143,6 +147,15 @@ struct PaymentTerms: Sendable {
 }
 
 extension JSONNode {
+    /// No name, address, amount or ID is longer, even with every character escaped.
+    static let longestTerm = 2048
+
+    /// Checks the length first, because parsing a very long text takes seconds.
+    func short() throws(RequestError) -> JSONNode {
+        guard byteCount <= Self.longestTerm else { throw refusal(.outOfRange, "is too long") }
+        return self
+    }
+
     /// The note of a payment.
     func note() throws(RequestError) -> String {
         let (text, limit) = (try string(), SignatureOrder<UnreadChain>.mostNoteBytes)

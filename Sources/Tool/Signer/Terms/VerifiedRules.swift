@@ -60,7 +60,7 @@ final class VerifiedRules: Sendable {
     func names(on chain: ChainName, in rules: SigningRules) -> ChainNames {
         lastNames.withLock { last in
             if let known = last[chain], known.mark == rules.mark { return known.names }
-            let names = ChainNames(rules.names, on: chain)
+            let names = ChainNames(rules.names, rules: rules.rules, on: chain)
             last[chain] = (rules.mark, names)
             return names
         }

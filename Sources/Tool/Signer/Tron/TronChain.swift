@@ -68,12 +68,8 @@ struct TronChain: ExpiringChain {
                 use another node.
                 """)
         }
-        guard terms.recipient?.isContract != true || transfer.isNamed else {
-            throw SignerError(
-                RequestError(
-                    .outOfRange, "to", "is a contract, not a wallet",
-                    hint: "if you do mean this address, ask the members to give it a name in the rules"))
-        }
+        let kind: AccountKind = terms.recipient?.isContract == true ? .contract : .wallet
+        do { try kind.requirePayable(isInRules: transfer.isNamed) } catch { throw SignerError(error) }
         let feeLimit = Self.feeLimit(on: terms)
         let transaction = TronTransaction(
             transfer: transfer,

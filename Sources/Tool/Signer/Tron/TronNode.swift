@@ -53,6 +53,9 @@ struct TronCallResult: Sendable {
     var output: [UInt8] = []
     var energy: Int64 = 0
     var failure: String?
+
+    /// nil unless the call returns one word.
+    var number: Amount? { failure == nil && output.count == 32 ? Amount(bytes: output) : nil }
 }
 
 /// A receipt as the node gives it.
@@ -107,8 +110,7 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
     /// nil if the contract tells none.
     func balance(of holder: [UInt8], in token: [UInt8]) async throws(SignerError) -> Amount? {
         let data = TokenTransfer.balanceSelector + Amount(bytes: holder).word
-        let result = try await calls.call(token, data: data, from: chain.address.bytes)
-        return result.failure == nil && result.output.count == 32 ? Amount(bytes: result.output) : nil
+        return try await calls.call(token, data: data, from: chain.address.bytes).number
     }
 
     func finality(withTime: Bool) async throws(SignerError) -> Finality {

@@ -39,7 +39,7 @@ struct TronService: ExpiringService {
 
     static func effect(of transfer: TronTransfer) -> [UInt8] { transfer.effect }
 
-    static func token(of transfer: TronTransfer) -> [UInt8]? { transfer.token }
+    static func money(of transfer: TronTransfer) -> MovedAmount { (transfer.token, transfer.amount) }
 
     static func recovered(_ logged: LoggedTransfer, on chain: ChainName) -> (effect: [UInt8], transfer: TronTransfer?) {
         let transfer = TronTransfer(
@@ -56,7 +56,7 @@ struct TronService: ExpiringService {
                 }
                 return TronTransfer(
                     recipient: named.recipient.bytes, amount: named.amount, token: named.asset.contract?.bytes,
-                    isNamed: named.name != nil)
+                    isNamed: named.isInRules)
             }.mapError(SignerError.init)
         }
     }

@@ -236,7 +236,8 @@ struct Payout {
             case .notAsked, .recorded, .refused: continue
             }
         }
-        return Dictionary(grouping: names) { $0?.quoted ?? "an approver" }.sorted { $0.key < $1.key }.map { name, rows in
+        return Dictionary(grouping: names) { $0?.quoted ?? "an approver" }.sorted { $0.key < $1.key }.map {
+            name, rows in
             "\(rows.count) \(rows.count == 1 ? "was" : "were") rejected by \(name), and won't be paid."
         }
     }

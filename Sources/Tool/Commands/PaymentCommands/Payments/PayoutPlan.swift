@@ -17,7 +17,9 @@ struct PayoutPlan {
         let isInList: Bool
 
         /// Whether a person's rejection stands. Only a single payment with a changed note asks again.
-        var staysRejected: Bool { entry.wasRejected && entry.payment?.goesOn != true && (isInList || entry.forecast == nil) }
+        var staysRejected: Bool {
+            entry.wasRejected && entry.payment?.goesOn != true && (isInList || entry.forecast == nil)
+        }
 
         /// For a row that isn't due.
         var state: StateName? { staysRejected ? .rejected : entry.payment?.state }
@@ -159,7 +161,9 @@ struct PayoutPlan {
         }
         addForecasts(to: &page)
         for item in items where item.isDue {
-            if let warning = item.entry.warning { page.add("LOOK-ALIKE", (isList ? "row \(item.row.number): " : "") + warning) }
+            if let warning = item.entry.warning {
+                page.add("LOOK-ALIKE", (isList ? "row \(item.row.number): " : "") + warning)
+            }
         }
         return page.lines
     }

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import GatewayAccess
+import Intent
+import Networks
+import TextFormats
+import Wallets
+
+/// The rows of a list that are still to pay on one chain.
+struct ChainPart {
+    /// All rows of one asset.
+    private struct Sum {
+        let sample: FeeSample
+        var amount = Amount.zero
+        var count: UInt64 = 0
+    }
+
+    let chain: any PayingChain
+    let payer: Payer
+    let firstRow: Int
+    private let names: ChainNames
+    private var sums: [Currency: Sum] = [:]
+    private var hasNewIDs = false
+    private var walletID: [UInt8]?
+
+    init(_ chain: any PayingChain, _ chosen: ChainChoice.Chosen, firstRow: Int = 0) {
+        self.chain = chain
+        self.firstRow = firstRow
+        payer = chosen.payer
+        names = chosen.names
+    }
+
+    var identity: WrittenJSON.Members {
+        [("chain", .text(names.chain.word)), ("chain_id", .text(names.chain.id)), ("from", .text("\(payer.address)"))]
+    }
+
+    /// Also confirms each token's decimals, which `POST payments` does only before it signs.
+    func resolve(_ transfers: [NamedTransfer]) async throws -> [Result<ResolvedTransfer, SignerError>] {
+        var reported: [Address?: Int] = [:]
+        for token in Set(transfers.compactMap(\.asset.contract)) {
+            reported[token] = try await chain.context.tokens.decimals(
+                of: token.bytes, at: chain.context.nodes, as: payer)
+        }
+        return zip(transfers, try await chain.resolve(transfers, from: payer)).map { named, result in
+            guard let decimals = reported[named.asset.contract] else { return result }
+            return Result { try TokenDecimals.require(named.summary, toBe: named.amount, decimals: decimals) }
+                .mapError(SignerError.init).flatMap { result }
+        }
+    }
+
+    mutating func add(_ payable: ListCheck.Payable, isNew: Bool) async throws {
+        if sums.isEmpty { walletID = try await chain.context.client.walletID(of: payer) }
+        let asset = payable.named.asset
+        var sum = if let known = sums[asset] { known } else { Sum(sample: try await payable.resolved.feeSample()) }
+        sum.amount = sum.amount + payable.named.amount
+        sum.count += 1
+        sums[asset] = sum
+        hasNewIDs = hasNewIDs || isNew
+    }
+
+    func use(of payable: ListCheck.Payable) throws -> WalletUse {
+        let content = payable.resolved.content(sums[payable.named.asset]?.sample ?? FeeSample(highestFee: nil))
+        let request = try SigningRequest(
+            .transaction, content.node(named: "transaction"), on: payer.network, path: payer.path)
+        var use = WalletUse(origin: payer.wallet.origin, walletID: walletID, .sign(try request.read().intent))
+        use.isImported = payer.wallet.isImportedKey
+        use.hasPassphrase = use.origin != nil && payer.wallet.passphrase != nil
+        return use
+    }
+
+    /// Why the signer takes no new ids.
+    func obstacle() async -> SignerError? {
+        guard !sums.isEmpty else { return nil }
+        do {
+            try await chain.check(payer)
+            return nil
+        } catch {
+            let error = SignerError(error)
+            return hasNewIDs || error.isOf(.needsConfirmation) ? error : nil
+        }
+    }
+
+    func totals() async throws -> [WrittenJSON] {
+        var totals: [WrittenJSON] = []
+        for (asset, sum) in sums.sorted(by: { $0.key.symbol < $1.key.symbol }) {
+            let comparison = Self.comparison(sum.amount, with: try await balance(of: asset), of: asset)
+            totals.append(.object(comparison + identity.filter { $0.name != "chain_id" }))
+        }
+        return totals
+    }
+
+    /// The highest fees, against the coins that the payments leave; nil without an estimate.
+    func fees() async throws -> WrittenJSON? {
+        let each = sums.values.compactMap { sum in sum.sample.highestFee?.times(sum.count) }
+        guard !sums.isEmpty, each.count == sums.count else { return nil }
+        let fees = each.reduce(.zero, +).reduced(by: sums.values.map(\.sample.credit).max() ?? .zero)
+        let left = try await balance(of: names.coin).reduced(by: sums[names.coin]?.amount ?? .zero)
+        return .object(Self.comparison(fees, with: left, of: names.coin))
+    }
+
+    private static func comparison(_ amount: Amount, with balance: Amount, of asset: Currency) -> WrittenJSON.Members {
+        [
+            ("amount", .text(asset.text(amount))), ("balance", .text(asset.text(balance))),
+            ("enough", WrittenJSON(.bool(amount <= balance))),
+        ]
+    }
+
+    private func balance(of asset: Currency) async throws -> Amount {
+        guard let balance = try await chain.context.nodes.balance(of: asset, heldBy: payer.address) else {
+            throw SignerError(
+                .nodeUnavailable, "The \(asset.symbol) contract doesn't report a balance on \(names.chain).",
+                hint: #"check that the asset's "contract" and "chain_id" in the rules match the node's chain"#)
+        }
+        return balance
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Networks
+import Rules
+import Session
+import TextFormats
+
+/// What the chain shows at a recipient's address.
+enum AccountKind: String, Sendable {
+    /// An account with a key, whether it exists yet or not, or the vault of a multisig.
+    case wallet = "a wallet"
+    case contract = "a contract"
+    case program = "a program"
+    case mint = "a token mint"
+    case tokenAccount = "a token account"
+    case programData = "an account that holds a program's data"
+    case keyless = "an unused address that has no key, such as a closed token account"
+
+    /// Only a wallet is known to be payable, so anything else needs the members' word.
+    func requirePayable(isInRules: Bool) throws(RequestError) {
+        guard self != .wallet, !isInRules else { return }
+        throw RequestError(
+            .outOfRange, "to", "is \(rawValue), not a wallet",
+            hint: "ask for a wallet address; if you do mean this one, ask the members to give it a name in the rules")
+    }
+}
+
+/// An address that may be paid, as far as the rules can tell. ``AccountKind`` has what only the chain can.
+struct Recipient: Sendable {
+    let address: Address
+    let name: String?
+    /// Whether it has a name, or is on an allowlist.
+    let isInRules: Bool
+    /// Set if it resembles another address in the rules.
+    var warning: String?
+}
+
+/// The recipients that the rules know on one chain.
+struct KnownRecipients: Sendable {
+    private let chain: ChainName
+    private let names: Names
+    private let byName: [String: Names.KnownAddress]
+    private let allowlisted: Set<Address>
+    private let tokens: [Address]
+    private let lookAlikes: LookAlikes
+
+    init(_ names: Names, rules: [Rule], tokens: [Address], on chain: ChainName) {
+        let entries = names.addresses.filter { $0.network == chain.network.name }
+        let payees = rules.filter { $0.kind.network == chain.network }.flatMap { $0.receivers.payees ?? [] }
+        self.chain = chain
+        self.names = names
+        self.tokens = tokens
+        byName = Dictionary(entries.map { ($0.name, $0) }) { first, _ in first }
+        allowlisted = Set(payees.map(\.address))
+        lookAlikes = LookAlikes(among: entries.map(\.address) + allowlisted)
+    }
+
+    func address(named name: String) -> Address? { byName[name].map { chain.address($0.address.bytes) } }
+
+    /// Whether the rules give this name or address only for other chains.
+    func isForOtherChains(_ node: JSONNode) -> Bool {
+        guard let entries = try? read(node).entries else { return false }
+        return !entries.isEmpty && !entries.contains(where: isOnChain)
+    }
+
+    /// Judges the field `to`. A name and its address get the same result.
+    func judge(_ node: JSONNode) throws -> Recipient {
+        let (address, entries) = try read(node)
+        let onChain = entries.filter(isOnChain)
+        if onChain.isEmpty, let other = entries.first { throw wrongChain(of: other, node) }
+        let entry = onChain.first { $0.memo == nil }
+        guard entry != nil || onChain.isEmpty else {
+            throw node.refusal(
+                .notSupported, "refers to an address with a memo, which this payment cannot include",
+                hint: "build the transaction with its memo, and sign it with renclave wallet sign")
+        }
+        guard !tokens.contains(address) else {
+            throw node.refusal(.outOfRange, "is a token's contract, so the money would be lost")
+        }
+        guard address.bytes.contains(where: { $0 != 0 }) else {
+            throw node.refusal(.outOfRange, "is the zero address, so the money would be lost")
+        }
+        let isInRules = entry != nil || allowlisted.contains(address)
+        guard isInRules || !hasLostItsCase(address) else {
+            throw node.refusal(
+                .outOfRange, "has letters of only one case, but Solana addresses are case-sensitive",
+                hint: "use the address exactly as the recipient gave it; a program may have changed its case")
+        }
+        return Recipient(address: address, name: entry?.name, isInRules: isInRules, warning: warning(about: address))
+    }
+
+    /// - Returns: the entry of a name, or all entries of an address.
+    private func read(_ node: JSONNode) throws -> (address: Address, entries: [Names.KnownAddress]) {
+        let text = try node.string()
+        if let known = byName[text] { return (chain.address(known.address.bytes), [known]) }
+        guard chain.network.mayHaveAddress(text) else {
+            let similar = byName.keys.filter { $0.lowercased() == text.lowercased() }.min()
+            throw node.refusal(
+                .outOfRange, "is neither an address nor a name in the rules",
+                hint: similar.map { "did you mean \(ForeignText.quoted($0))?" })
+        }
+        let address = try chain.network.address(in: node)
+        return (address, names.entries(of: address, on: chain.network))
+    }
+
+    private func isOnChain(_ entry: Names.KnownAddress) -> Bool { entry.isOn(chain.evmID.map(ChainID.number)) }
+
+    /// Solana's addresses have no checksum. Fewer than one real address in a billion has only one case.
+    private func hasLostItsCase(_ address: Address) -> Bool {
+        guard case .solana = chain.network.family else { return false }
+        return !address.description.contains(where: \.isUppercase)
+            || !address.description.contains(where: \.isLowercase)
+    }
+
+    private func warning(about address: Address) -> String? {
+        guard let other = lookAlikes.first(like: address) else { return nil }
+        let name = names.entries(of: other, on: chain.network).first.map { ForeignText.quoted($0.name) }
+        return "\(address) resembles \(name ?? "an allowlisted recipient") (\(other)), but is a DIFFERENT address."
+    }
+
+    private func wrongChain(of entry: Names.KnownAddress, _ node: JSONNode) -> RequestError {
+        let chains = (entry.chainIDs ?? []).map { ChainName("\($0)")?.description ?? "\($0)" }.sorted()
+        return node.refusal(
+            .outOfRange, "was added to the rules for \(chains.joined(separator: " and ")), not for \(chain)",
+            hint: "if the recipient confirms this address on \(chain), ask a member to run renclave rules add receiver "
+                + "\(entry.name.shellWord) \(entry.address) --chain \(chain.word) --propose")
+    }
+}
