@@ -46,6 +46,20 @@ class Project:
         return json.loads(self.command("node", "--input-type=module", "-", json.dumps(given), stdin=code))
 
 
+class Scripted(JSONServer):
+    """Gives the responses in order, and repeats the last one. Each is a status and a body."""
+
+    def __init__(self, *responses):
+        super().__init__()
+        self.responses, self.calls, self.headers = [*responses], [], []
+
+    def answer(self, method, path, headers, body):
+        self.calls.append((method, path, json.loads(body or "null")))
+        self.headers.append(headers)
+        status, response = self.responses[min(len(self.calls), len(self.responses)) - 1]
+        return status, json.dumps(response).encode()
+
+
 class Front(JSONServer):
     """Keeps one URL for a payer's signer across restarts. It loses the next `losses` responses to a POST or a poll."""
 
@@ -80,6 +94,11 @@ def typescript(once):
         Project(folder / "project").npm("install", *source.folder.glob("*.tgz"))
 
     return Project(once("typescript", install) / "project")
+
+
+@pytest.fixture
+def scripted(stack):
+    return lambda *responses: stack.enter_context(Scripted(*responses).running())
 
 
 @pytest.fixture

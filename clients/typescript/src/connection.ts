@@ -2,20 +2,18 @@
 // Copyright (c) the renclave authors
 
 import { refusal, Unavailable } from "./errors.js";
+import { isObject } from "./options.js";
 
 export interface CallOptions {
   /** Makes the call a POST. Fields that are undefined are left out. */
   body?: object;
-  query?: Record<string, string | number | undefined>;
+  /** Parameters that are null or undefined are left out. */
+  query?: Record<string, string | number | null | undefined>;
   /** A field of every good response, which tells the signer from another server. */
   expect?: string;
   /** Extends the timeout, for a call that the signer holds open. */
   waitMs?: number;
   signal?: AbortSignal | undefined;
-}
-
-export function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** HTTP to the signer. The URL's token can sign, so no error or log of this object has it, and no redirect gets it. */
@@ -25,7 +23,7 @@ export class Connection {
   readonly #timeoutMs: number;
 
   constructor(url: string, timeoutMs: number) {
-    const parsed = parse(url.trim());
+    const parsed = typeof url === "string" ? parse(url.trim()) : undefined;
     if (!parsed) {
       throw new TypeError("The signer's URL must be the one that renclave signer printed: http://HOST:PORT/TOKEN/");
     }
@@ -48,7 +46,7 @@ export class Connection {
   async #exchange(route: string, { body, query = {}, waitMs = 0, signal }: CallOptions) {
     const url = new URL(this.#base + route);
     for (const [name, value] of Object.entries(query)) {
-      if (value !== undefined) url.searchParams.set(name, String(value));
+      if (value !== undefined && value !== null) url.searchParams.set(name, String(value));
     }
     const request: RequestInit = body
       ? { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body, forJson) }

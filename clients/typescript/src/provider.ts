@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import { type Connection, isObject } from "./connection.js";
+import type { Connection } from "./connection.js";
 import { IdConflict, InvalidRequest, OutcomeUnknown, refusal, RenclaveError, Unavailable } from "./errors.js";
+import { isObject } from "./options.js";
 import type { Payment } from "./results.js";
 
 export interface ProviderOptions {
@@ -21,16 +22,25 @@ export interface Provider {
   removeListener(event: string, listener: (...values: any[]) => void): Provider;
 }
 
+/** What a provider asks of its `Signer`. */
+interface Owner {
+  payment(id: string): Promise<Payment>;
+  /** Undefined if no wallet was chosen. */
+  walletAddress(): Promise<string | undefined>;
+}
+
 const [METHOD_NOT_FOUND, INVALID_PARAMS, INTERNAL_ERROR, REFUSED] = [-32601, -32602, -32603, -32000];
+const LISTS_ACCOUNTS = ["eth_accounts", "eth_requestAccounts", "account_list"];
 /** These move money without the journal, so an id would protect nothing. */
 const WITHOUT_JOURNAL = /^(eth_sendRaw|eth_signTransaction$|account_signTransaction$)/;
 /** The signer ignores the gas of a repeat. This is 1,000,000. */
 const GAS_OF_REPEAT = "0xf4240";
 
-export function createProvider(
-  connection: Connection, lookUp: (id: string) => Promise<Payment>, { paymentId, note }: ProviderOptions,
-): Provider {
+export function createProvider(connection: Connection, owner: Owner, { paymentId, note }: ProviderOptions): Provider {
   async function dispatch(method: string, params: unknown): Promise<unknown> {
+    // Libraries pay from the first account that is listed.
+    const address = LISTS_ACCOUNTS.includes(method) ? await owner.walletAddress() : undefined;
+    if (address !== undefined) return [address];
     if (method === "eth_sendTransaction") return send(connection, withId(params, paymentId, note));
     // After a refusal, viem tries this method. It reports the refusal only if the method is unknown.
     if (method === "wallet_sendTransaction") throw rpcError(METHOD_NOT_FOUND, `${method} is not supported.`);
@@ -44,7 +54,7 @@ export function createProvider(
     } catch (error) {
       // ethers estimates gas before each send. For a repeat, that fails if the first call has spent the balance.
       if (method !== "eth_estimateGas") throw error;
-      const earlier = await lookUp(paymentId).catch(() => undefined);
+      const earlier = await owner.payment(paymentId).catch(() => undefined);
       if (earlier && ["sent", "stuck", "mined"].includes(earlier.state)) return GAS_OF_REPEAT;
       throw error;
     }

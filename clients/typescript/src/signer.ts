@@ -6,6 +6,7 @@ import {
   type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal, RenclaveError,
   StillPending, Unavailable, UnknownPayment,
 } from "./errors.js";
+import { requireId, requireKnown, requireNoMore } from "./options.js";
 import { createProvider, type Provider, type ProviderOptions } from "./provider.js";
 import type { Balance, Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
 import { createSolanaSigner, type SolanaSigner, type SolanaSignerOptions } from "./solana.js";
@@ -28,7 +29,7 @@ export interface PaymentTerms {
   chain?: string | undefined;
   /** For approvers and the audit log. */
   note?: string | undefined;
-  /** The address that pays. Default: the signer's first one on the chain. */
+  /** The address that pays, in place of the first one of the `wallet` or of the signer. */
   from?: string | undefined;
 }
 
@@ -55,8 +56,8 @@ export interface ListOptions {
 }
 
 export interface EventsOptions extends Abortable {
-  /** The id of the last event that was handled. Default: start with the first event. */
-  after?: string | undefined;
+  /** The id of the last event that was handled. Without one, start with the first event. */
+  after?: string | null | undefined;
   /** 1 to 1,000. Default: 100. */
   limit?: number | undefined;
   /** How long to wait if there is no event yet: 0 to 60. Default: 0. */
@@ -89,6 +90,7 @@ interface CheckedList {
 }
 
 const ENDED_UNPAID: readonly State[] = ["failed", "cancelled", "replaced"];
+const TERMS = ["id", "to", "amount", "chain", "note", "from"] as const;
 const POLL_MS = 500;
 /** Below the idle timeout of common proxies, which is a minute. */
 const LONG_POLL_SECONDS = 30;
@@ -99,11 +101,12 @@ export class Signer {
   readonly #wallet: string | undefined;
 
   /** @param url What the signer printed. Default: the environment variable RENCLAVE_SIGNER. */
-  constructor(url?: string, { wallet, timeoutMs = 60_000 }: SignerOptions = {}) {
+  constructor(url?: string, options: SignerOptions = {}) {
+    requireKnown(options, "Signer", ["wallet", "timeoutMs"]);
     url ??= (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env.RENCLAVE_SIGNER;
     if (!url) throw new TypeError("Missing signer URL. Set RENCLAVE_SIGNER to the URL that renclave signer printed.");
-    this.#connection = new Connection(url, timeoutMs);
-    this.#wallet = wallet;
+    this.#connection = new Connection(url, options.timeoutMs ?? 60_000);
+    this.#wallet = options.wallet ?? undefined;
   }
 
   /**
@@ -111,7 +114,10 @@ export class Signer {
    *
    * The result is `waiting`, `sent`, `stuck` or `mined`. Use `wait` or the events to learn that it is paid.
    */
-  async pay(terms: PaymentTerms): Promise<Payment> {
+  pay(terms: PaymentTerms): Promise<Payment>;
+  async pay(terms: PaymentTerms, ...extra: unknown[]): Promise<Payment> {
+    requireKnown(terms, "pay", TERMS);
+    requireNoMore(extra, "pay");
     const row = checked(terms);
     let payment: Payment;
     try {
@@ -128,12 +134,13 @@ export class Signer {
 
   /** Return the payment once it is mined. Throw why it has ended, or `StillPending` after the timeout. */
   async wait(id: string, options: WaitOptions = {}): Promise<Payment> {
-    const { confirmations = 1, final = false, timeoutMs = 300_000, signal } = options;
-    const deadline = performance.now() + timeoutMs;
+    requireKnown(options, "wait", ["confirmations", "final", "timeoutMs", "signal"]);
+    const { confirmations, final, timeoutMs, signal } = options;
+    const deadline = performance.now() + (timeoutMs ?? 300_000);
     for (;;) {
       const seen = await this.payment(id, { signal }).catch(keepUnavailable);
       if (!(seen instanceof Unavailable) && unlessEnded(seen).state === "mined") {
-        if (seen.confirmations >= confirmations && (seen.final || !final)) return seen;
+        if (seen.confirmations >= (confirmations ?? 1) && (seen.final || !final)) return seen;
       }
       if (performance.now() >= deadline) {
         throw new StillPending(seen instanceof Unavailable
@@ -150,18 +157,22 @@ export class Signer {
   }
 
   /** List payments, newest first. */
-  async payments({ state, before, limit }: ListOptions = {}): Promise<Payment[]> {
-    const query = { state, before, limit };
+  async payments(options: ListOptions = {}): Promise<Payment[]> {
+    requireKnown(options, "payments", ["state", "before", "limit"]);
+    const query = { state: options.state, before: options.before, limit: options.limit };
     return (await this.#connection.call<{ payments: Payment[] }>("payments", { query, expect: "payments" })).payments;
   }
 
   /** Ask to cancel a payment. It can still be mined until its state is `cancelled`. */
-  async cancel(id: string): Promise<Payment> {
+  cancel(id: string): Promise<Payment>;
+  async cancel(id: string, ...extra: unknown[]): Promise<Payment> {
+    requireNoMore(extra, "cancel");
     return this.#connection.call(`payments/${escaped(id)}/cancel`, { body: {}, expect: "state" });
   }
 
   /** Tell what `pay` would do, and pay nothing. It throws what is wrong with the terms, the id or the journal. */
   async check(terms: Omit<PaymentTerms, "id"> & { id?: string | undefined }): Promise<Forecast> {
+    requireKnown(terms, "check", TERMS);
     const id = terms.id ?? `check-${Math.random().toString(36).slice(2)}`;
     const body = { payments: [checked({ ...terms, id })], from: await this.#sender(terms) };
     const { payments: [row], totals, fees, obstacle } =
@@ -184,14 +195,17 @@ export class Signer {
   }
 
   /** One page of events, oldest first. */
-  async events({ after, limit, waitSeconds = 0, signal }: EventsOptions = {}): Promise<EventPage> {
-    const query = { after, limit, wait: waitSeconds };
-    return this.#connection.call("events", { query, expect: "events", waitMs: waitSeconds * 1000, signal });
+  async events(options: EventsOptions = {}): Promise<EventPage> {
+    requireKnown(options, "events", ["after", "limit", "waitSeconds", "signal"]);
+    const { after, limit, waitSeconds, signal } = options;
+    const query = { after, limit, wait: waitSeconds ?? 0 };
+    return this.#connection.call("events", { query, expect: "events", waitMs: query.wait * 1000, signal });
   }
 
   /** Yield every event after a cursor, and wait for new ones. Store each event's `id` once it is handled. */
   async *followEvents(options: FollowOptions = {}): AsyncGenerator<PaymentEvent, never, void> {
-    const { maxOutageMs = 300_000, signal } = options;
+    requireKnown(options, "followEvents", ["after", "maxOutageMs", "signal"]);
+    const { maxOutageMs, signal } = options;
     let after = options.after;
     let deadline: number | undefined;
     for (;;) {
@@ -199,7 +213,7 @@ export class Signer {
       const waitSeconds = deadline === undefined ? LONG_POLL_SECONDS : 0;
       const page = await this.events({ after, waitSeconds, signal }).catch(keepUnavailable);
       if (page instanceof Unavailable) {
-        deadline ??= performance.now() + maxOutageMs;
+        deadline ??= performance.now() + (maxOutageMs ?? 300_000);
         if (performance.now() >= deadline) throw page;
         await pause();
         continue;
@@ -214,13 +228,19 @@ export class Signer {
   }
 
   /** The wallet's address, which the enclave has proven. Every EVM chain is "ethereum". */
-  async address(chain = "ethereum", { path }: { path?: string | undefined } = {}): Promise<string> {
-    const body = { wallet_name: this.#wallet, chain, path };
+  async address(chain = "ethereum", options: { path?: string | undefined } = {}): Promise<string> {
+    requireKnown(options, "address", ["path"]);
+    const body = { wallet_name: this.#wallet, chain, path: options.path };
     return (await this.#connection.call<{ address: string }>("derive-address", { body, expect: "address" })).address;
   }
 
   /** Sign one transaction, message or typed data. Nothing is sent to a chain. */
-  async sign({ chain, transaction, message, typedData, path, note, paymentId, signal }: SignRequest): Promise<Signed> {
+  sign(request: SignRequest): Promise<Signed>;
+  async sign(request: SignRequest, ...extra: unknown[]): Promise<Signed> {
+    const names = ["chain", "transaction", "message", "typedData", "path", "note", "paymentId", "signal"] as const;
+    requireKnown(request, "sign", names);
+    requireNoMore(extra, "sign");
+    const { chain, transaction, message, typedData, path, note, paymentId, signal } = request;
     const content = { transaction, message, typed_data: typedData };
     const body = { wallet_name: this.#wallet, chain, ...content, path, note, payment_id: paymentId };
     return this.#connection.call("sign", { body, signal });
@@ -228,12 +248,17 @@ export class Signer {
 
   /** A provider for viem or ethers, on the signer's first EVM chain. Create one for each payment. */
   provider(options: ProviderOptions = {}): Provider {
+    requireKnown(options, "provider", ["paymentId", "note"]);
     requireIdIfNamed(options);
-    return createProvider(this.#connection, (id) => this.payment(id), options);
+    return createProvider(this.#connection, {
+      payment: (id) => this.payment(id),
+      walletAddress: () => this.#sender({}),
+    }, options);
   }
 
   /** A signer for @solana/kit. With `paymentId`, create one for each payment. */
   async solanaSigner(options: SolanaSignerOptions = {}): Promise<SolanaSigner> {
+    requireKnown(options, "solanaSigner", ["paymentId", "note", "path", "onWarning"]);
     requireIdIfNamed(options);
     const { paymentId, note, path } = options;
     const sign = (transaction: string, signal: AbortSignal | undefined) =>
@@ -263,23 +288,14 @@ export class Signer {
 }
 
 /** The name that wallet calls use for a payment's chain: "solana-devnet" is "solana", and "base" is "ethereum". */
-function familyOf(chain = ""): string {
-  return /^(solana|tron)(?=-|$)/.exec(chain.toLowerCase())?.[0] ?? "ethereum";
+function familyOf(chain: string | undefined): string {
+  return /^(solana|tron)(?=-|$)/.exec(chain?.toLowerCase() ?? "")?.[0] ?? "ethereum";
 }
 
-/** Unknown fields are refused, because a misspelled `chain` or an imagined `dryRun` would otherwise pay. */
-function checked({ id, to, amount, chain, note, from: _from, ...unknown }: PaymentTerms) {
+function checked({ id, to, amount, chain, note }: PaymentTerms) {
   requireId(id);
   if (typeof amount !== "string") throw new TypeError('The amount must be a string with a symbol, such as "25 USDC".');
-  const names = Object.keys(unknown);
-  if (names.length > 0) throw new TypeError(`Unknown fields in the payment: ${names.join(", ")}.`);
   return { id, to, amount, chain, note };
-}
-
-function requireId(id: unknown): void {
-  if (typeof id !== "string" || id === "") {
-    throw new TypeError('The ID must be a string that stays the same on every retry, such as "invoice-4711".');
-  }
 }
 
 function requireIdIfNamed({ paymentId }: { paymentId?: unknown }): void {

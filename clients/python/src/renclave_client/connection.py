@@ -57,6 +57,12 @@ class Connection:
         raise Unavailable(f"The response from {self.origin} (status {response.status}) didn't come from a signer.")
 
 
+def with_query(route: str, **parameters: object) -> str:
+    """Parameters that are None are left out."""
+    query = urllib.parse.urlencode({name: value for name, value in parameters.items() if value is not None})
+    return f"{route}?{query}" if query else route
+
+
 def _for_json(value: object) -> object:
     if isinstance(value, float):
         raise TypeError("A float can lose precision. Pass the amount as a string, or as an int in the smallest unit.")

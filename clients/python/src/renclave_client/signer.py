@@ -4,12 +4,11 @@
 
 import os
 import time
-import urllib.parse
 import uuid
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .connection import Connection
+from .connection import Connection, with_query
 from .errors import (
     IdConflict,
     InvalidRequest,
@@ -162,8 +161,8 @@ class Signer:
 
     def events(self, *, after: str | None = None, limit: int = 100, wait: int = 0) -> EventPage:
         """Up to `limit` events after a cursor, oldest first. If there are none, wait up to `wait` seconds for one."""
-        query = {"limit": limit, "wait": wait} | ({} if after is None else {"after": after})
-        return EventPage.read(self._connection.call(f"events?{urllib.parse.urlencode(query)}", wait=wait))
+        route = with_query("events", after=after, limit=limit, wait=wait)
+        return EventPage.read(self._connection.call(route, wait=wait or 0))
 
     def follow_events(self, *, after: str | None = None, max_outage: float = 300) -> Iterator[Event]:
         """Yield every event after a cursor, and wait for new ones. Store each event's `id` once it is handled.
