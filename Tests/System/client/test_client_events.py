@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Both clients read every event once and in order, and the TypeScript client verifies webhooks."""
+"""Both clients read every event once and in order, and verify webhooks."""
 
 import base64
 import concurrent.futures
@@ -18,7 +18,8 @@ from payer import ANN, Payer
 from standardwebhooks import Webhook
 
 SECRET, OTHER_SECRET = (f"whsec_{base64.b64encode(bytes([byte]) * 32).decode()}" for byte in (0xfb, 2))
-EVENT = {"id": "17-9f3a", "type": "payment.mined", "timestamp": "2026-01-01T00:00:00Z", "data": {"note": "März"}}
+EVENT = {"id": "17-9f3a", "type": "payment.mined", "timestamp": "2026-01-01T00:00:00Z", "data": {
+    "note": "März", "state": "mined", "chain_id": "1", "from": ANN, "confirmations": 1}}
 VERIFY = """
     const verify = ({ body, headers, secret, options }) => client.verifyWebhook(body, headers, secret, options);
     return Promise.all(given.requests.map((each) => verify(each).catch((error) => error.name)));"""
@@ -49,6 +50,21 @@ def signed(age=0, secret=SECRET):
     return {"body": body, "secret": SECRET, "headers": {
         "webhook-id": EVENT["id"], "webhook-timestamp": str(int(time.timestamp())),
         "webhook-signature": Webhook(secret).sign(EVENT["id"], time, body)}}
+
+
+def verified(typescript, requests):
+    """Each request's event or the name of its error, on which both clients must agree."""
+    def in_python(body, headers, secret, options=None):
+        tolerance = {"tolerance": options["toleranceSeconds"]} if options else {}
+        try:
+            return client.verify_webhook(body, headers, secret, **tolerance)
+        except (client.InvalidWebhook, TypeError) as error:
+            return type(error).__name__
+
+    results = typescript.run(VERIFY, requests=requests)
+    assert [in_python(**each) for each in requests] == [
+        each if isinstance(each, str) else client.Event.read(each) for each in results]
+    return results
 
 
 def test_python_follows_events_across_a_restart_and_a_lost_response(payer, front):
@@ -107,19 +123,20 @@ def test_a_long_outage_or_an_abort_ends_the_iterators(typescript, stack):
         return (await Promise.all(ends)).map((error) => error.name);""", url=url) == ["Unavailable", "AbortError"]
 
 
-def test_typescript_verifies_the_signers_webhook(typescript, office, folder, stack):
+def test_both_verify_the_signers_webhook_during_a_rotation(typescript, office, folder, stack):
     backend = stack.enter_context(Backend().running())
-    (folder / "webhook.secret").write_text(f"{SECRET}\n")
+    (folder / "webhook.secret").write_text(secrets := f"{SECRET}\n{OTHER_SECRET}\n")
     (folder / "webhook.secret").chmod(0o600)
     payer = Payer(office, folder, stack).start(
         "--webhook", backend.url, "--webhook-secret-file", str(folder / "webhook.secret"))
     payer.order("a", "0.5 ETH", ANN)
     request = backend.requests.get(timeout=PATIENCE)
-    event, = typescript.run(VERIFY, requests=[request])
+    event, *others = verified(typescript, [request | {"secret": each} for each in (secrets, SECRET, OTHER_SECRET)])
+    assert others == [event, event]
     assert event == Webhook(SECRET).verify(request["body"], request["headers"]) and event["data"]["id"] == "a"
 
 
-def test_typescript_accepts_what_standardwebhooks_signs(typescript):
+def test_both_accept_what_standardwebhooks_signs(typescript):
     good, rotated = signed(), signed()
     rotated["headers"]["webhook-signature"] = (
         f"v1a,AAAA v1,? {signed(secret=OTHER_SECRET)['headers']['webhook-signature']} "
@@ -127,12 +144,19 @@ def test_typescript_accepts_what_standardwebhooks_signs(typescript):
     requests = [good, rotated, good | {"secret": f"{SECRET}\n"},
                 good | {"headers": {name.title(): value for name, value in good["headers"].items()}},
                 signed(age=3600) | {"options": {"toleranceSeconds": 7200}}]
-    assert typescript.run(VERIFY, requests=requests) == [EVENT] * len(requests)
+    assert verified(typescript, requests) == [EVENT] * len(requests)
     assert typescript.run("return client.verifyWebhook(Buffer.from(given.body), new Headers(given.headers), "
                           "given.secret);", **good) == EVENT
+    assert client.verify_webhook(good["body"].encode(), good["headers"], SECRET) == client.Event.read(EVENT)
 
 
-def test_typescript_refuses_a_changed_old_or_incomplete_webhook(typescript):
+def test_either_line_of_a_secret_file_verifies_however_it_was_saved(typescript):
+    files = [f"{SECRET}\n{OTHER_SECRET}", f"\ufeff{SECRET}\r\n\r\n{OTHER_SECRET} \r\n", f"{SECRET} {OTHER_SECRET[6:]}"]
+    requests = [signed(secret=secret) | {"secret": file} for file in files for secret in (SECRET, OTHER_SECRET)]
+    assert verified(typescript, requests) == [EVENT] * len(requests)
+
+
+def test_both_refuse_a_changed_old_or_incomplete_webhook(typescript):
     good = signed()
     headers = good["headers"]
     changes = [{"webhook-id": "18-9f3a"}, {"webhook-timestamp": str(int(headers["webhook-timestamp"]) + 1)},
@@ -141,6 +165,7 @@ def test_typescript_refuses_a_changed_old_or_incomplete_webhook(typescript):
                *({name: None} for name in headers)]
     forged = [signed(age=3600), signed(age=-3600), signed(secret=OTHER_SECRET), good | {"body": good["body"] + " "},
               *(good | {"headers": headers | change} for change in changes)]
-    misused = [good | {"body": EVENT}, *(good | {"secret": secret} for secret in ("", "whsec_", "whsec_?", None))]
-    assert typescript.run(VERIFY, requests=forged + misused) == (
+    secrets = "", "whsec_", "whsec_?", None, f"{SECRET}\nwhsec_", f"old\n{SECRET}"
+    misused = [good | {"body": EVENT}, *(good | {"secret": secret} for secret in secrets)]
+    assert verified(typescript, forged + misused) == (
         ["InvalidWebhook"] * len(forged) + ["TypeError"] * len(misused))

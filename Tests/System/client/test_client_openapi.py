@@ -63,12 +63,13 @@ def test_every_call_of_the_python_client_is_described(document, payer, front):
     signer, terms = client.Signer(front.url), TERMS | {"sender": payer.address}
     for call in (signer.address, signer.senders, signer.budgets, signer.balances, lambda: signer.check(**terms),
                  lambda: signer.pay(**terms), lambda: signer.payment("a"), lambda: signer.events(after="1"),
+                 lambda: signer.cancel("a"), lambda: signer.payments(state="sent", before=9, limit=1),
                  lambda: signer.sign("ethereum", message="Hello", note="March", payment_id="b")):
         with contextlib.suppress(client.RenclaveError):
             call()
     assert require_described(document, front.calls) == {
         "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
-        "/payments/{}"}
+        "/payments/{}", "/payments/{}/cancel"}
 
 
 def test_every_call_of_the_typescript_client_is_described(document, typescript, payer, front):

@@ -134,6 +134,15 @@ export class PaymentClosed extends RenclaveError {
     "This payment will never be made under this ID. Find out why it was closed. If it's still owed, use a new ID.";
 }
 
+/** It's too late to cancel the payment, or that isn't possible now. Only its state says whether it is paid. */
+export class CannotCancel extends RenclaveError {
+  static override readonly reasons = ["cannot_cancel"];
+  override readonly name = "CannotCancel";
+  override readonly nextStep =
+    "This call cancelled nothing, and the payment may have gone through. Look up its state, and do not pay it " +
+    "again under a new ID or by other means.";
+}
+
 /** The signer's journal has no such payment. */
 export class UnknownPayment extends RenclaveError {
   static override readonly reasons = ["unknown_payment"];
@@ -197,8 +206,8 @@ export class Unavailable extends RenclaveError {
 
 const KINDS: readonly (typeof RenclaveError)[] = [
   InvalidRequest, NotAuthorized, NotPermitted, OverBudget, ApprovalRequired, Rejected, SigningStopped,
-  InsufficientFunds, NodeRefused, IdConflict, PaymentClosed, UnknownPayment, UnknownCursor, OutcomeUnknown,
-  OperatorNeeded, ForgedAnswer, Unavailable,
+  InsufficientFunds, NodeRefused, IdConflict, PaymentClosed, CannotCancel, UnknownPayment, UnknownCursor,
+  OutcomeUnknown, OperatorNeeded, ForgedAnswer, Unavailable,
 ];
 
 /** The error for the body of a refusal. */

@@ -3,10 +3,10 @@
 
 import { Connection } from "./connection.js";
 import {
-  type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal, RenclaveError,
-  StillPending, Unavailable, UnknownPayment,
+  CannotCancel, type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal,
+  RenclaveError, StillPending, Unavailable, UnknownPayment,
 } from "./errors.js";
-import { requireId, requireKnown, requireNoMore } from "./options.js";
+import { isObject, requireId, requireKnown, requireNoMore } from "./options.js";
 import { createProvider, type Provider, type ProviderOptions } from "./provider.js";
 import type { Balance, Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
 import { createSolanaSigner, type SolanaSigner, type SolanaSignerOptions } from "./solana.js";
@@ -67,6 +67,13 @@ export interface EventsOptions extends Abortable {
 export interface FollowOptions extends Pick<EventsOptions, "after" | "signal"> {
   /** How long to retry while the signer is unavailable. Default: 300,000. */
   maxOutageMs?: number | undefined;
+}
+
+export interface DepositOptions {
+  /** Default: "ethereum", which stands for every EVM chain. */
+  chain?: string | undefined;
+  /** The type of the deposit wallets in the rules. Default: "deposit". */
+  type?: string | undefined;
 }
 
 /** Give one of `transaction`, `message` and `typedData`. A bigint is sent as decimal digits. */
@@ -167,7 +174,13 @@ export class Signer {
   cancel(id: string): Promise<Payment>;
   async cancel(id: string, ...extra: unknown[]): Promise<Payment> {
     requireNoMore(extra, "cancel");
-    return this.#connection.call(`payments/${escaped(id)}/cancel`, { body: {}, expect: "state" });
+    try {
+      return await this.#connection.call(`payments/${escaped(id)}/cancel`, { body: {}, expect: "state" });
+    } catch (error) {
+      // Older signers give this reason even for a mined payment.
+      if (error instanceof PaymentClosed) throw new CannotCancel(error.message, { reason: "cannot_cancel" });
+      throw error;
+    }
   }
 
   /** Tell what `pay` would do, and pay nothing. It throws what is wrong with the terms, the id or the journal. */
@@ -230,8 +243,31 @@ export class Signer {
   /** The wallet's address, which the enclave has proven. Every EVM chain is "ethereum". */
   async address(chain = "ethereum", options: { path?: string | undefined } = {}): Promise<string> {
     requireKnown(options, "address", ["path"]);
-    const body = { wallet_name: this.#wallet, chain, path: options.path };
-    return (await this.#connection.call<{ address: string }>("derive-address", { body, expect: "address" })).address;
+    return this.#derive({ wallet_name: this.#wallet, chain, path: options.path });
+  }
+
+  /** A customer's deposit address, which the enclave has proven. `renclave sweep --data` takes the same `data`. */
+  async depositAddress(data: string, options: DepositOptions = {}): Promise<string> {
+    requireKnown(options, "depositAddress", ["chain", "type"]);
+    if (typeof data !== "string" || data.trim() === "") {
+      throw new TypeError('The data must be a string that identifies the customer, such as "42".');
+    }
+    return this.#derive({ seed_type: options.type ?? "deposit", seed_data: data, chain: options.chain ?? "ethereum" });
+  }
+
+  /** The addresses that can `pay`, by default on EVM chains. On Solana and Tron, only the first is listed. */
+  async senders(chain?: string): Promise<string[]> {
+    const family = familyOf(chain);
+    return family === "ethereum" ? this.provider().request({ method: "eth_accounts" }) : [await this.address(family)];
+  }
+
+  /** Make any wallet call of the REST API, such as `call("derive-account", { chain: "bitcoin" })`. */
+  call(route: string, fields?: object): Promise<Record<string, unknown>>;
+  async call(route: string, fields: object = {}, ...extra: unknown[]): Promise<Record<string, unknown>> {
+    if (!isObject(fields)) throw new TypeError("The fields of a call must be an object.");
+    requireNoMore(extra, "call");
+    const { wallet_name = this.#wallet } = fields;
+    return this.#connection.call(route.replace(/^\//, ""), { body: { ...fields, wallet_name } });
   }
 
   /** Sign one transaction, message or typed data. Nothing is sent to a chain. */
@@ -264,6 +300,10 @@ export class Signer {
     const sign = (transaction: string, signal: AbortSignal | undefined) =>
       this.sign({ chain: "solana", transaction, paymentId, note, path, signal });
     return createSolanaSigner(await this.address("solana", { path }), sign, options);
+  }
+
+  async #derive(body: object): Promise<string> {
+    return (await this.#connection.call<{ address: string }>("derive-address", { body, expect: "address" })).address;
   }
 
   async #sender({ from, chain }: Pick<PaymentTerms, "from" | "chain">): Promise<string | undefined> {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import { requireKnown } from "./options.js";
 import type { PaymentEvent } from "./results.js";
 
 /** A request isn't the signer's, or is too old. Respond with 400, and don't act on it. */
@@ -22,13 +23,14 @@ export interface WebhookOptions {
  * Verify a request by Standard Webhooks, and return its event. An event can arrive more than once.
  *
  * @param body The bytes as they arrived. JSON that was parsed and written again has another signature.
- * @param secret The text of the signer's `--webhook-secret-file`.
+ * @param secret The text of the signer's `--webhook-secret-file`, any line of which may match.
  */
 export async function verifyWebhook(
-  body: string | Uint8Array, headers: WebhookHeaders, secret: string, { toleranceSeconds = 300 }: WebhookOptions = {},
+  body: string | Uint8Array, headers: WebhookHeaders, secret: string, options: WebhookOptions = {},
 ): Promise<PaymentEvent> {
-  const keyBytes = typeof secret === "string" ? fromBase64(secret.trim().replace(/^whsec_/, "")) : undefined;
-  if (!keyBytes?.length) throw new TypeError("The webhook secret must be whsec_ followed by base64.");
+  requireKnown(options, "verifyWebhook", ["toleranceSeconds"]);
+  const toleranceSeconds = options.toleranceSeconds ?? 300;
+  const keys = keysIn(secret);
   if (typeof body !== "string" && !ArrayBuffer.isView(body)) {
     throw new TypeError("The body must be the request's raw string or bytes, not parsed JSON.");
   }
@@ -44,16 +46,27 @@ export async function verifyWebhook(
   signed.set(content, prefix.length);
 
   const { subtle } = await webCrypto();
-  const key = await subtle.importKey("raw", keyBytes, { name: "HMAC", hash: "SHA-256" }, false, ["verify"]);
   // A sender lists several signatures while it rotates its secret. The limit bounds the work for a forged request.
-  for (const entry of header(headers, "webhook-signature").split(" ", 16)) {
-    const signature = entry.startsWith("v1,") ? fromBase64(entry.slice(3)) : undefined;
-    // WebCrypto compares in constant time.
-    if (signature?.length === 32 && (await subtle.verify("HMAC", key, signature, signed))) {
-      return JSON.parse(new TextDecoder().decode(content)) as PaymentEvent;
+  const entries = header(headers, "webhook-signature").split(" ", 16).filter((entry) => entry.startsWith("v1,"));
+  for (const bytes of keys) {
+    const key = await subtle.importKey("raw", bytes, { name: "HMAC", hash: "SHA-256" }, false, ["verify"]);
+    for (const signature of entries.map((entry) => fromBase64(entry.slice(3)))) {
+      // WebCrypto compares in constant time.
+      if (signature?.length === 32 && (await subtle.verify("HMAC", key, signature, signed))) {
+        return JSON.parse(new TextDecoder().decode(content)) as PaymentEvent;
+      }
     }
   }
   throw new InvalidWebhook("The webhook's signature doesn't match. Check the secret, and pass the raw body.");
+}
+
+function keysIn(secret: unknown) {
+  return (typeof secret === "string" ? secret : "").trim().split(/\s+/).map((line) => {
+    const key = fromBase64(line.replace(/^whsec_/, ""));
+    // The signer requires 24 bytes too. A stray word in the file must not become a key that anyone can guess.
+    if (key && key.length >= 24) return key;
+    throw new TypeError("Each line of the webhook secret must be whsec_ followed by at least 24 bytes in base64.");
+  });
 }
 
 function header(headers: WebhookHeaders, name: string): string {

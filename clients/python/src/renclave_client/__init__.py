@@ -4,6 +4,7 @@
 
 from .errors import (
     ApprovalRequired,
+    CannotCancel,
     ForgedAnswer,
     IdConflict,
     InsufficientFunds,
@@ -25,10 +26,12 @@ from .errors import (
 )
 from .results import Balance, Budget, Event, EventPage, Forecast, Payment, Signed
 from .signer import Signer
+from .webhook import InvalidWebhook, verify_webhook
 
 __all__ = [
-    "ApprovalRequired", "Balance", "Budget", "Event", "EventPage", "Forecast", "ForgedAnswer", "IdConflict",
-    "InsufficientFunds", "InvalidRequest", "NodeRefused", "NotAuthorized", "NotPermitted", "OperatorNeeded",
-    "OutcomeUnknown", "OverBudget", "Payment", "PaymentClosed", "Rejected", "RenclaveError", "Signed", "Signer",
-    "SigningStopped", "StillPending", "Unavailable", "UnknownCursor", "UnknownPayment",
+    "ApprovalRequired", "Balance", "Budget", "CannotCancel", "Event", "EventPage", "Forecast", "ForgedAnswer",
+    "IdConflict", "InsufficientFunds", "InvalidRequest", "InvalidWebhook", "NodeRefused", "NotAuthorized",
+    "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget", "Payment", "PaymentClosed", "Rejected",
+    "RenclaveError", "Signed", "Signer", "SigningStopped", "StillPending", "Unavailable", "UnknownCursor",
+    "UnknownPayment", "verify_webhook",
 ]

@@ -138,6 +138,16 @@ class PaymentClosed(RenclaveError):
     reasons = ("payment_closed",)
 
 
+class CannotCancel(RenclaveError):
+    """It's too late to cancel the payment, or that isn't possible now. Only its state says whether it is paid."""
+
+    next_step = (
+        "This call cancelled nothing, and the payment may have gone through. Look up its state, and do not pay it "
+        "again under a new ID or by other means."
+    )
+    reasons = ("cannot_cancel",)
+
+
 class UnknownPayment(RenclaveError):
     """The signer's journal has no such payment."""
 

@@ -10,6 +10,7 @@ from typing import Any
 
 from .connection import Connection, with_query
 from .errors import (
+    CannotCancel,
     IdConflict,
     InvalidRequest,
     NotAuthorized,
@@ -21,7 +22,7 @@ from .errors import (
     UnknownPayment,
     refusal,
 )
-from .results import Balance, Budget, Event, EventPage, Forecast, Payment, Signed
+from .results import Balance, Budget, Event, EventPage, Forecast, Payment, Signed, State
 
 ENDED_UNPAID = "failed", "cancelled", "replaced"
 POLL_SECONDS = 0.5
@@ -52,6 +53,13 @@ class Signer:
     def address(self, chain: str = "ethereum", *, path: str | None = None) -> str:
         """The wallet's address, which the enclave has proven. Every EVM chain is "ethereum"."""
         return str(self.call("derive-address", chain=chain, path=path)["address"])
+
+    def deposit_address(self, data: str, *, chain: str = "ethereum", type: str = "deposit") -> str:
+        """A customer's deposit address, which the enclave has proven. `renclave sweep --data` takes the same `data`."""
+        if not isinstance(data, str) or not data.strip():
+            raise TypeError('The data must be a string that identifies the customer, such as "42".')
+        fields = {"seed_type": type, "seed_data": data, "chain": chain}
+        return str(self._connection.call("derive-address", fields)["address"])
 
     def senders(self, chain: str | None = None) -> list[str]:
         """The addresses that can `pay`, by default on EVM chains. The first one does, unless `sender` names another.
@@ -135,9 +143,22 @@ class Signer:
 
     def payment(self, id: str) -> Payment:
         """The payment with this id, in any state."""
-        # Every byte is escaped, so that no id, such as "..", reads as another path.
-        escaped = "".join(f"%{byte:02x}" for byte in id.encode(errors="surrogatepass"))
-        return Payment.read(self._connection.call(f"payments/{escaped}"))
+        return Payment.read(self._connection.call(f"payments/{_escaped(id)}"))
+
+    def payments(
+        self, *, state: State | None = None, before: int | None = None, limit: int | None = None
+    ) -> list[Payment]:
+        """List up to `limit` payments (100 by default), newest first. `before` is a payment's `number`."""
+        response = self._connection.call(with_query("payments", state=state, before=before, limit=limit))
+        return [Payment.read(each) for each in response["payments"]]
+
+    def cancel(self, id: str) -> Payment:
+        """Ask to cancel a payment. It can still be mined until its state is `cancelled`."""
+        try:
+            return Payment.read(self._connection.call(f"payments/{_escaped(id)}/cancel", {}))
+        except PaymentClosed as error:
+            # Older signers give this reason even for a mined payment, so its advice stays out of the traceback too.
+            raise CannotCancel(error.message, {"reason": "cannot_cancel"}) from None
 
     def wait(self, id: str, *, confirmations: int = 1, final: bool = False, timeout: float = 300) -> Payment:
         """Return the payment once it is mined, and with `final`, once no reorg can undo that.
@@ -159,8 +180,8 @@ class Signer:
                 raise StillPending(last_seen)
             time.sleep(POLL_SECONDS)
 
-    def events(self, *, after: str | None = None, limit: int = 100, wait: int = 0) -> EventPage:
-        """Up to `limit` events after a cursor, oldest first. If there are none, wait up to `wait` seconds for one."""
+    def events(self, *, after: str | None = None, limit: int | None = None, wait: int = 0) -> EventPage:
+        """Up to `limit` events (100 by default) after a cursor, oldest first. Wait up to `wait` seconds for one."""
         route = with_query("events", after=after, limit=limit, wait=wait)
         return EventPage.read(self._connection.call(route, wait=wait or 0))
 
@@ -214,10 +235,20 @@ def awaits_expiry(payment: Payment) -> bool:
 def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None) -> dict[str, object]:
     if not isinstance(amount, str):
         raise TypeError('The amount must be a string with a symbol, such as "25.5 USDC".')
-    if not isinstance(id, str):
-        raise TypeError('The ID must be a string that stays the same on every retry, such as "invoice-4711".')
+    _require_id(id)
     terms = {"id": id, "to": to, "amount": amount, "note": note, "chain": chain}
     return {name: value for name, value in terms.items() if value is not None}
+
+
+def _require_id(id: object) -> None:
+    if not isinstance(id, str):
+        raise TypeError('The ID must be a string that stays the same on every retry, such as "invoice-4711".')
+
+
+def _escaped(id: str) -> str:
+    """Every byte is escaped, so that no ID, such as "..", reads as another path."""
+    _require_id(id)
+    return "".join(f"%{byte:02x}" for byte in id.encode(errors="surrogatepass"))
 
 
 def _unless_ended(payment: Payment) -> Payment:
