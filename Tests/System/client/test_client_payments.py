@@ -78,7 +78,6 @@ def test_each_refusal_raises_its_exception(payer, signer, subtests):
         client.NotPermitted: lambda: signer.pay("1 USDC", to="0x" + "11" * 20, id="stranger"),
         client.InvalidRequest: lambda: signer.pay("0.30000000000000004 USDC", to=ANN, id="float"),
         client.InsufficientFunds: lambda: signer.pay("1000000 ETH", to=ANN, id="coins"),
-        client.NodeRefused: lambda: signer.pay("2000000 USDC", to=ANN, id="tokens"),
         client.UnknownPayment: lambda: signer.wait("../upcheck?"),
         client.OverBudget: lambda: signer.wait("second"),
         client.StillPending: lambda: signer.wait("first", timeout=0),
@@ -88,6 +87,14 @@ def test_each_refusal_raises_its_exception(payer, signer, subtests):
             call()
     assert len(payer.settle()) == 1
     assert [(each.name, each.limit, each.left) for each in signer.budgets()] == [("daily", "50 USDC", "20 USDC")]
+
+
+def test_too_few_tokens_are_told_apart_from_another_failure(payer, signer):
+    with pytest.raises(client.InsufficientFunds):
+        signer.pay("2000000 USDC", to=ANN, id="short")
+    payer.node.faults["eth_estimateGas"] = raising(Refusal("execution reverted: paused", 3))
+    with pytest.raises(client.NodeRefused):
+        signer.pay("1 USDC", to=ANN, id="paused")
 
 
 def test_a_payment_waits_for_people_and_one_that_has_ended_is_not_returned(payer, signer, office):

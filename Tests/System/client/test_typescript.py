@@ -122,7 +122,6 @@ def test_each_refusal_throws_its_error(typescript, payer):
           NotPermitted: () => pay("stranger", "1 USDC", "0x" + "11".repeat(20)),
           InvalidRequest: () => pay("float", `${0.1 + 0.2} USDC`),
           InsufficientFunds: () => pay("coins", "1000000 ETH"),
-          NodeRefused: () => pay("tokens", "2000000 USDC"),
           UnknownPayment: () => signer.wait("../upcheck?"),
           StillPending: () => signer.wait("first", { timeoutMs: 0 }),
           NotAuthorized: () => new client.Signer(given.url.slice(0, -2)).budgets(),

@@ -90,7 +90,8 @@ export class Rejected extends RenclaveError {
   static override readonly reasons = ["rejected"];
   override readonly name = "Rejected";
   override readonly nextStep =
-    "Do not retry unless a person tells you to. To retry a payment, use the same ID and change its note.";
+    "Do not retry, and do not pay it under a new ID, in parts or by other means. Tell a person. Only if they " +
+    "want to ask the approvers again, send the payment with the same ID and a changed note.";
 }
 
 /** The enclave is locked or frozen, or lacks valid rules or the grant for their budgets. */
@@ -103,19 +104,20 @@ export class SigningStopped extends RenclaveError {
     "Tell a person: the members must act before signing can resume. Then retry. For a payment, use the same ID.";
 }
 
-/** The wallet cannot pay the amount and the fee. */
+/** The wallet has too few coins or tokens for the amount and the fee. */
 export class InsufficientFunds extends RenclaveError {
   static override readonly reasons = ["insufficient_funds"];
   override readonly name = "InsufficientFunds";
   override readonly nextStep = "Ask a person to fund the wallet. Then retry with the same ID.";
 }
 
-/** The node expects the transaction to fail, as when the wallet has too few tokens. */
+/** The node expects the transaction to fail, as when a token is paused. */
 export class NodeRefused extends RenclaveError {
   static override readonly reasons = ["node_refused"];
   override readonly name = "NodeRefused";
   override readonly nextStep =
-    "Check the balance. If it's too low, ask a person to fund the wallet. Then retry with the same ID.";
+    "Tell a person: the token may be paused, an address blocked, or the balance too low. Once that's fixed, " +
+    "retry with the same ID.";
 }
 
 /** The id belongs to a payment with another chain, sender, recipient or amount. */
@@ -123,15 +125,17 @@ export class IdConflict extends RenclaveError {
   static override readonly reasons = ["id_conflict"];
   override readonly name = "IdConflict";
   override readonly nextStep =
-    "Look up the existing payment with this ID. Use a new ID only if you intend to make a second payment.";
+    "Look up the existing payment with this ID. Use a new ID only for an additional payment, never to replace " +
+    "one that is paid, pending or rejected by a person.";
 }
 
-/** The payment has ended: it is `failed`, `cancelled` or `replaced`. */
+/** The payment has ended unpaid: it is `failed`, `cancelled` or `replaced`. */
 export class PaymentClosed extends RenclaveError {
   static override readonly reasons = ["payment_closed"];
   override readonly name = "PaymentClosed";
   override readonly nextStep =
-    "This payment will never be made under this ID. Find out why it was closed. If it's still owed, use a new ID.";
+    "This payment wasn't made, and its ID is closed. Someone may have stopped it on purpose, so use a new ID " +
+    "only if a person confirms that it's still owed.";
 }
 
 /** It's too late to cancel the payment, or that isn't possible now. Only its state says whether it is paid. */
@@ -148,7 +152,8 @@ export class UnknownPayment extends RenclaveError {
   static override readonly reasons = ["unknown_payment"];
   override readonly name = "UnknownPayment";
   override readonly nextStep =
-    "Check the payment ID. If a call to pay got no response, retry that call with the same ID.";
+    "Check the payment ID. If a call to pay got no response, it may still arrive, so retry it with the same ID, " +
+    "never with a new one.";
 }
 
 /** The signer's journal didn't write this event cursor, because the journal was lost or restored. */
@@ -156,7 +161,8 @@ export class UnknownCursor extends RenclaveError {
   static override readonly reasons = ["unknown_cursor"];
   override readonly name = "UnknownCursor";
   override readonly nextStep =
-    "Read the events again without a cursor. Expect events for payments that you have already handled.";
+    "Read the events again without a cursor. Recognize those that you have already handled by the payment's ID " +
+    "and state, because event IDs may have changed.";
 }
 
 /** It may be paid. This isn't an `Unavailable`, so that code which gives up on that doesn't pay elsewhere. */

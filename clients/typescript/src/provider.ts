@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import type { Connection } from "./connection.js";
-import { IdConflict, InvalidRequest, OutcomeUnknown, refusal, RenclaveError, Unavailable } from "./errors.js";
+import {
+  IdConflict, InvalidRequest, OutcomeUnknown, PaymentClosed, refusal, RenclaveError, Unavailable,
+} from "./errors.js";
 import { isObject } from "./options.js";
 import type { Payment } from "./results.js";
 
@@ -25,9 +27,13 @@ export interface Provider {
 /** What a provider asks of its `Signer`. */
 interface Owner {
   payment(id: string): Promise<Payment>;
+  /** Throws `OutcomeUnknown` unless the payment's state confirms the refusal. */
+  requireUnpaid(id: string, refused: RenclaveError): Promise<void>;
   /** Undefined if no wallet was chosen. */
   walletAddress(): Promise<string | undefined>;
 }
+
+type SendParams = [{ payment_id: unknown; note: unknown }, ...unknown[]];
 
 const [METHOD_NOT_FOUND, INVALID_PARAMS, INTERNAL_ERROR, REFUSED] = [-32601, -32602, -32603, -32000];
 const LISTS_ACCOUNTS = ["eth_accounts", "eth_requestAccounts", "account_list"];
@@ -41,7 +47,7 @@ export function createProvider(connection: Connection, owner: Owner, { paymentId
     // Libraries pay from the first account that is listed.
     const address = LISTS_ACCOUNTS.includes(method) ? await owner.walletAddress() : undefined;
     if (address !== undefined) return [address];
-    if (method === "eth_sendTransaction") return send(connection, withId(params, paymentId, note));
+    if (method === "eth_sendTransaction") return send(connection, owner, withId(params, paymentId, note));
     // After a refusal, viem tries this method. It reports the refusal only if the method is unknown.
     if (method === "wallet_sendTransaction") throw rpcError(METHOD_NOT_FOUND, `${method} is not supported.`);
     if (paymentId === undefined) return forward(connection, method, params);
@@ -77,7 +83,7 @@ export function createProvider(connection: Connection, owner: Owner, { paymentId
   return provider;
 }
 
-function withId(params: unknown, paymentId: string | undefined, note: string | undefined): unknown[] {
+function withId(params: unknown, paymentId: string | undefined, note: string | undefined): SendParams {
   const [transaction, ...rest]: unknown[] = Array.isArray(params) ? params : [];
   if (!isObject(transaction)) throw rpcError(INVALID_PARAMS, "eth_sendTransaction requires a transaction.");
   const id = transaction.payment_id ?? paymentId;
@@ -91,10 +97,12 @@ function withId(params: unknown, paymentId: string | undefined, note: string | u
   return [{ ...transaction, payment_id: id, note: transaction.note ?? note }, ...rest];
 }
 
-async function send(connection: Connection, params: unknown[]): Promise<unknown> {
+async function send(connection: Connection, owner: Owner, params: SendParams): Promise<unknown> {
   try {
     return await forward(connection, "eth_sendTransaction", params);
   } catch (error) {
+    // Older signers give this reason once a cancellation is requested, whatever has become of the payment.
+    if (error instanceof PaymentClosed) await owner.requireUnpaid(String(params[0].payment_id), error);
     if (!(error instanceof Unavailable)) throw error;
     throw new OutcomeUnknown(error.message, { ...error.details, reason: "outcome_unknown" });
   }

@@ -38,6 +38,18 @@ export interface Payment {
   request?: string;
   reason?: string;
   explanation?: string;
+  /** The number in `amount`, such as "25.5". */
+  quantity?: string;
+  /** The symbol in `amount`, such as "USDC". */
+  symbol?: string;
+  /** The fee that was actually paid, such as "0.000021 ETH". */
+  fee?: string;
+  /** When it was mined, in RFC 3339. */
+  block_time?: string;
+  /** The approver's name, if a person has rejected it. */
+  rejected_by?: string;
+  /** A caution about the recipient, such as an address that looks like a named one. Only `pay` returns it. */
+  warning?: string;
 }
 
 /** A change of a payment's `state`, `final` or `request`. */
@@ -96,6 +108,8 @@ export interface Forecast {
   /** Absent if the payment with this id is already signed or cancelled. */
   forecast?: "permitted" | "approval_required" | "not_permitted" | "over_budget" | "no_grant";
   explanation?: string;
+  /** A caution about the recipient, such as an address that looks like a named one. */
+  warning?: string;
   /** Whether the balances cover the amount and the fee. Undefined if the amount is covered, but the fee is unknown. */
   has_funds: boolean | undefined;
   balance: string | undefined;

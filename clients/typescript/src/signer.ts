@@ -288,6 +288,7 @@ export class Signer {
     requireIdIfNamed(options);
     return createProvider(this.#connection, {
       payment: (id) => this.payment(id),
+      requireUnpaid: (id, refused) => this.#requireUnpaid(id, refused),
       walletAddress: () => this.#sender({}),
     }, options);
   }
@@ -317,13 +318,13 @@ export class Signer {
       earlier = await this.payment(id);
     } catch (error) {
       if ([UnknownPayment, InvalidRequest, NotAuthorized].some((kind) => error instanceof kind)) return;
-      throw new OutcomeUnknown(`${refused.message} Couldn't look up the payment: ${(error as Error).message}`);
+      throw mayBePaid(`${refused.message} Couldn't look up the payment: ${(error as Error).message}`);
     }
     // On Solana and Tron, a refused payment stays `waiting` until its transaction has expired.
     const awaitsExpiry = familyOf(earlier.chain) !== "ethereum" && earlier.state === "waiting" && !earlier.goes_on;
     if (awaitsExpiry && earlier.reason === refused.reason && !earlier.transaction_id) return;
     if (earlier.state === "rejected" || ENDED_UNPAID.includes(earlier.state)) return;
-    throw new OutcomeUnknown(`${refused.message} But the payment with this ID is ${earlier.state}.`);
+    throw mayBePaid(`${refused.message} But the payment with this ID is ${earlier.state}.`);
   }
 }
 
@@ -352,12 +353,19 @@ function escaped(id: string): string {
 
 /** Code that doesn't read the state must not mistake a payment that has ended for one that is under way. */
 function unlessEnded(payment: Payment): Payment {
-  const { state, reason = "rejected", request, explanation = "" } = payment;
+  const { state, reason = "rejected", request, rejected_by, explanation = "" } = payment;
   if (["waiting", "sent", "stuck", "mined"].includes(state)) return payment;
   const message = `The payment is ${state}. ${explanation}`.trim();
-  if (ENDED_UNPAID.includes(state)) throw new PaymentClosed(message, { reason: "payment_closed" });
-  if (state === "rejected") throw refusal({ error: message, reason, request });
-  throw new OutcomeUnknown(message, { reason: "outcome_unknown" });
+  if (ENDED_UNPAID.includes(state)) throw new PaymentClosed(message, { reason: "payment_closed", rejected_by });
+  if (state === "rejected") {
+    // A person's rejection outranks any other reason, whose advice could be to retry.
+    throw refusal({ error: message, reason: rejected_by ? "rejected" : reason, request, rejected_by });
+  }
+  throw mayBePaid(message);
+}
+
+function mayBePaid(message: string): OutcomeUnknown {
+  return new OutcomeUnknown(message, { reason: "outcome_unknown" });
 }
 
 function keepUnavailable(error: unknown): Unavailable {

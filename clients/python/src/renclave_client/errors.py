@@ -95,7 +95,10 @@ class ApprovalRequired(RenclaveError):
 class Rejected(RenclaveError):
     """An approver has rejected it, or it has waited too long for approvals."""
 
-    next_step = "Do not retry unless a person tells you to. To retry a payment, use the same ID and change its note."
+    next_step = (
+        "Do not retry, and do not pay it under a new ID, in parts or by other means. Tell a person. Only if they "
+        "want to ask the approvers again, send the payment with the same ID and a changed note."
+    )
     reasons = ("rejected",)
 
 
@@ -109,31 +112,38 @@ class SigningStopped(RenclaveError):
 
 
 class InsufficientFunds(RenclaveError):
-    """The wallet cannot pay the amount and the fee."""
+    """The wallet has too few coins or tokens for the amount and the fee."""
 
     next_step = "Ask a person to fund the wallet. Then retry with the same ID."
     reasons = ("insufficient_funds",)
 
 
 class NodeRefused(RenclaveError):
-    """The node expects the transaction to fail, as when the wallet has too few tokens."""
+    """The node expects the transaction to fail, as when a token is paused."""
 
-    next_step = "Check the balance. If it's too low, ask a person to fund the wallet. Then retry with the same ID."
+    next_step = (
+        "Tell a person: the token may be paused, an address blocked, or the balance too low. Once that's fixed, "
+        "retry with the same ID."
+    )
     reasons = ("node_refused",)
 
 
 class IdConflict(RenclaveError):
     """The id belongs to a payment with another sender, receiver or amount."""
 
-    next_step = "Look up the existing payment with this ID. Use a new ID only if you intend to make a second payment."
+    next_step = (
+        "Look up the existing payment with this ID. Use a new ID only for an additional payment, never to replace "
+        "one that is paid, pending or rejected by a person."
+    )
     reasons = ("id_conflict",)
 
 
 class PaymentClosed(RenclaveError):
-    """The payment has ended: it is `failed`, `cancelled` or `replaced`."""
+    """The payment has ended unpaid: it is `failed`, `cancelled` or `replaced`."""
 
     next_step = (
-        "This payment will never be made under this ID. Find out why it was closed. If it's still owed, use a new ID."
+        "This payment wasn't made, and its ID is closed. Someone may have stopped it on purpose, so use a new ID "
+        "only if a person confirms that it's still owed."
     )
     reasons = ("payment_closed",)
 
@@ -151,14 +161,20 @@ class CannotCancel(RenclaveError):
 class UnknownPayment(RenclaveError):
     """The signer's journal has no such payment."""
 
-    next_step = "Check the payment ID. If a call to pay got no response, retry that call with the same ID."
+    next_step = (
+        "Check the payment ID. If a call to pay got no response, it may still arrive, so retry it with the same ID, "
+        "never with a new one."
+    )
     reasons = ("unknown_payment",)
 
 
 class UnknownCursor(RenclaveError):
     """The signer's journal didn't write this event cursor, because the journal was lost or restored."""
 
-    next_step = "Read the events again without a cursor. Expect events for payments that you have already handled."
+    next_step = (
+        "Read the events again without a cursor. Recognize those that you have already handled by the payment's ID "
+        "and state, because event IDs may have changed."
+    )
     reasons = ("unknown_cursor",)
 
 

@@ -58,6 +58,18 @@ class Payment(Result):
     """Its id in the inbox, while it waits for approvals."""
     reason: str | None = None
     explanation: str | None = None
+    quantity: str | None = None
+    """The number in `amount`, such as "25.5"."""
+    symbol: str | None = None
+    """The symbol in `amount`, such as "USDC"."""
+    fee: str | None = None
+    """The fee that was actually paid, such as "0.000021 ETH"."""
+    block_time: str | None = None
+    """When it was mined, in RFC 3339."""
+    rejected_by: str | None = None
+    """The approver's name, if a person has rejected it."""
+    warning: str | None = None
+    """A caution about the recipient, such as an address that looks like a named one. Only `pay` returns it."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -154,5 +166,7 @@ class Forecast(Result):
     explanation: str | None = None
     balance: str | None = None
     max_fee: str | None = None
+    warning: str | None = None
+    """A caution about the recipient, such as an address that looks like a named one."""
     payment: Payment | None = None
     """What the journal has for the id."""

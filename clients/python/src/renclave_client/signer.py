@@ -214,10 +214,10 @@ class Signer:
         except (UnknownPayment, InvalidRequest, NotAuthorized):
             return
         except RenclaveError as error:
-            raise OutcomeUnknown(f"{refused.message} Couldn't look up the payment: {error.message}") from refused
+            raise _may_be_paid(f"{refused.message} Couldn't look up the payment: {error.message}") from refused
         is_this_refusal = awaits_expiry(earlier) and earlier.reason == refused.reason and not earlier.transaction_id
         if earlier.state not in ("rejected", *ENDED_UNPAID) and not is_this_refusal:
-            raise OutcomeUnknown(f"{refused.message} But the payment with this ID is {earlier.state}.") from refused
+            raise _may_be_paid(f"{refused.message} But the payment with this ID is {earlier.state}.") from refused
 
 
 def family_of(chain: str | None) -> str:
@@ -230,6 +230,11 @@ def awaits_expiry(payment: Payment) -> bool:
     """Whether it was refused on Solana or Tron, and becomes `rejected` once its transaction has expired."""
     is_held = payment.state == "waiting" and not payment.goes_on and payment.reason is not None
     return is_held and family_of(payment.chain) != "ethereum"
+
+
+def rejection_reason(payment: Payment) -> str:
+    """Why a payment is `rejected`. A person's rejection outranks any other reason, whose advice could be to retry."""
+    return "rejected" if payment.rejected_by or not payment.reason else payment.reason
 
 
 def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None) -> dict[str, object]:
@@ -257,7 +262,12 @@ def _unless_ended(payment: Payment) -> Payment:
         return payment
     message = f"The payment is {payment.state}. {payment.explanation or ''}".strip()
     if payment.state in ENDED_UNPAID:
-        raise PaymentClosed(message, {"reason": "payment_closed"})
+        raise PaymentClosed(message, {"reason": "payment_closed", "rejected_by": payment.rejected_by})
     if payment.state == "rejected":
-        raise refusal({"error": message, "reason": payment.reason or "rejected", "request": payment.request})
-    raise OutcomeUnknown(message, {"reason": "outcome_unknown"})
+        raise refusal({"error": message, "reason": rejection_reason(payment), "request": payment.request,
+                       "rejected_by": payment.rejected_by})
+    raise _may_be_paid(message)
+
+
+def _may_be_paid(message: str) -> OutcomeUnknown:
+    return OutcomeUnknown(message, {"reason": "outcome_unknown"})
