@@ -85,14 +85,24 @@ def test_it_installs_alone_with_the_version_and_the_licence_of_the_product(types
     assert (typescript.package / "LICENSE").read_text() == (ROOT / "LICENSE").read_text()
 
 
+def test_require_and_import_load_the_same_classes_and_functions(typescript):
+    is_es_module, same = typescript.run("""
+        const required = (await import("node:module")).createRequire(`${process.cwd()}/`)("renclave-client");
+        return [(await import("node:util")).types.isModuleNamespaceObject(required),
+                Object.fromEntries(Object.keys(required).map((name) => [name, required[name] === client[name]]))];""")
+    # Only recent releases of Node can require an ES module.
+    assert not is_es_module and same["PaymentClosed"] and all(same.values())
+
+
 def test_the_page_compiles_in_strict_mode_and_pays_once_however_often_it_runs(typescript, payer, folder):
     project = type(typescript)(shutil.copytree(typescript.folder, folder / "project"))
     for mark, name in ("run", "page.ts"), ("compile", "more.ts"):
         code = "".join(re.findall(rf"(?s)<!-- {mark} -->\n```ts\n(.*?)```", PAGE))
         (project.folder / name).write_text(code)
     (project.folder / "libraries.ts").write_text(LIBRARY_TYPES)
+    (project.folder / "required.cts").write_text('import { Signer } from "renclave-client";\nnew Signer();')
     project.command("tsc", "--strict", "--target", "es2022", "--module", "node16", "--skipDefaultLibCheck",
-                    "page.ts", "more.ts", "libraries.ts")
+                    "page.ts", "more.ts", "libraries.ts", "required.cts")
     with payer.node.mining(0.1):
         first, second = (project.command("node", "page.js", RENCLAVE_SIGNER=payer.signer.url) for _ in range(2))
     assert first == second == payer.payment("invoice-4711")["transaction_id"] + "\n"

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import { type DirectRequest, requestDirectly } from "./direct.js";
 import { refusal, Unavailable } from "./errors.js";
 import { isObject } from "./options.js";
+import { fetchMayUseProxy } from "./runtime.js";
+
+export type Fetch = (url: URL, request: RequestInit) => Promise<Response>;
 
 export interface CallOptions {
   /** Makes the call a POST. Fields that are undefined are left out. */
@@ -16,13 +20,17 @@ export interface CallOptions {
   signal?: AbortSignal | undefined;
 }
 
-/** HTTP to the signer. The URL's token can sign, so no error or log of this object has it, and no redirect gets it. */
+/** A cached state, such as `rejected` for a payment that was mined since, could lead to a second payment. */
+const HEADERS = { "Content-Type": "application/json", "Cache-Control": "no-cache, no-store" };
+
+/** HTTP to the signer. The URL's token can sign, so no error or log has it, and no proxy or redirect gets it. */
 export class Connection {
   readonly #base: string;
   readonly #origin: string;
   readonly #timeoutMs: number;
+  readonly #fetch: Fetch | undefined;
 
-  constructor(url: string, timeoutMs: number) {
+  constructor(url: string, timeoutMs: number, chosenFetch: Fetch | undefined) {
     const parsed = typeof url === "string" ? parse(url.trim()) : undefined;
     if (!parsed) {
       throw new TypeError("The signer's URL must be the one that renclave signer printed: http://HOST:PORT/TOKEN/");
@@ -30,6 +38,7 @@ export class Connection {
     this.#base = parsed.href.replace(/\/*$/, "/");
     this.#origin = parsed.origin;
     this.#timeoutMs = timeoutMs;
+    this.#fetch = chosenFetch;
   }
 
   async call<Result>(route: string, options: CallOptions): Promise<Result> {
@@ -48,9 +57,7 @@ export class Connection {
     for (const [name, value] of Object.entries(query)) {
       if (value !== undefined && value !== null) url.searchParams.set(name, String(value));
     }
-    const request: RequestInit = body
-      ? { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body, forJson) }
-      : {};
+    const request = body ? { method: "POST", body: JSON.stringify(body, forJson) } : { method: "GET", body: null };
     signal?.throwIfAborted();
     const controller = new AbortController();
     const abort = () => controller.abort();
@@ -58,8 +65,8 @@ export class Connection {
     const timer = setTimeout(abort, Math.min(this.#timeoutMs + waitMs, 2 ** 31 - 1));
     signal?.addEventListener("abort", abort);
     try {
-      const response = await fetch(url, { ...request, redirect: "manual", signal: controller.signal });
-      return { status: response.status, body: parseJson(await response.text()) };
+      const { status, text } = await this.#send(url, { ...request, headers: HEADERS, signal: controller.signal });
+      return { status, body: parseJson(text) };
     } catch (error) {
       signal?.throwIfAborted();
       // The original error isn't kept as the cause, because some runtimes put the URL into it.
@@ -70,6 +77,13 @@ export class Connection {
       clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
     }
+  }
+
+  async #send(url: URL, request: DirectRequest): Promise<{ status: number; text: string }> {
+    if (!this.#fetch && fetchMayUseProxy()) return requestDirectly(url, request);
+    // Frameworks such as Next.js add a cache to `fetch`, which obeys this option but not the header.
+    const response = await (this.#fetch ?? fetch)(url, { ...request, cache: "no-store", redirect: "manual" });
+    return { status: response.status, text: await response.text() };
   }
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+// The package is built only as CommonJS, so `import` and `require` share one copy of each error class.
+
 export * from "./errors.js";
 export type { Provider, ProviderOptions } from "./provider.js";
 export * from "./results.js";

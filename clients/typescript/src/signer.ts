@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import { Connection } from "./connection.js";
+import { Connection, type Fetch } from "./connection.js";
 import {
   CannotCancel, type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal,
   RenclaveError, StillPending, Unavailable, UnknownPayment,
@@ -9,6 +9,7 @@ import {
 import { isObject, requireId, requireKnown, requireNoMore } from "./options.js";
 import { createProvider, type Provider, type ProviderOptions } from "./provider.js";
 import type { Balance, Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
+import { environment } from "./runtime.js";
 import { createSolanaSigner, type SolanaSigner, type SolanaSignerOptions } from "./solana.js";
 
 export interface SignerOptions {
@@ -16,6 +17,8 @@ export interface SignerOptions {
   wallet?: string | undefined;
   /** How long to wait for a response. Default: 60,000. */
   timeoutMs?: number | undefined;
+  /** Makes the requests, such as through a proxy that you trust with the signer's token. Default: no proxy. */
+  fetch?: Fetch | undefined;
 }
 
 export interface PaymentTerms {
@@ -109,10 +112,10 @@ export class Signer {
 
   /** @param url What the signer printed. Default: the environment variable RENCLAVE_SIGNER. */
   constructor(url?: string, options: SignerOptions = {}) {
-    requireKnown(options, "Signer", ["wallet", "timeoutMs"]);
-    url ??= (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env.RENCLAVE_SIGNER;
+    requireKnown(options, "Signer", ["wallet", "timeoutMs", "fetch"]);
+    url ??= environment().RENCLAVE_SIGNER;
     if (!url) throw new TypeError("Missing signer URL. Set RENCLAVE_SIGNER to the URL that renclave signer printed.");
-    this.#connection = new Connection(url, options.timeoutMs ?? 60_000);
+    this.#connection = new Connection(url, options.timeoutMs ?? 60_000, options.fetch);
     this.#wallet = options.wallet ?? undefined;
   }
 

@@ -3,6 +3,7 @@
 
 import { requireKnown } from "./options.js";
 import type { PaymentEvent } from "./results.js";
+import { builtIn } from "./runtime.js";
 
 /** A request isn't the signer's, or is too old. Respond with 400, and don't act on it. */
 export class InvalidWebhook extends Error {
@@ -86,8 +87,7 @@ function fromBase64(text: string) {
   }
 }
 
-/** Node 18 has no global `crypto`. The module's name is a variable, so that compiling needs no types for Node. */
+/** Node 18 has no global `crypto`. */
 async function webCrypto(): Promise<Crypto> {
-  const name = "node:crypto";
-  return globalThis.crypto ?? ((await import(name)) as { webcrypto: Crypto }).webcrypto;
+  return globalThis.crypto ?? (await builtIn<{ webcrypto: Crypto }>("node:crypto")).webcrypto;
 }

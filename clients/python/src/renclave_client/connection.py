@@ -11,6 +11,9 @@ from typing import Any
 
 from .errors import Unavailable, refusal
 
+# A cached state, such as `rejected` for a payment that was mined since, could lead to a second payment.
+HEADERS = {"Content-Type": "application/json", "Cache-Control": "no-cache, no-store"}
+
 
 class Connection:
     """Each call opens its own socket, so threads can share one."""
@@ -39,8 +42,7 @@ class Connection:
         timeout = self._timeout and self._timeout + max(wait, 0)
         try:
             with contextlib.closing(self._open(self._host, self._port, timeout=timeout)) as connection:
-                connection.request("GET" if body is None else "POST", f"{self._path}/{route}", body,
-                                   {"Content-Type": "application/json"})
+                connection.request("GET" if body is None else "POST", f"{self._path}/{route}", body, HEADERS)
                 response = connection.getresponse()
                 content = response.read()
         except (OSError, http.client.HTTPException) as error:
