@@ -78,9 +78,8 @@ def test_a_deposit_address_is_the_one_that_the_tool_shows_whichever_wallet_pays(
                  "to_seed_types": ["hot"], "max_value": "1 SOL", "max_fee": "0.001 SOL"})
     address = client.Signer(payer.signer.url, wallet="refunds").deposit_address("42", chain="solana")
     assert address == typescript.run('return signer.depositAddress("42", { chain: "solana" });', url=payer.signer.url)
-    assert address in office.trial.run(
-        "", f"renclave wallet address --type deposit --data 42 --chain solana --caller payouts.pem "
-            f"--host {payer.gateway.url}")
+    command = "renclave wallet address --type deposit --data 42 --chain solana --caller payouts.pem"
+    assert address == office.trial.run(payer.gateway.url, command).stdout.strip()
 
 
 def test_a_waiting_payment_is_cancelled_and_a_mined_one_is_never_called_closed(typescript, payer):
