@@ -93,8 +93,7 @@ def test_the_types_have_exactly_the_described_fields(document, typescript, name,
     python = {field.name.replace("sender", "from"): field.default is dataclasses.MISSING for field in fields}
     source = (typescript.package / "dist/results.d.ts").read_text()
     declared = re.findall(r"(?m)^ +(\w+)(\??):", re.search(rf"(?ms)^export interface {interface} .*?^}}", source)[0])
-    only_from_pay = {"warning"} if name == "Payment" else set()
-    assert set(python) == set(dict(declared)) == set(described["properties"]) | only_from_pay
+    assert set(python) == set(dict(declared)) == set(described["properties"])
     assert {field for field, is_required in python.items() if is_required} <= set(described["required"])
     assert {field for field, optional in declared if not optional} <= set(described["required"])
 

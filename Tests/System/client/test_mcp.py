@@ -233,6 +233,13 @@ def test_a_refilled_budget_is_no_reason_to_pay_what_a_person_rejected(stack, fie
     assert (forecast["next_step"] == Rejected.next_step) == holds and "rejected_by" not in forecast["payment"]
 
 
+def test_a_check_reports_a_rejection_that_the_journal_does_not_have(stack):
+    row = TERMS | {"forecast": "permitted", "rejected": True, "rejected_by": "dora"}
+    agent, _ = with_canned_signer(stack, {"payments": [row], "totals": []})
+    forecast = agent.call("check_payment", **TERMS)
+    assert (forecast["next_step"], forecast["untrusted_text"]) == (Rejected.next_step, {"rejected_by": "dora"})
+
+
 def test_a_warning_about_the_recipient_is_passed_to_a_person(stack):
     warning = {"warning": "It looks like Northwind."}
     row = TERMS | warning | {"forecast": "permitted"}

@@ -110,6 +110,9 @@ export interface Forecast {
   explanation?: string;
   /** A caution about the recipient, such as an address that looks like a named one. */
   warning?: string;
+  /** Whether a person has rejected this ID. Then only new approvals can pay it, whatever `forecast` says. */
+  rejected?: boolean;
+  rejected_by?: string;
   /** Whether the balances cover the amount and the fee. Undefined if the amount is covered, but the fee is unknown. */
   has_funds: boolean | undefined;
   balance: string | undefined;

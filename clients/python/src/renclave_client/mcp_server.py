@@ -230,6 +230,8 @@ def _after_forecast(forecast: Forecast) -> str:
         may_be_repeated = earlier.state == "rejected" and rejection_reason(earlier) not in Rejected.reasons
         if not may_be_repeated:
             return _after_payment(earlier)
+    if forecast.rejected:
+        return Rejected.next_step
     if forecast.forecast not in ("permitted", "approval_required"):
         return KINDS.get(forecast.forecast or "", RenclaveError).next_step
     if forecast.warning:

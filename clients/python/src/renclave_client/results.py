@@ -166,6 +166,9 @@ class Forecast(Result):
     explanation: str | None = None
     balance: str | None = None
     max_fee: str | None = None
+    rejected: bool | None = None
+    """Whether a person has rejected this ID. Then only new approvals can pay it, whatever `forecast` says."""
+    rejected_by: str | None = None
     warning: str | None = None
     """A caution about the recipient, such as an address that looks like a named one."""
     payment: Payment | None = None
