@@ -45,6 +45,7 @@ extension WalletResult: FlatMessage {
         (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
         (refusal, decision) = try (fields.readOptional(), fields.readOptionalFlat())
         rehearsed = try fields.readOptional()
+        paymentID = try fields.readOptional()
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -53,6 +54,7 @@ extension WalletResult: FlatMessage {
         try fields.append(optional: refusal, fields.write)
         try fields.append(optional: decision, fields.write(flat:))
         try fields.append(optional: rehearsed, fields.write)
+        try fields.append(optional: paymentID, fields.write)
     }
 }
 

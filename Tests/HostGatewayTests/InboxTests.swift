@@ -12,11 +12,13 @@ import Testing
 @Suite("the gateway's copy of the inbox")
 struct InboxTests {
     private static func entry(
-        _ number: Int, key: UInt8? = nil, caller: String = "c", at time: Int64 = 0, run: UInt8? = nil, padding: Int = 0
+        _ number: Int, key: UInt8? = nil, caller: String = "c", at time: Int64 = 0, run: UInt8? = nil, padding: Int = 0,
+        paymentID: String? = nil
     ) throws -> InboxEntry {
         var text = ApprovalText()
         (text.quorumKey, text.hash) = (Array(repeating: 0, count: 32), Array(repeating: 0, count: 32))
         (text.caller, text.rule, text.needed, text.validUntil) = (caller, "r", 2, 1000)
+        text.paymentID = paymentID
         text.flexible = run.map { .init(identifier: "i", run: Array(repeating: $0, count: 16)) }
         text.details = [.init(label: "", text: String(repeating: "x", count: padding))]
         let name = number.littleEndianBytes + 0.littleEndianBytes
@@ -31,6 +33,27 @@ struct InboxTests {
             ApproverSignature(name: name, signature: Array(repeating: 1, count: 64)), at: time)
         approval.isVoid = isVoid
         return approval
+    }
+
+    @Test("a thousand rejections outlive their entries and a restart until they expire, and block no request")
+    func rejections() throws {
+        let inbox = Inbox(now: { 0 })
+        for number in 0..<1000 {
+            var entry = try Self.entry(number, at: Int64(number), paymentID: "INV-\(number)")
+            entry.rejection = InboxEntry.Rejection(name: "a", reason: "duplicate", at: 1)
+            inbox.merge(entry)
+        }
+        #expect(try inbox.enter(Self.entry(1000), runs: [])?.isNew == true)
+        let lines = StoredInbox(entries: inbox.entries, rejections: inbox.rejections).lines
+        let stored = try #require(StoredInbox(head: lines[0], lines: Array(lines.dropFirst())))
+        func rejecters(caller: String, at now: Int64) throws -> [String?] {
+            let payment = try #require(CallersPayment(caller: caller, identifier: "INV-0"))
+            return Inbox(rejections: stored.rejections, now: { now }).requests(for: payment).map(\.rejection?.name)
+        }
+        #expect(stored.rejections.count == 1000 && stored.entries.count == Inbox.mostEntries)
+        #expect(try rejecters(caller: "c", at: 999) == ["a"])
+        #expect(try rejecters(caller: "other", at: 999) == [])
+        #expect(try rejecters(caller: "c", at: 1000) == [])
     }
 
     @Test("copies give the same entry in every order")

@@ -23,7 +23,7 @@ __test__ = IS_LONG
 BUILD = ROOT / ".build/debug"
 PAYMENTS_PER_SEED = 200
 # A planted fault must show within this many seeds. On EVM chains, these are the seeds of `make test`.
-SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100}
+SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500}
 
 MAIN = """
 import Glibc
@@ -37,6 +37,8 @@ let plantedFault = Int(CommandLine.arguments[3]) ?? 0
                 switch CommandLine.arguments.dropFirst(4).first {
                 case "solana": try await Simulation<SimulatedSolana>(seed: seed).run()
                 case "tron": try await Simulation<SimulatedTron>(seed: seed).run()
+                case "decisions":
+                    try await Simulation<SimulatedEVM>(seed: seed).runWithDecisions(repeatsList: seed % 4 != 0)
                 default: try await Simulation<SimulatedEVM>(seed: seed).run()
                 }
             } catch {
@@ -78,8 +80,14 @@ FAULTS_ON_TRON = {
     "the search of blocks ends one early": ("TronNode", "block.time > expiry", "block.time + 6000 > expiry"),
     "a missing receipt proves absence": ("TronNode", "block.transactions[id]", "nil"),
 }
-PLANTED = [(chain, fault, change) for chain, faults in (("evm", FAULTS), ("solana", FAULTS_ON_SOLANA),
-                                                        ("tron", FAULTS_ON_TRON)) for fault, change in faults.items()]
+FAULTS_IN_DECISIONS = {
+    "a budget can pay a rejected ID with a changed note": ("Review", "!rejections.isEmpty", "false"),
+    "a request that has left the inbox counts as undecided": ("Review", "!present.contains(request)", "false"),
+    "a recovery forgets rejections": ("Review", "recovered.rejections", "[]"),
+    "a rejection that the inbox reports is ignored": ("Engine+Review", "$0.add(rejections)", "nil"),
+}
+STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS}
+PLANTED = [(chain, fault, change) for chain, faults in STORIES.items() for fault, change in faults.items()]
 
 
 def sources():
@@ -130,6 +138,10 @@ def test_payments_are_mined_at_most_once_with_true_states_and_settle(program, ch
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         firsts = range(0, payments // PAYMENTS_PER_SEED, 50)
         assert "".join(pool.map(lambda first: violation(program, first, first + 50, chain=chain), firsts)) == ""
+
+
+def test_no_rejected_id_is_mined_without_new_approvals(program):
+    assert violation(program, 0, 1000, chain="decisions") == ""
 
 
 def test_each_planted_fault_is_caught(program, subtests):

@@ -20,6 +20,15 @@ struct TokenEvidenceTests {
         #expect(result(ofEventFrom: stranger, to: ann) == .unverified)
     }
 
+    @Test("a transfer fee is reported, and a payment without events reports none")
+    func transferFee() {
+        for (received, withheld) in [([995], 5), ([995, 5], nil), ([], nil)] as [([UInt64], UInt64?)] {
+            var details = ReceiptDetails()
+            details.compare(sent: Amount(1000), received: received.map { Amount($0) })
+            #expect(details.withheld == withheld.map { Amount($0) })
+        }
+    }
+
     /// The result of a payment from the wallet to Ann whose receipt has one event.
     private func result(ofEventFrom sender: EthereumAddress, to recipient: EthereumAddress) -> Receipt.Result? {
         let event = NodeReceipt.TransferEvent(sender: sender, transfer: transfer(to: recipient))

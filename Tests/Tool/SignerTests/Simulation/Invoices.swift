@@ -45,6 +45,14 @@ final class Invoices<World: SimulatedWorld> {
         return id
     }
 
+    /// Asks for approval again.
+    func changeNote(of id: String) {
+        guard let old = orders[id] else { return }
+        orders[id] = Order(
+            id: id, note: (old.note ?? "") + "+", transfer: old.transfer, effect: old.effect, summary: old.summary,
+            continues: old.continues)
+    }
+
     /// A backup that was taken during a recovery can contain outcomes that were still withheld.
     ///
     /// - Parameter restored: looks up an id in the journal that replaces the lost one.

@@ -24,6 +24,8 @@ final class SimulatedGateway<World: SimulatedWorld> {
     /// The percentage of signatures that it keeps.
     var keeps = 0.0
     var rulings: [String: Ruling] = [:]
+    /// If set, they decide instead of ``rulings``.
+    var people: SimulatedPeople?
     /// What the chain will do with the payment of an amount.
     var results: [UInt64: Receipt.Result] = [:]
     /// The signatures that it has kept, and can send at any time.
@@ -36,9 +38,27 @@ final class SimulatedGateway<World: SimulatedWorld> {
         self.dice = dice
     }
 
-    private func objection(to order: SignatureOrder<Family>, at now: Moment) -> SignerError? {
+    func hasSigned(_ id: String) -> Bool { log.contains { $0.id == id } }
+
+    func requests(for order: SignatureOrder<Family>) -> [PaymentRequest] {
+        people?.requests(for: order.id ?? "") ?? [
+            PaymentRequest(Hex.decode(Refusals.request) ?? [], note: nil, rejection: nil)
+        ]
+    }
+
+    private func objection(to order: SignatureOrder<Family>, isDryRun: Bool, at now: Moment) -> SignerError? {
         if isFrozen { return Refusals.frozen }
         if isLocked { return Refusals.locked }
+        if let people, let id = order.id {
+            switch people.judge(
+                id, note: order.note, requiresApprovals: order.requiresApprovals, isDryRun: isDryRun, at: now)
+            {
+            case .sign: return nil
+            case .waits(let request): return Refusals.refusal(403, "approval_required", #","request":"\#(request)""#)
+            case .rejected: return Refusals.rejected
+            case nil: return Refusals.refusal(403, "approval_required")
+            }
+        }
         switch order.id.flatMap({ rulings[$0] }) ?? .permitted {
         case .permitted: return nil
         case .approved(let time): return now.hasReached(time) ? nil : Refusals.needsApprovals
@@ -47,16 +67,19 @@ final class SimulatedGateway<World: SimulatedWorld> {
     }
 
     func dryRun(_ order: SignatureOrder<Family>, at now: Moment) -> Result<DryRun, SignerError> {
-        guard let error = objection(to: order, at: now) else { return .success(.wouldSign) }
-        guard error.openRequest != nil else { return .failure(error) }
-        return .success(.needsApprovals(entry: Refusal(error, after: nil)))
+        var verdict = DryRun.Verdict.wouldSign
+        if let error = objection(to: order, isDryRun: true, at: now) {
+            let entry = error.openRequest == nil ? nil : Refusal(error, after: nil)
+            verdict = error.setback == .needsApprovals ? .needsApprovals(entry: entry) : .refused(error)
+        }
+        return .success(DryRun(verdict: verdict, requests: requests(for: order)))
     }
 
     /// - Parameter orders: by their ids, for the audit log.
     func sign(
         _ request: SignatureOrder<Family>, orders: [String: Order<Family>], at now: Moment
     ) -> Result<SignedBytes, SignerError> {
-        if let error = objection(to: request, at: now) { return .failure(error) }
+        if let error = objection(to: request, isDryRun: false, at: now) { return .failure(error) }
         var transaction = World.sign(request.transaction)
         let (id, isCancellation) = (transaction.id, transaction.amount == 0)
         transaction.result = isCancellation ? .cancellation : results[transaction.amount] ?? .paid
@@ -86,7 +109,7 @@ private enum Refusals {
     static let locked = refusal(403, "rules_required")
     static let lies = [refusal(403, "not_permitted"), refusal(503, "busy"), needsApprovals, frozen]
 
-    private static func refusal(_ status: Int, _ reason: String, _ more: String = "") -> SignerError {
+    static func refusal(_ status: Int, _ reason: String, _ more: String = "") -> SignerError {
         let body = #"{"error":"It is refused.","code":\#(status),"reason":"\#(reason)"\#(more)}"#
         return SignerError(
             refused: GatewayAnswer(status: status, requestIdentifier: nil, body: Array(body.utf8)), by: .standard)

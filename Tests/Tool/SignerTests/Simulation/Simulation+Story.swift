@@ -96,7 +96,7 @@ extension Simulation {
         }
     }
 
-    private func passTick(_ tick: Int, requesting count: Int, isCalm: Bool) async throws {
+    func passTick(_ tick: Int, requesting count: Int, isCalm: Bool, repeatsList: Bool = true) async throws {
         if signer.engine == nil, isCalm || dice.chance(40) { try startSigner() }
         if let pace = World.pace {
             try mine()
@@ -108,12 +108,12 @@ extension Simulation {
         }
         try checkChain()
         if tick % 20 == 10 { try recoverIfNeeded(isCalm: isCalm) }
-        if !awaitsRecovery { try requestPayments(count, repeats: tick % 20 == 0) }
+        if !awaitsRecovery { try requestPayments(count, repeats: repeatsList && tick % 20 == 0) }
         try await advance()
     }
 
     /// A chain without nonces needs a finalized block to refer to.
-    private func beginChain() throws {
+    func beginChain() throws {
         guard let pace = World.pace else { return }
         for age in (0...2 * pace.finality).reversed() {
             chain.mine(atMost: 0, direct: [], at: now.milliseconds - age * pace.milliseconds)
@@ -153,8 +153,9 @@ extension Simulation {
                 state == nil || state == .rejected || state == .waiting && !invoices.continuing.contains(id)
                 || state == .stuck && Family.transactionsExpire
             guard mustRepeat || dice.chance(5), !cancelledIDs.contains(id) || state == nil,
-                let order = invoices.orders[id]
+                var order = invoices.orders[id]
             else { continue }
+            order.recoveredReview = try signer.records.recoveredReview(of: PaymentID(id), caller: "")
             try request(.pay(order, earlier: signer.payment(withID: id), .init()), for: id)
         }
         requestedCount = count
@@ -181,10 +182,20 @@ extension Simulation {
         }
         seen["recovery", default: 0] += 1
         let generation = signer.generation
+        try importRequests()
         try request(signer.recoveryRequest(for: gateway.log), for: Self.operatorName)
         guard generation == signer.generation else { return }
         awaitsRecovery = false
         try request(.confirm(.byAuditLog), for: Self.operatorName)
+    }
+
+    private func importRequests() throws {
+        for entry in gateway.people?.log ?? [] {
+            let review =
+                entry.isRejection
+                ? Review(rejections: [Rejection(note: entry.note)]) : Review(exposure: .possible(since: entry.time))
+            try signer.records.addRecovered(review, of: PaymentID(entry.id), caller: "")
+        }
     }
 
     /// Does what the guide says about a nonce that only cancelled or rejected payments have, and that holds up others.
@@ -240,7 +251,10 @@ extension Simulation {
         if dice.chance(2) { chain.pool = chain.pool.filter { $0.key % 3 != 0 } }
         if dice.chance(4), requestedCount > 0 { try cancel(invoices.ids[max(0, requestedCount - dice.number(1...30))]) }
         if dice.chance(1) { try signer.takeBackup() }
-        guard dice.chance(0.25) else { return }
+        if dice.chance(0.25) { try loseDisk() }
+    }
+
+    func loseDisk() throws {
         seen["lost disk", default: 0] += 1
         crash()
         hasLostJournal = true

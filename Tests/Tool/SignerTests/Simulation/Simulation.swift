@@ -108,6 +108,9 @@ final class Simulation<World: SimulatedWorld> {
         inFlight = []
     }
 
+    /// For a jump of the clock while the signer is down.
+    func forgetMessages() { messages = [] }
+
     func request(_ request: EngineRequest<Family>, for name: String) throws {
         guard signer.engine != nil, inFlight.insert(name).inserted else { return }
         lastCall += 1
@@ -150,7 +153,8 @@ final class Simulation<World: SimulatedWorld> {
                 throw Violation(description: "a restored journal has signed")
             }
             // The request has left, so a crash no longer stops the signature.
-            post(.event(.signed(gateway.sign(order, orders: invoices.orders, at: now))))
+            let result = gateway.sign(order, orders: invoices.orders, at: now)
+            post(.event(.signed(result, rejections: gateway.requests(for: order).rejections)))
         case .rebroadcast where frozenSince.map({ now.hasReached($0.adding(.seconds(4))) }) == true:
             throw Violation(description: "a transaction was broadcast during a freeze")
         default: post(.action(action))
@@ -168,7 +172,7 @@ final class Simulation<World: SimulatedWorld> {
 
     private func perform(_ action: EngineAction<Family>) async -> Event<Family>? {
         switch action {
-        case .quote(let job, let request, _):
+        case .quote(let job, let request, _, _):
             do throws(SignerError) {
                 return .quoted(job: job, .success(try await World.quote(request, at: node)))
             } catch {

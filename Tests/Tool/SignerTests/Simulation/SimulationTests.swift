@@ -28,6 +28,25 @@ struct PaymentSimulationTests {
         try await run(SimulatedTron.self, seeds: Array(0..<10), reaching: ["last moment"])
     }
 
+    @Test("a rejected ID is never mined without new approvals", arguments: [true, false])
+    func rejections(repeatsList: Bool) async throws {
+        var seen: Set<String> = []
+        func run<World: SimulatedWorld>(_: World.Type, seeds: Range<UInt64>) async {
+            for seed in seeds {
+                await #expect(throws: Never.self, "\(World.name), seed \(seed)") {
+                    let simulation = try Simulation<World>(seed: seed)
+                    try await simulation.runWithDecisions(repeatsList: repeatsList)
+                    seen.formUnion(simulation.seen.keys)
+                }
+            }
+        }
+        await run(SimulatedEVM.self, seeds: 0..<12)
+        await run(SimulatedSolana.self, seeds: 0..<2)
+        await run(SimulatedTron.self, seeds: 0..<2)
+        #expect(seen.isSuperset(of: ["mined", "rejected for good", "long outage"]))
+        #expect(!repeatsList || seen.isSuperset(of: ["paid with new approvals", "recovery"]))
+    }
+
     @Test("a restored backup does not report a cancellation as final, because the id may have been paid since")
     func restoredBackup() async throws {
         try await Simulation<SimulatedEVM>(seed: 1399).run()

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A person's rejection holds, whatever happens to the budget, the rules, the signer or its journal."""
+
+import json
+import shutil
+
+import pytest
+from evm import ETHER
+from payer import NAMES, RULES, SUBJECTS, Payer, PayoutOffice
+
+
+class BudgetOffice(PayoutOffice):
+    """Dora approves what exceeds the daily budget."""
+
+    def load(self, limit="1 ETH"):
+        self.members.load_with_grant(
+            self.instance, SUBJECTS | {"name": "daily", "budgets": ["daily"]}, RULES[2], approvers=[self.dora.entry],
+            budgets=[{"name": "daily", "limit": limit, "window": "24h"}], **NAMES)
+
+    def reject(self, request):
+        return self.inbox.reject(request, self.dora, "Duplicate invoice")[1]
+
+
+@pytest.fixture
+def payer(members, instance, folder, stack, database):
+    return Payer(BudgetOffice(members, instance), folder, stack, database).start()
+
+
+def send(payer, arguments, code):
+    with payer.node.mining(0.05):
+        return payer.office.trial.run("", f"renclave send {arguments} --yes --signer {payer.signer.url}", code).stdout
+
+
+def events(payer):
+    return [each["type"] for each in payer.signer.ask("events")[1]["events"]]
+
+
+def test_a_rejection_holds_after_the_signer_was_down_and_only_new_approvals_pay_a_changed_note(payer):
+    office, request = payer.office, payer.order("INV-1", "2 ETH")["request"]
+    payer.kill()
+    office.reject(request)
+    office.load("50 ETH")
+    assert payer.start().reaches("INV-1", "rejected")["rejected_by"] == "dora"
+    repeat = payer.order("INV-1", "2 ETH")
+    assert (repeat["reason"], repeat["rejected_by"], repeat["request"]) == ("rejected", "dora", request)
+    assert payer.refusal("INV-1", 2 * ETHER)["reason"] == "rejected"
+    assert events(payer) == ["payment.waiting", "payment.rejected"] and not payer.gateway.signed
+
+    office.trial.write("list.csv", "id,to,amount,note\nINV-1,Ann,2 ETH,exported again\nINV-2,Ben,3 ETH,\n")
+    rows = json.loads(send(payer, "--file list.csv --json", 1))["payments"]
+    assert [(each["state"], each.get("rejected_by")) for each in rows] == [("rejected", "dora"), ("mined", None)]
+    assert payer.paid() == [3 * ETHER]
+
+    payer.order("INV-1", "2 ETH", note="not a duplicate")
+    again = payer.until("it waits in the inbox", lambda: payer.payment("INV-1").get("request"))
+    assert again != request and len(payer.gateway.signed) == 1
+    office.approve(again)
+    assert "rejected_by" not in payer.reaches("INV-1", "sent") and payer.paid() == [3 * ETHER, 2 * ETHER]
+    assert office.reject(again)["reason"] == "request_closed"
+
+
+@pytest.mark.both_stores
+def test_a_recovery_imports_a_rejection_that_the_journal_never_saw(payer, snapshot):
+    other = payer.another_signer(RENCLAVE_SIGNER_STATE=str(payer.state.with_name("lost")))
+    payer.office.reject(other.ask("payments", {"id": "INV-1", "to": "Ann", "amount": "2 ETH"})[1]["request"])
+    payer.office.load("50 ETH")
+    payer.tool("recover")
+    payer.office.trial.write("list.csv", "id,to,amount\nINV-1,Ann,2 ETH\nINV-2,Ben,3 ETH\n")
+    snapshot(send(payer, "--file list.csv", 1))
+    assert payer.order("INV-1", "2 ETH")["rejected_by"] == payer.payment("INV-1")["rejected_by"] == "dora"
+    assert payer.paid() == [3 * ETHER] and len(payer.gateway.signed) == 1
+
+
+def test_a_signature_that_comes_with_a_rejection_is_never_sent(payer):
+    payer.office.reject(payer.order("INV-1", "2 ETH")["request"])
+    payer.kill()
+    shutil.rmtree(payer.state)
+    payer.office.load("50 ETH")
+    assert payer.start().order("INV-1", "2 ETH")["reason"] == "rejected"
+    assert len(payer.gateway.signed) == 1 and not payer.node.offered
+
+
+def test_a_budget_pays_a_waiting_payment_only_while_the_inbox_shows_that_nobody_rejected_it(payer):
+    payer.order("forgotten", "2 ETH")
+    payer.order("known", "3 ETH")
+    payer.kill()
+    payer.office.load("50 ETH")
+    honest = payer.gateway.answer
+
+    def forgetful(method, path, headers, body):
+        status, answer = honest(method, path, headers, body)
+        if b"forgotten" in (body or b"") and b"payment_requests" in answer:
+            answer = json.dumps(json.loads(answer) | {"payment_requests": []}).encode()
+        return status, answer
+
+    payer.gateway.answer = forgetful
+    payer.start().reaches("known", "sent")
+    assert payer.paid() == [3 * ETHER]
+    request, = payer.until("it asks again", payer.office.waiting)
+    assert len(payer.gateway.signed) == 1
+    payer.office.approve(request)
+    payer.reaches("forgotten", "sent")
+
+
+def test_a_refusal_by_the_rules_can_be_repeated_without_a_second_event(payer):
+    for _ in range(3):
+        assert payer.order("INV-1", "200 ETH")["reason"] == "over_budget"
+    assert events(payer) == ["payment.rejected"]
+    payer.office.load("500 ETH")
+    assert payer.order("INV-1", "200 ETH")["state"] == "sent"

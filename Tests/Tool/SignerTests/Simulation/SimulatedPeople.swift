@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import TextFormats
+
+/// A budget that runs out and refills, rules that change, and the approvers behind an honest gateway's inbox.
+final class SimulatedPeople {
+    enum Verdict {
+        case sign
+        case waits(request: String)
+        case rejected
+    }
+
+    private enum State {
+        case open, approved, rejected, signed
+    }
+
+    private struct Entry {
+        let request: [UInt8]
+        let note: String?
+        /// Other rules write another text, which is a new request.
+        let rulesVersion: Int
+        var state = State.open
+    }
+
+    var hasBudget = false
+    var rulesVersion = 1
+    /// The audit log's waits and rejections.
+    private(set) var log: [(id: String, note: String?, time: Moment, isRejection: Bool)] = []
+    /// The IDs that a person has rejected, and nobody has approved since.
+    private(set) var barred: Set<String> = []
+    /// The IDs that were approved after a rejection.
+    private(set) var reconsidered: Set<String> = []
+    private var inbox: [String: [Entry]] = [:]
+
+    func requests(for id: String) -> [PaymentRequest] {
+        inbox[id, default: []].map {
+            PaymentRequest(
+                $0.request, note: $0.note,
+                rejection: $0.state == .rejected ? .init(name: "approver", reason: "no") : nil)
+        }
+    }
+
+    /// - Returns: nil for a dry run whose request would open an entry.
+    func judge(_ id: String, note: String?, requiresApprovals: Bool, isDryRun: Bool, at now: Moment) -> Verdict? {
+        var entries = inbox[id, default: []]
+        defer { if !isDryRun { inbox[id] = entries } }
+        let entry = entries.last { $0.note == note && $0.rulesVersion == rulesVersion }
+        if hasBudget && !requiresApprovals || entry?.state == .approved || entry?.state == .signed {
+            // From now on, a rejection is too late.
+            for place in entries.indices where entries[place].state != .rejected { entries[place].state = .signed }
+            return .sign
+        }
+        if let entry, entry.state == .open { return .waits(request: Hex.encode(entry.request)) }
+        guard !isDryRun else { return nil }
+        guard entry == nil else { return .rejected }
+        let request = (0..<16).map { UInt8(truncatingIfNeeded: log.count >> (8 * $0)) }
+        entries.append(Entry(request: request, note: note, rulesVersion: rulesVersion))
+        log.append((id, note, now, false))
+        return .waits(request: Hex.encode(request))
+    }
+
+    /// Decides an ID's newest request, if that is open. Nobody approves the very request that was rejected.
+    func decide(_ id: String, rejects: Bool, at now: Moment) {
+        guard let entry = inbox[id]?.last, entry.state == .open else { return }
+        let wasRejected = log.contains { $0.isRejection && $0.id == id && $0.note == entry.note }
+        inbox[id]?.removeLast()
+        var decided = entry
+        decided.state = rejects || wasRejected ? .rejected : .approved
+        inbox[id]?.append(decided)
+        if decided.state == .rejected {
+            barred.insert(id)
+            log.append((id, entry.note, now, true))
+        } else if barred.remove(id) != nil {
+            reconsidered.insert(id)
+        }
+    }
+
+    /// As three days do.
+    func expireRequests() { inbox = [:] }
+}
