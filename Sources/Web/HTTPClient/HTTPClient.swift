@@ -68,7 +68,8 @@ package final class HTTPClient: Sendable {
             takeIdle(to: origin, context).map { $0.eventLoop.makeSucceededFuture($0) } ?? connect(to: origin, context)
         let outcome = connection.eventLoop.makePromise(of: ReplyCollector.Outcome.self)
         let exchange = ReplyCollector.Exchange(
-            head: request.head(for: origin), body: request.body ?? [], outcome: outcome, hasRoom: hasRoom)
+            head: request.head(for: origin), body: request.body ?? [], outcome: outcome, hasRoom: hasRoom,
+            needsOnlyHead: request.needsOnlyHead)
         connection.whenComplete { Self.begin(exchange, on: $0) }
         let timer = limit.map {
             connection.eventLoop.scheduleTask(in: TimeAmount($0)) { outcome.fail(TimeLimitExceeded()) }

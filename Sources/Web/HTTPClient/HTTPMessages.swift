@@ -35,6 +35,9 @@ package struct JSONRequest: Sendable {
     let body: [UInt8]?
     /// `Host`, `Content-Type` and `Content-Length` are added.
     package var headers: HTTPHeaders = ["Accept": "application/json"]
+    /// Whether the status and the headers are enough, as for a webhook. A response whose body is too long, too slow or
+    /// cut off is then returned without it.
+    package var needsOnlyHead = false
 
     /// - Parameter body: JSON to post, which may be empty; nil for a `GET`.
     package init(_ target: String, posting body: [UInt8]? = nil) {

@@ -14,6 +14,7 @@ final class ReplyCollector: ChannelDuplexHandler {
         let body: [UInt8]
         let outcome: EventLoopPromise<Outcome>
         let hasRoom: (@Sendable (Int) -> Bool)?
+        let needsOnlyHead: Bool
     }
 
     struct Outcome: Sendable {
@@ -29,10 +30,14 @@ final class ReplyCollector: ChannelDuplexHandler {
     private struct Pending {
         let outcome: EventLoopPromise<Outcome>
         let hasRoom: (@Sendable (Int) -> Bool)?
+        let needsOnlyHead: Bool
         var isWritten = false
         var head: HTTPResponseHead?
         var body: [UInt8] = []
     }
+
+    /// A body that no one needs is read only so that its connection can be used again.
+    private static let timeForUnneededBody = TimeAmount.seconds(1)
 
     private let bodyLimit: Int
     private var pending: Pending?
@@ -47,7 +52,7 @@ final class ReplyCollector: ChannelDuplexHandler {
         let exchange = Self.unwrapOutboundIn(data)
         promise?.succeed()
         if let failure { return exchange.outcome.fail(failure) }
-        pending = Pending(outcome: exchange.outcome, hasRoom: exchange.hasRoom)
+        pending = Pending(outcome: exchange.outcome, hasRoom: exchange.hasRoom, needsOnlyHead: exchange.needsOnlyHead)
         context.write(Self.wrapOutboundOut(.head(exchange.head)), promise: nil)
         if !exchange.body.isEmpty {
             context.write(Self.wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: exchange.body)))), promise: nil)
@@ -58,9 +63,14 @@ final class ReplyCollector: ChannelDuplexHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch Self.unwrapInboundIn(data) {
         case .head(let head):
+            pending?.head = head
             let announced = head.headers.first(name: "Content-Length").flatMap { UInt64($0) } ?? 0
             if let refusal = refusal(ofLength: Int(clamping: announced)) { return end(with: refusal, context) }
-            pending?.head = head
+            guard let pending, pending.needsOnlyHead else { return }
+            let timer = context.eventLoop.assumeIsolated().scheduleTask(in: Self.timeForUnneededBody) {
+                self.end(with: TimeLimitExceeded(), context)
+            }
+            pending.outcome.futureResult.whenComplete { _ in timer.cancel() }
         case .body(let bytes):
             guard let count = pending?.body.count else { return }
             if let refusal = refusal(ofLength: count + bytes.readableBytes) { return end(with: refusal, context) }
@@ -95,7 +105,13 @@ final class ReplyCollector: ChannelDuplexHandler {
     private func end(with error: any Error, _ context: ChannelHandlerContext) {
         guard failure == nil else { return }
         failure = error
-        pending.take()?.outcome.fail(error)
+        let ended = pending.take()
+        if let ended, ended.needsOnlyHead, let head = ended.head {
+            let reply = HTTPReply(status: Int(head.status.code), headers: head.headers, body: [])
+            ended.outcome.succeed(Outcome(reply: reply, connection: nil))
+        } else {
+            ended?.outcome.fail(error)
+        }
         context.close(promise: nil)
     }
 }

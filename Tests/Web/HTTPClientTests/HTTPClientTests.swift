@@ -61,6 +61,21 @@ struct HTTPClientTests {
         #expect(server.connections.load(ordering: .relaxed) == 1)
     }
 
+    @Test(
+        "gives the status to a caller that needs no body, if that is too long, cut off or never ends",
+        arguments: [
+            ("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", false), ("HTTP/1.0 200 OK\r\n\r\n123456789", false),
+            (String(hello.dropLast()), true), (String(hello.dropLast()), false),
+        ])
+    func onlyHead(answer: String, closes: Bool) async throws {
+        var request = JSONRequest("/")
+        request.needsOnlyHead = true
+        try await ScriptedServer(answer, closes: closes).run { origin in
+            let reply = try await client.send(request, to: origin)
+            #expect(reply.status == 200)
+        }
+    }
+
     @Test("sends no header with a line break")
     func lineBreak() async throws {
         var request = JSONRequest("/")

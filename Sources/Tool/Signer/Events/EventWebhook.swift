@@ -54,6 +54,7 @@ struct EventWebhook: Sendable {
     func run() async {
         var (position, term): (Int64?, Term?) = (nil, nil)
         var pauseAfterFailure: Duration?
+        var loggedCause: String?
         while !Task.isCancelled {
             var pause = EventFeed.pollInterval
             // Another signer may have delivered events meanwhile, or the journal may be restored.
@@ -61,9 +62,11 @@ struct EventWebhook: Sendable {
             do {
                 if try await deliverPage(after: &position, in: term) { pause = .zero }
                 if pauseAfterFailure.take() != nil { logger.info("the webhook is accepting events again") }
+                loggedCause = nil
             } catch {
-                if pauseAfterFailure == nil {
-                    let cause = (error as? Undelivered)?.cause ?? SignerError(error).sentence
+                let cause = (error as? Undelivered)?.cause ?? SignerError(error).sentence
+                if cause != loggedCause, !Task.isCancelled {
+                    loggedCause = cause
                     logger.warning(
                         "event delivery failed and will be retried",
                         metadata: ["webhook": "\(target.address.server.text)", "cause": "\(cause)"])
@@ -99,6 +102,7 @@ struct EventWebhook: Sendable {
 
     private func post(_ event: PaymentEvent) async -> Undelivered? {
         var request = target.address.request(posting: event.json.bytes)
+        request.needsOnlyHead = true
         let time = "\(Moment.now.milliseconds / 1000)"
         guard let signature = target.secret.signature(of: event.json.bytes, id: event.id, timestamp: time) else {
             return Undelivered(cause: "not enough memory to sign the event")
