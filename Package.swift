@@ -208,8 +208,8 @@ let tool: [Target] = [
         [
             "CMalloc", "CPostgres", "CRecovery", "CSQLite", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
             "HTTPClient", "Intent", "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum",
-            "Rules", "SecretMemory", "Session", "TextFormats", "Wallets", "WebhookSigning", .coreMetrics, .logging,
-            .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle, .unixSignals,
+            "RuleAnalysis", "Rules", "SecretMemory", "Session", "TextFormats", "Wallets", "WebhookSigning",
+            .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle, .unixSignals,
         ]),
     .module(
         "Tool/Books",
@@ -391,7 +391,7 @@ let tests: [Target] = [
         "Tool/SignerTests",
         [
             "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "Networks", "Primitives", "ProcessKit",
-            "Session", "Signer", "TextFormats", "VectorKit",
+            "Session", "Signer", "TextFormats", "VectorKit", .nioHTTP1,
         ]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),

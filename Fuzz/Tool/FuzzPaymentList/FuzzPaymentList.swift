@@ -5,13 +5,23 @@ import FuzzKit
 
 @testable import Signer
 
-/// Reads a file as a list of payments, and as one amount. What is read keeps its digits, and reads the same again.
+/// Reads a file as payments, as deposits, and as one amount. What is read keeps its digits, and reads the same again.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = unsafe FuzzInput(start, count)
     let bytes = Array(input.rest)
     check(amount: String(decoding: bytes, as: UTF8.self))
-    guard let list = try? PaymentList(file: bytes) else { return 0 }
+    for meanings in [[], ["a=data"]] {
+        _ = try? DepositList(file: bytes, choices: ColumnChoices(ignoring: [], meanings: meanings))
+    }
+    if let list = try? PaymentList(file: bytes) { check(list) }
+    if let list = try? PaymentList(file: bytes, choices: ColumnChoices(ignoring: ["b"], meanings: ["a=to"])) {
+        check(list)
+    }
+    return 0
+}
+
+private func check(_ list: PaymentList) {
     precondition(Set(list.rows.map(\.id)).count == list.rows.count, "an id twice")
     precondition(!list.rows.isEmpty || !list.faults.isEmpty, "a list of nothing")
     precondition(Set(list.rows.map(\.number)).isDisjoint(with: list.faults.map(\.row)), "a bad row is paid")
@@ -21,14 +31,14 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         let id = PaymentID(row.id).text
         precondition(SimilarIDs([id]).first(like: id) != nil, "an id is not similar to itself")
     }
-    return 0
 }
 
 private func check(amount written: String) {
     func digits(_ text: String) -> [UInt8] { text.utf8.filter { (0x30...0x39).contains($0) } }
     do {
         let amount = try TypedAmount(written)
-        precondition(digits(amount.text) == digits(written), "an amount has other digits")
+        let symbolFirst = amount.text.split(separator: " ").reversed().joined()
+        precondition([amount.text, symbolFirst].map(digits).contains(digits(written)), "an amount has other digits")
         checkPlain(amount.text)
     } catch {
         guard case .ambiguous(let thousands, let decimal) = error else { return }

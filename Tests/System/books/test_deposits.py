@@ -2,15 +2,19 @@
 # Copyright (c) the renclave authors
 """Rules that name own wallets, sweeps, and balances."""
 
+import base64
 import json
+import re
 import subprocess
 
 import pytest
 from bookkeeping import PAYOUTS
 from calls import entries
+from embit import bip32, bip39
+from eth_account import Account
 from evm import DOLLAR
 from geth_pool import NO_FUNDS, Refusal
-from instances import wait_until
+from instances import ROOT, wait_until
 from run_length import run_length
 from signer_process import running_signer
 
@@ -102,6 +106,26 @@ def test_a_sweep_to_the_wrong_wallet_is_named_and_can_be_cancelled(on_evm):
     assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and ledger.dollars(on_evm.hot) == 250 * DOLLAR
 
 
+def test_a_wallet_with_any_seed_data_is_found_in_the_log_and_swept_or_recovered(on_evm):
+    ledger, scattered = on_evm.ledger, ["\ufeff" + "".join(map(chr, range(2048))), "", "\xe9", "e\u0301"]
+    ledger.deposit(on_evm.hot, coins=1)
+    for data in scattered:
+        top_up = ledger.unsigned(on_evm.hot, on_evm.deposit_address(data), 1000, is_token=False)
+        on_evm.wallet.call("/sign", chain="ethereum", transaction=top_up,
+                           to_wallet={"seed_type": "deposit", "seed_data": data})
+        ledger.deposit(on_evm.deposit_address(data), dollars=5)
+    option = f"--data-base64 {base64.b64encode(scattered[0].encode()).decode()}"
+    assert states(on_evm.sweep(f"{option} --min 6")) == {scattered[0]: "empty"}
+    listing = re.search(r"(?s)```sh\n(echo address,.*?)renclave", (ROOT / "docs/guides/deposits.md").read_text())[1]
+    on_evm.run(listing.replace("audit.jsonl", str(on_evm.instance.settings["AUDIT_FILE"])))
+    assert states(on_evm.sweep("--file scattered.csv")) == dict.fromkeys(scattered, "swept")
+    assert ledger.dollars(on_evm.hot) == 20 * DOLLAR
+    keys = "--key keys/renclave/trial/alice.secret keys/renclave/trial/carol.secret"
+    phrase = on_evm.run(f"renclave recover trial.quorum --type deposit {option} {keys}").stdout.strip()
+    key = bip32.HDKey.from_seed(bip39.mnemonic_to_seed(phrase)).derive("m/44'/60'/0'/0/0")
+    assert Account.from_key(key.secret).address == on_evm.deposit_address(scattered[0])
+
+
 def test_a_move_that_the_node_refuses_for_a_data_fee_is_topped_up_by_the_next_run(on_evm):
     ledger, pool = on_evm.ledger, on_evm.ledger.node.pool
     ledger.deposit(on_evm.hot, coins=1)
@@ -136,12 +160,17 @@ def test_a_file_of_deposits_is_topped_up_by_the_running_signer_of_the_gas_wallet
 def test_a_sweep_that_cannot_begin_names_the_cause_and_pays_nothing(on_evm, subtests):
     on_evm.ledger.deposit(on_evm.deposit_address(1), dollars=5)
     on_evm.trial.write("spaced.txt", "1\n2 \n")
+    on_evm.trial.write("quoted.txt", '"1"\n"2"\n')
     whole, before = on_evm.sweep_command("--data 1"), on_evm.ledger.count()
     for command, code, words in (
             (whole, 1, "fund"), (whole.replace("--gas-from hot", ""), 1, "--gas-from"),
             (whole.replace("USD", "EUR"), 1, 'no asset "EUR"'),
             (whole.replace("--to hot", "--to cold"), 1, "no wallet"),
             (f"{whole} --file spaced.txt", 1, "with a space"), (f"{whole} --min 1,5", 2, "--min"),
+            (f"{whole} --type deposits", 1, "--type deposit"),
+            (on_evm.sweep_command("--file quoted.txt"), 1, "quotation marks"),
+            (on_evm.sweep_command(f"--data {on_evm.deposit_address(1)}"), 1, "is an address"),
+            (on_evm.sweep_command(f"--data {on_evm.ann} --exact"), 0, "Nothing to sweep"),
             (f"{whole} --node tron=http://127.0.0.1:1", 2, "--chain")):
         with subtests.test(words):
             ran = on_evm.run(command, code)

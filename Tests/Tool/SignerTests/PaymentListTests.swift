@@ -25,7 +25,7 @@ struct PaymentListTests {
             "\"id\", \"to\", \"amount\", \"note\",\n a-1 , Zoë\u{A0}, \"1,500.25\u{A0}USDC\", "
                 + "\"rent, \"\"May\"\"\" ,\n"
                 + "\u{200B}a-2,Bob,0.5  ETH,,\n",
-            withTabs,
+            withTabs, "id;to;amount;note\na-1;Zoë;USDC 1 500,25;rent, \"May\"\na-2;Bob;ETH 0,5",
         ])
     func sameList(text: String) throws {
         let list = try read(text)
@@ -44,7 +44,7 @@ struct PaymentListTests {
         arguments: [
             ("b,Bob,\"1,500 USDC\"", #"The amount "1,500 USDC" is ambiguous; write 1500 or 1.50."#),
             ("b,Bob,1.234 ETH", #"The amount "1.234 ETH" is ambiguous; write 1234 or 1.2340."#),
-            ("b,Bob,1,500 USDC", "The amount \"1\" must be a number, a space and a symbol, such as 25.5 USDC."),
+            ("b,Bob,1", "The amount \"1\" must be a number, a space and a symbol, such as 25.5 USDC."),
             (
                 "b,Bob,1 ETH,rent, May",
                 #"This row has more cells than the header. If a cell contains ",", put it in quotation marks."#
@@ -158,7 +158,8 @@ struct PaymentListTests {
     @Test(
         "other amounts are refused",
         arguments: [
-            "", "25", "25USDC", "USDC 25", "-5 X", "(5) X", "$5 X", "5. X", ".5 X", "1,50,000 X", "1.5.0 X", "25 5 X",
+            "", "25", "25USDC", "USDC 25 ETH", "USDC -5", "-5 X", "(5) X", "$5 X", "5. X", ".5 X", "1,50,000 X",
+            "1.5.0 X", "25 5 X",
             "1,500.000,5 X", "1 500,000.5 X", "0,500,000 X", "٢٥ X", "0x10 X", "1 500",
         ])
     func malformed(written: String) {

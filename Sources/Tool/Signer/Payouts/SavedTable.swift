@@ -1,22 +1,53 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Session
 import TextFormats
 
 /// Reads the rows of a table that a spreadsheet has saved as text (RFC 4180), with any of the usual line ends.
-struct SavedTable {
+struct SavedTable: Sequence, IteratorProtocol {
     /// A row that is not empty.
     struct Row {
         /// From 1, with the empty rows, as a spreadsheet counts.
         let number: Int
         /// Without their quotes and the white space around them.
         var cells: [String] = []
+        /// The places of the cells that were in quotation marks.
+        var quotedPlaces: Set<Int> = []
         /// What follows a line break inside quotes. After a stray quote, these are the next rows.
         var innerLines: [Substring] = []
         /// Why the cells cannot be trusted, as a sentence.
         var flaw: String?
+
+        /// Empty if the row ends before it.
+        subscript(place: Int) -> String { place < cells.count ? cells[place] : "" }
     }
 
+    /// A row that may be the header.
+    struct Start {
+        let above: [Row]
+        let header: Row
+        /// The rows below it.
+        let table: SavedTable
+
+        var separator: Character { Character(Unicode.Scalar(table.separator)) }
+
+        /// Why the cells of a row below it cannot be trusted.
+        func flaw(of row: Row) -> String? {
+            if let flaw = row.flaw { return flaw }
+            let width = header.cells.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0
+            guard !row.cells.dropFirst(width).allSatisfy(\.isEmpty) else { return nil }
+            return """
+                This row has more cells than the header. If a cell contains \(String(separator).quoted), put it in \
+                quotation marks.
+                """
+        }
+    }
+
+    static let separators = ",;\t|"
+    static let mergedRows = "A quotation mark merges this row with the rows below it. Remove the quotation mark."
+    /// A title, or Excel's `sep=;`, may stand above the header.
+    private static let mostRowsAbove = 20
     /// No list needs more, and a file of separators must not fill the memory.
     private static let mostCells = 256
     /// Far more than any id, name or note has. After a stray quotation mark, the rest of the file would be one cell.
@@ -25,7 +56,7 @@ struct SavedTable {
 
     let separator: UInt8
     private var rest: ArraySlice<UInt8>
-    private var count = 0
+    private var rowCount = 0
 
     /// - Parameter text: from ``utf8(of:)``.
     init(_ text: [UInt8], separator: UInt8) {
@@ -35,7 +66,10 @@ struct SavedTable {
 
     /// The text of a file in UTF-8 or UTF-16, without its byte order mark. Invalid UTF-8 is left for ``next()`` to
     /// find, which knows its row.
-    static func utf8(of file: [UInt8]) -> [UInt8] {
+    static func utf8(of file: [UInt8]) throws(CommandFailure) -> [UInt8] {
+        guard !file.starts(with: [0x50, 0x4B, 3, 4]), !file.starts(with: [0xD0, 0xCF, 0x11, 0xE0]) else {
+            throw .failed("The list is a spreadsheet file, not a CSV file.", hint: "Save it as \"CSV UTF-8\".")
+        }
         var text = file
         if SavedText.isUTF16(file.span) {
             let isBigEndian = file[0] == 0xFE || file[0] == 0
@@ -48,11 +82,24 @@ struct SavedTable {
         return Array(text.dropFirst(SavedText.markLength(text.span)))
     }
 
+    /// The first rows of a text, with each of the separators. The right one is that with which a header is found.
+    static func possibleStarts(of text: [UInt8]) -> [Start] {
+        var starts: [Start] = []
+        for separator in separators.utf8 {
+            var (table, above) = (SavedTable(text, separator: separator), [Row]())
+            while above.count <= mostRowsAbove, let row = table.next() {
+                starts.append(Start(above: above, header: row, table: table))
+                above.append(row)
+            }
+        }
+        return starts
+    }
+
     /// nil at the end of the file.
     mutating func next() -> Row? {
         while !rest.isEmpty {
-            count += 1
-            var row = Row(number: count)
+            rowCount += 1
+            var row = Row(number: rowCount)
             while addCell(to: &row) {}
             if row.flaw != nil || row.cells.contains(where: { !$0.isEmpty }) { return row }
         }
@@ -84,6 +131,7 @@ struct SavedTable {
         }
         if row.cells.count < Self.mostCells {
             row.innerLines += text.drop { !$0.isNewline }.split(maxSplits: Self.mostCells, whereSeparator: \.isNewline)
+            if isQuoted { row.quotedPlaces.insert(row.cells.count) }
             row.cells.append(text.trimmed)
         } else if !text.isEmpty {
             row.flaw = "This row has more than \(Self.mostCells) cells."

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// An amount as a person or a spreadsheet writes it, such as `1,500.25 USDC` or `0,5 ETH`. It never guesses.
+/// An amount as a person or a spreadsheet writes it, such as `1,500.25 USDC` or `ETH 0,5`. It never guesses.
 package struct TypedAmount: Equatable, Sendable {
     /// Why a text is not an amount.
     package enum Fault: Error, Equatable, Sendable {
@@ -30,10 +30,15 @@ package struct TypedAmount: Equatable, Sendable {
     /// The decimal mark that the writer uses, if the number shows it.
     let decimalMark: Character?
 
+    var symbol: String { String(text.drop { $0 != " " }.dropFirst()) }
+
     /// - Parameter pointIsDecimal: whether `1.500` is known to mean one and a half.
     package init(_ written: String, pointIsDecimal: Bool = false) throws(Fault) {
         guard written.utf8.count <= Self.mostBytes else { throw .malformed }
         var words = written.split(whereSeparator: \.isWhitespace)
+        if words.count > 1, words[0].contains(where: \.isLetter), !words[words.count - 1].contains(where: \.isLetter) {
+            words.append(words.removeFirst())
+        }
         let last = words.popLast() ?? ""
         let number = words.joined(separator: " ")
         guard !number.isInScientificNotation, !last.isInScientificNotation else { throw .scientific }

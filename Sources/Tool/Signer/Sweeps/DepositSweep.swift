@@ -141,6 +141,7 @@ struct DepositSweep: Sendable {
             try await readJournal()
             if let step = plan.stepWithoutBalances { return step }
         }
+        result.isUnused = deposit == .zero && number == 1 && plan.move == nil
         guard plan.isWorthSweeping(deposit) else { return .stop(.nothingToSweep) }
         if route.order.confirmsJournal { _ = try await route.chain.confirm(payer, .byOperator(lacking: nil)) }
         // No coins go to a deposit from which this signer may not send.
@@ -196,7 +197,7 @@ struct DepositSweep: Sendable {
     private var wayToCancel: String {
         " Or cancel it, with the same --caller and --state: "
             + "renclave payments cancel \(moveID.shellWord) --type \(route.order.seedType.shellWord) "
-            + "--data \(result.data.shellWord) --node \(route.names.chain.word)=URL"
+            + "\(result.data.asSeedDataOption) --node \(route.names.chain.word)=URL"
     }
 
     /// The signer advises to pay in parts, which a sweep can't do.

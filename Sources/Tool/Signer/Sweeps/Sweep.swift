@@ -52,6 +52,8 @@ package struct SweepResult: Sendable {
     package internal(set) var move: ReportedPayment?
     /// Why it has failed, unless one of its payments tells that.
     package internal(set) var problem: String?
+    /// Whether the wallet holds none of the asset, and the journal has no sweep of it.
+    var isUnused = false
 }
 
 extension Signer {

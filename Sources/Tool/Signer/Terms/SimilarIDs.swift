@@ -4,6 +4,7 @@
 import TextFormats
 
 /// Finds the id from which a spreadsheet may have made another, such as `41` from `0041`, or a date from `may-001`.
+/// A comment mark, or the `="…"` of our own exports, makes no difference.
 /// Ids that differ as two invoices or two months do are not similar.
 struct SimilarIDs: Sendable {
     /// What is left of an id after a spreadsheet has read it as a number or a date.
@@ -32,9 +33,10 @@ struct SimilarIDs: Sendable {
 
     init(_ known: [String]) {
         for id in known {
-            ids[Self.textKey(of: id), default: []].append(id)
-            if let key = Self.longNumberKey(of: id) { ids[key, default: []].append(id) }
-            guard let numbers = Self.dateNumbers(in: id) else { continue }
+            let bare = Self.bare(id)
+            ids[Self.textKey(of: bare), default: []].append(id)
+            if let key = Self.longNumberKey(of: bare) { ids[key, default: []].append(id) }
+            guard let numbers = Self.dateNumbers(in: bare) else { continue }
             ids[.date(numbers.sorted()), default: []].append(id)
             for part in Self.parts(of: numbers) { ids[.partOfDate(part), default: []].append(id) }
         }
@@ -44,6 +46,7 @@ struct SimilarIDs: Sendable {
 
     func first(like id: String) -> String? {
         guard !isEmpty else { return nil }
+        let id = Self.bare(id)
         if let same = ids[Self.textKey(of: id)]?.first { return same }
         if let key = Self.longNumberKey(of: id), id.dropFirst(Self.keptDigits).allSatisfy({ $0 == "0" }) {
             return ids[key]?.first
@@ -51,7 +54,13 @@ struct SimilarIDs: Sendable {
         guard let numbers = Self.dateNumbers(in: id) else { return nil }
         let keys = [Key.date(numbers.sorted()), .partOfDate(numbers.sorted())] + Self.parts(of: numbers).map(Key.date)
         // Two ids in one format are two dates, such as 2026-05-06 and 2026-06-05.
-        return keys.lazy.flatMap { ids[$0] ?? [] }.first { Self.format(of: $0) != Self.format(of: id) }
+        return keys.lazy.flatMap { ids[$0] ?? [] }.first { Self.format(of: Self.bare($0)) != Self.format(of: id) }
+    }
+
+    /// Without what people and exports put around an id. A mark before a quoted cell keeps its quotation marks.
+    static func bare(_ id: String) -> String {
+        let text = String(id.trimmed.filter { $0 != "\"" }.drop { "='".contains($0) }).comment.rest
+        return String(text.drop { "='".contains($0) })
     }
 
     /// Without case, invisible characters, unusual spaces, leading zeros, and what a number loses at its end.

@@ -47,14 +47,19 @@ package struct WalletNameOptions: ParsableArguments {
     @Option(
         name: .customLong("data"),
         help: ArgumentHelp("The seed data that identifies the derived wallet.", valueName: "text"))
-    var allSeedData: [String] = []
+    var typedData: [String] = []
+
+    @Option(name: .customLong("data-base64"), help: EncodedSeedData.help)
+    var encodedData: [EncodedSeedData] = []
 
     @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
     package var strength: SeedStrength?
 
+    private var allSeedData: [String] { typedData + encodedData.map(\.text) }
+
     /// The value of `--type`.
     package var seedType: String? { seedTypes.first }
-    /// The value of `--data`.
+    /// The value of `--data` or `--data-base64`.
     package var seedData: String? { allSeedData.first }
 
     /// Refuses options that are invalid, or that contradict each other.

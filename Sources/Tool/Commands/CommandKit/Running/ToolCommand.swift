@@ -56,6 +56,7 @@ extension ParsableCommand {
 
     /// Refuses a phrase in the arguments before the parser sees it, because the parser's errors repeat unknown words.
     private static func refusePhrase(in arguments: [String]) throws(CommandFailure) {
+        let arguments = withoutHeadings(arguments)
         let words = withoutSentence(withoutShareNames(withoutInvited(withoutComparedWords(arguments)))).flatMap {
             $0.split(whereSeparator: { $0.isWhitespace || $0 == "=" || $0 == "," })
         }
@@ -69,6 +70,14 @@ extension ParsableCommand {
                 hint: "Delete the phrase from your shell history, then run: renclave seed validate"
             )
         }
+    }
+
+    /// The arguments without the headings of a table's columns, of which there may be many.
+    private static func withoutHeadings(_ arguments: [String]) -> [String] {
+        zip([""] + arguments, arguments).filter { before, argument in
+            let isHeading = ["--ignore", "--column"].contains { before == $0 || argument.hasPrefix("\($0)=") }
+            return !isHeading || argument.split(whereSeparator: \.isWhitespace).count >= 12
+        }.map(\.1)
     }
 
     /// The arguments without the groups of eight words that people compare.

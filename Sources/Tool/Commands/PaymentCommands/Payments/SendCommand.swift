@@ -4,7 +4,6 @@
 import ArgumentParser
 import CommandKit
 import Contract
-import Glibc
 import Session
 import Signer
 import TextFormats
@@ -30,6 +29,7 @@ struct SendCommand: ToolCommand {
             #"renclave send 0.5 ETH --to Northwind --id INV-0008 --note "May rent""#,
             "renclave send 500 USDT --to Acme --id INV-0009 --chain tron",
             "renclave send --file payouts.csv --dry-run",
+            "renclave send --file export.csv --column Payee=to --ignore Status",
         ])
 
     @Argument(help: ArgumentHelp("The amount and its symbol from the rules, such as 2500 USDC.", valueName: "amount"))
@@ -50,6 +50,8 @@ struct SendCommand: ToolCommand {
             valueName: "file"),
         completion: .file())
     var file: String?
+
+    @OptionGroup var table: TableOptions
 
     @Option(help: ArgumentHelp("The address to pay from. (default: the signer's first)", valueName: "address"))
     var from: String?
@@ -75,6 +77,7 @@ struct SendCommand: ToolCommand {
     @OptionGroup var signer: SignerAccessOptions
 
     func validate() throws {
+        try table.validate(file: file)
         guard file == nil else {
             guard amount.isEmpty, to == nil, id == nil, note == nil else {
                 throw ValidationError(
@@ -115,7 +118,10 @@ struct SendCommand: ToolCommand {
     private func send(
         _ list: PaymentList, through client: SignerClient, in session: CommandSession
     ) async throws -> CommandStatus {
-        let plan = PayoutPlan(list, try await client.check(list.rows, from: from), isList: file != nil)
+        var list = list
+        let checked = try await client.check(list.rows, from: from)
+        list.refuseMarkedRows(given: checked)
+        let plan = PayoutPlan(list, checked, isList: file != nil)
         guard plan.faults.isEmpty else { throw BadRows(faults: plan.faults) }
         guard !dryRun else {
             try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
@@ -183,31 +189,18 @@ struct SendCommand: ToolCommand {
         }
         guard file != nil else { return .failed("\(faults.map(\.sentence).joined(separator: " ")) Nothing was paid.") }
         for fault in faults { session.output.remark("Row \(fault.row): \(fault.sentence)") }
-        return .failed("The list has \(faults.count) invalid \(faults.count == 1 ? "row" : "rows"). Nothing was paid.")
+        let count = Set(faults.map(\.row)).count
+        return .failed("The list has \(count) invalid \(count == 1 ? "row" : "rows"). Nothing was paid.")
     }
 
     private func list(in session: CommandSession) throws(CommandFailure) -> PaymentList {
-        if let file { return try PaymentList(file: Self.contents(of: file, in: session)) }
+        if let file { return try PaymentList(file: table.contents(of: file, in: session), choices: table.choices()) }
         let written = amount.joined(separator: " ")
         do {
             let amount = try TypedAmount(written).text
             return PaymentList(id: id ?? "", to: to ?? "", amount: amount, note: note)
         } catch {
             throw .misuse("The amount \(written.shown) \(error.words).")
-        }
-    }
-
-    /// Unlike the tool's other files, a list may be in UTF-16, which spreadsheets call "Unicode text".
-    private static func contents(of file: String, in session: CommandSession) throws(CommandFailure) -> [UInt8] {
-        do throws(SecretInputError) {
-            if MemberFiles.isStandardInput(file) { return try session.input.read(limit: MemberFiles.limit) }
-            // The path is copied for the call.
-            let number = unsafe open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY)
-            guard number >= 0 else { throw .unreadable(errno) }
-            defer { _ = close(number) }
-            return try FileDescriptor(number: number).read(limit: MemberFiles.limit)
-        } catch {
-            throw error.failure(of: "The list \(file.quoted)", limit: MemberFiles.limit)
         }
     }
 }

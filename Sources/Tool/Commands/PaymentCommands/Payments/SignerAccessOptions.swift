@@ -7,6 +7,7 @@ import Logging
 import Protocol
 import Session
 import Signer
+import TextFormats
 import Wallets
 
 /// Which signer a command pays through: a running one, or one that runs inside the command.
@@ -93,7 +94,8 @@ struct SignerAccessOptions: ParsableArguments {
     var repeated: String {
         let given: [(name: String, value: String?)] = [
             ("signer", running.signer.map { _ in "URL" }),
-            ("wallet", wallet), ("type", derived.seedTypes.first), ("data", derived.seedData.first),
+            ("wallet", wallet), ("type", derived.seedTypes.first), ("data", derived.typedData.first),
+            ("data-base64", derived.encodedData.first.map { Base64.encode(Array($0.text.utf8)) }),
             ("strength", derived.strength.map { "\($0.rawValue)" }), ("passphrase-file", derived.passphraseFile),
             ("node-header-file", node.nodeHeaderFile.first), ("path", path),
             ("state", journal.state.map { $0.contains("://") ? "URL" : $0 }), ("max-fee", journal.maxFee),

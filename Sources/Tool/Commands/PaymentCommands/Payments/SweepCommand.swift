@@ -41,10 +41,19 @@ struct SweepCommand: ToolCommand {
     @Option(help: ArgumentHelp("The seed data of a deposit wallet. Can be repeated.", valueName: "text"))
     var data: [String] = []
 
+    @Option(name: .customLong("data-base64"), help: EncodedSeedData.help)
+    var encodedData: [EncodedSeedData] = []
+
     @Option(
-        help: ArgumentHelp("A file with the seed data of one wallet per line.", valueName: "file"),
+        help: ArgumentHelp(
+            "A file with the seed data of one wallet per line, or a table with a customer column.", valueName: "file"),
         completion: .file())
     var file: String?
+
+    @OptionGroup var table: TableOptions
+
+    @Flag(help: "Accept seed data that looks like a mistake, such as an address, even if its wallet is unused.")
+    var exact = false
 
     @Option(help: ArgumentHelp("The name of the wallet that receives the deposits.", valueName: "wallet"))
     var to: String
@@ -72,57 +81,68 @@ struct SweepCommand: ToolCommand {
 
     func validate() throws {
         try types.requireOneValue(of: "--type")
-        guard !data.isEmpty || file != nil else {
+        try table.validate(file: file)
+        guard !data.isEmpty || !encodedData.isEmpty || file != nil else {
             throw ValidationError("Specify the deposit wallets with --data or --file.")
         }
         for each in data { try WalletOptions.validate(type: type, data: each) }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (deposits, rules) = (try deposits(in: session), try await access.rulesInForce(in: session))
-        let (logger, deadline) = (try SignerAccessOptions.logger(in: session), ContinuousClock.now + .seconds(timeout))
         var options = try options(in: session)
-        let results = try await access.withClient(in: session) { client in
+        let given = try deposits(on: options.chains[0].chain, in: session)
+        let (deposits, rules) = (given.map(\.data), try await access.rulesInForce(in: session))
+        let (logger, deadline) = (try SignerAccessOptions.logger(in: session), ContinuousClock.now + .seconds(timeout))
+        var results = try await access.withClient(in: session) { client in
             let order = try await order(under: rules, of: deposits, client: client, options: &options, in: session)
             var results: [SweepResult] = []
             for start in stride(from: 0, to: deposits.count, by: Signer.mostDeposits) {
                 let some = try await Signer.sweep(
                     Array(deposits[start...].prefix(Signer.mostDeposits)), order, options: options, client: client,
                     logger: logger, until: deadline)
-                if !format.json {
-                    try session.output.lines(some.compactMap { line(for: $0, isAlone: deposits.count == 1) })
-                }
+                if !format.json { try session.output.lines(some.filter { $0.state != .empty }.map(line)) }
                 results += some
             }
             return results
         }
+        let misreadings = exact ? [] : Deposit.failMisread(given, in: &results)
         try report(results, on: session.output)
+        for sentence in misreadings { session.output.failure(.failed(sentence)) }
         return results.contains { [.failed, .pending].contains($0.state) } ? .failed : .done
     }
 
     // MARK: The input
 
     /// Each once, by its bytes.
-    private func deposits(in session: CommandSession) throws -> [String] {
-        var all = data
+    private func deposits(on chain: ChainName?, in session: CommandSession) throws -> [Deposit] {
+        var all = data.map { Deposit(typed: $0) } + encodedData.map { Deposit(exact: $0.text) }
         if let file {
-            let bytes = try MemberFiles.read(file, "list of deposits", in: session)
-            guard let text = String(validating: bytes.dropFirst(SavedText.markLength(bytes.span)), as: UTF8.self) else {
-                throw CommandFailure.failed("\(file.quoted) is not UTF-8 text. Nothing was swept.")
+            let list = try DepositList(
+                file: table.contents(of: file, in: session), choices: table.choices(),
+                terms: [symbol, type] + (chain.map { [$0.word, $0.id, $0.description] } ?? []))
+            if let heading = list.heading {
+                session.output.remark("Reading seed data from the column \(heading.shown).")
             }
-            all += text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }.map(String.init)
-            // The space would name another wallet, which is empty.
-            if let odd = all.dropFirst(data.count).first(where: {
-                [$0.first, $0.last].contains { $0?.isWhitespace == true }
-            }) {
-                throw CommandFailure.failed(
-                    "The line \(odd.quoted) begins or ends with a space. Nothing was swept.",
-                    hint: "Remove the space. If it really is part of the seed data, use --data.")
-            }
+            if list.deposits.isEmpty { session.output.remark("Warning: \(file.quoted) lists no deposits.") }
+            all += list.deposits
         }
-        for each in all { try WalletOptions.validate(type: type, data: each) }
+        for each in all { try WalletOptions.validate(type: type, data: each.data) }
         var seen: Set<[UInt8]> = []
-        return all.filter { seen.insert(Array($0.utf8)).inserted }
+        return all.filter { seen.insert(Array($0.data.utf8)).inserted }
+    }
+
+    /// A mistyped type names other wallets, which are all empty.
+    private func requireRuleForType(among rules: SigningRules, on network: Network) throws(CommandFailure) {
+        let paying = rules.rules.filter { $0.kind.network == network && $0.kind.allowsTransactions }.map(\.wallets)
+        let types = Set(paying.flatMap(\.seedTypes))
+        let typesOfNamed = paying.flatMap(\.origins).map { Array($0.type.utf8) }
+        guard !types.union(typesOfNamed).contains(Array(type.utf8)) else { return }
+        let others = types.map { "--type \(String(decoding: $0, as: UTF8.self).shellWord)" }.sorted()
+        throw .failed(
+            "No rule lets wallets of type \(type.quoted) send on this chain. Nothing was swept.",
+            hint: others.isEmpty
+                ? "Members can add one. See: renclave rules add deposits --help"
+                : "The rules cover \(others.joined(separator: " and "))")
     }
 
     private func options(in session: CommandSession) throws(CommandFailure) -> SignerOptions {
@@ -145,13 +165,16 @@ struct SweepCommand: ToolCommand {
         in session: CommandSession
     ) async throws -> SweepOrder {
         let network = options.chains[0].chain?.network ?? .ethereum
+        try requireRuleForType(among: rules, on: network)
         func wallet(_ name: String) throws(CommandFailure) -> WalletSource {
             guard let wallet = rules.wallet(named: name), wallet.hasKeys(for: network) else {
                 throw .failed(
                     "The rules have no wallet named \(name.quoted) on \(network.name).",
                     hint: "To list the wallets, run: renclave wallet list")
             }
-            if let origin = wallet.origin, origin.type == type, deposits.contains(origin.data) {
+            if let origin = wallet.origin, origin.type == type,
+                deposits.contains(where: { $0.utf8.elementsEqual(origin.data.utf8) })
+            {
                 throw .misuse(
                     """
                     The wallet \(name.quoted) is one of the deposit wallets to sweep. Remove \(origin.data.quoted) \
@@ -173,21 +196,19 @@ struct SweepCommand: ToolCommand {
 
     // MARK: The result
 
-    /// nil for an empty deposit among many.
-    private func line(for result: SweepResult, isAlone: Bool) -> String? {
+    private func line(for result: SweepResult) -> String {
         let amount = result.move?.json.text("amount")?.withThousands ?? symbol
         let transaction = result.move?.transaction.map { " in \($0)" } ?? ""
         let words: String
         switch result.state {
         case .swept: words = "Swept \(amount) to \(to)\(transaction)."
         case .sweptBefore: words = "Already swept \(amount)\(transaction). A new sweep can begin once that is final."
-        case .empty where isAlone: words = "Nothing to sweep."
-        case .empty: return nil
+        case .empty: words = "Nothing to sweep."
         case .pending, .failed:
             let last = (result.move ?? result.topUp).map { "\($0.handle?.quoted ?? "Its payment") \($0.words)" }
             words = Self.approvalStatus(of: result) ?? "Not swept. \(result.problem ?? last ?? "")"
         }
-        return "\(result.data.quoted) (\(result.address)): \(words)"
+        return "\(result.data.shown) (\(result.address)): \(words)"
     }
 
     /// nil unless the sweep is only waiting for approvals.
@@ -214,6 +235,8 @@ struct SweepCommand: ToolCommand {
                 "\(count(.swept)) swept, \(count(.sweptBefore)) already swept, \(count(.empty)) with nothing "
                     + "to sweep, \(count(.pending, .failed)) not swept."
             ])
+        } else if results[0].state == .empty {
+            try output.lines([line(for: results[0])])
         }
         if count(.pending) > 0 { output.remark("Timed out. To keep waiting, run the same command again.") }
     }

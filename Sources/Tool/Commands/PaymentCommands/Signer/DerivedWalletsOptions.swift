@@ -17,7 +17,10 @@ struct DerivedWalletsOptions: ParsableArguments {
     @Option(
         name: .customLong("data"),
         help: ArgumentHelp("The seed data that identifies the derived wallet.", valueName: "text"))
-    var seedData: [String] = []
+    var typedData: [String] = []
+
+    @Option(name: .customLong("data-base64"), help: EncodedSeedData.help)
+    var encodedData: [EncodedSeedData] = []
 
     @Option(help: ArgumentHelp("Bits of entropy of derived wallets. (default: 256)", valueName: "bits"))
     var strength: SeedStrength?
@@ -27,11 +30,17 @@ struct DerivedWalletsOptions: ParsableArguments {
         completion: .file())
     var passphraseFile: String?
 
+    var seedData: [String] { typedData + encodedData.map(\.text) }
+
     private var names: [(type: String, data: String)] {
         seedData.enumerated().map { (seedTypes[seedTypes.count == 1 ? 0 : $0], $1) }
     }
 
     func validate() throws {
+        // The order of the wallets matters, and the parser doesn't keep it between two options.
+        guard typedData.isEmpty || encodedData.isEmpty else {
+            throw ValidationError("Use either --data or --data-base64 for all wallets.")
+        }
         guard seedTypes.count == seedData.count || seedTypes.count == 1 && !seedData.isEmpty,
             strength == nil || !seedData.isEmpty
         else {

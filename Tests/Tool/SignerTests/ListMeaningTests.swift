@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Session
+import Testing
+
+@testable import Signer
+
+private let address = "0x8D9001D32C6a703d95921a77115050F33DD823D3"
+private let hash = "0x" + String(repeating: "ab", count: 32)
+
+private func read(_ text: String, ignoring: [String] = [], meanings: [String] = []) throws -> PaymentList {
+    try PaymentList(file: Array(text.utf8), choices: ColumnChoices(ignoring: ignoring, meanings: meanings))
+}
+
+/// Two payments with one more column, which is given as its heading and its two cells.
+private func list(with column: String) -> String {
+    zip(
+        ["id,to,amount", "a,Ann,1 USDC", "b,Bob,2 USDC"], column.split(separator: "|", omittingEmptySubsequences: false)
+    )
+    .map { "\($0),\($1)\n" }.joined()
+}
+
+@Suite("What could decide a payment in a list")
+struct ListMeaningTests {
+    @Test(
+        "a column that could decide a payment stops the list until it is ignored",
+        arguments: [
+            ("Status|Paid|Cancelled", UnknownColumn.Kind.state), ("PaymentStatus|3|4", .state),
+            ("Status|Approved|", .state), ("Remarks|rent|already paid on 3 May", .state),
+            ("Paid on||2027-01-01", .state),
+            ("Freigabe|x|", .state), ("Approved|no|no", .state), ("Approved by|Dora|", .state), ("memo|104577|", .memo),
+            ("Destination Tag|1|2", .memo), ("Payout network|a|b", .chain), ("Rail|Base|Linea", .chain),
+            ("Via|TRC-20|TRC-20", .chain), ("Pay in|USDC|EUR", .symbol), ("Ccy|a|b", .symbol),
+            ("Proof||https://example.com/tx/\(hash)", .hash), ("TransactionId|7|", .hash),
+            ("Wallet|refunds|hot", .wallet), ("New details||\(address)", .wallet), ("gas_limit|1|2", .setting),
+        ])
+    func deciding(column: String, kind: UnknownColumn.Kind) throws {
+        let text = list(with: column)
+        let header = try ListHeader.find(in: Array(text.utf8), choices: ColumnChoices())
+        #expect(header.doubts(in: Array(header.start.table)).map(\.kind) == [kind])
+        #expect(try read(text).faults.count == 1)
+        let ignored = try read(text, ignoring: header.others)
+        #expect(ignored.faults.isEmpty && ignored.rows.count == 2 && ignored.otherColumns == header.others)
+    }
+
+    @Test(
+        "a harmless column needs no option",
+        arguments: [
+            "Department|Paid Media|Network", "Cost center|10|137", "Due date|2027-01-31|2027-02-28", "State|CA|OK",
+            "Status|Approved|Unpaid", "Status||", "Approved by|Dora|Ben", "Business unit|a|b", "Tags|a|b",
+            "Invoice currency|USDC|USDC", "Email|ann@example.com|", "Billable|yes|yes", "Address|\(address)|",
+        ])
+    func harmless(column: String) throws {
+        let list = try read(list(with: column))
+        #expect(list.faults.isEmpty && list.rows.count == 2)
+    }
+
+    @Test("a column without a heading is judged too, and is named by its number")
+    func unnamed() throws {
+        let text = "id,,to,amount\na,paid,Ann,1 ETH"
+        #expect(try read(text).faults.map(\.row) == [2])
+        #expect(try read(text, ignoring: ["column 2"]).faults.isEmpty)
+    }
+
+    @Test("a column's given meaning wins over the usual headings")
+    func meanings() throws {
+        let list = try read(
+            "#,Payee,Amount,Net,Rail,Memo\n7,Ann,2 ETH,1 ETH,Base,rent",
+            meanings: ["#=id", "payee=to", "Net=amount", "Rail=chain", "Memo=note"])
+        var expected = PaymentList.Row(number: 2, id: "7", to: "Ann", amount: "1 ETH", note: "rent")
+        expected.network = "Base"
+        #expect(list.rows == [expected] && list.otherColumns == ["Amount"])
+    }
+
+    @Test(
+        "an option that can't take effect is refused",
+        arguments: [["Team"], ["Team=memo"], ["Tema=note"], ["Team=note", "Team=chain"], ["Team=to", "to=to"]])
+    func badChoices(meanings: [String]) {
+        #expect(throws: CommandFailure.self) { try read(list(with: "Team|a|b"), meanings: meanings) }
+    }
+
+    @Test(
+        "a unit in the heading must be that of the row's asset", arguments: ["Amount ($)", "Total in USD", "Net USDC"])
+    func units(heading: String) throws {
+        let list = try read("id,to,\(heading),currency\na,Ann,2,SOL\nb,Ann,2,USDC", meanings: ["\(heading)=amount"])
+        #expect(list.faults.map(\.row) == [2] && list.rows.map(\.amount) == ["2 USDC"])
+    }
+
+    @Test(
+        "an amount that a comma may have split is refused",
+        arguments: [
+            "note\na,Ann,USDC,1,250.50", "note\na,Ann,USDC,1,250", "note\na,Ann,USDC,12,5", "team\na,Ann,USDC,1,250,",
+            "note\na,Ann,USDC,USDC 1,250.50", "note\na,Ann,USDC,1,250.50 USDC", "team\na,Ann,USDC,1,250.50",
+            "team\na,Ann,USDC,1,250\nb,Ann,USDC,5,Sales", "team,note\na,Ann,USDC,1,250,410\nb,Ann,USDC,5.5,410",
+        ])
+    func split(rest: String) throws {
+        #expect(try read("id,to,currency,amount,\(rest)").faults.map(\.row) == [2])
+    }
+
+    @Test(
+        "a number after an amount is accepted if it can't be part of it, or has its own column",
+        arguments: [
+            "note\na,Ann,USDC,\"1\",250.50", "note\na,Ann,USDC,1.00,250.50", "note\na,Ann,USDC,1,2027",
+            "note\na,Ann,USDC,1,12 chairs", "team\na,Ann,USDC,1,410", "chain\na,Ann,USDC,1,137",
+            "balance\na,Ann,USDC,1,250.50\nb,Ann,USDC,1.5,80.25",
+        ])
+    func whole(rest: String) throws {
+        #expect(try read("id,to,currency,amount,\(rest)").faults.isEmpty)
+    }
+
+    @Test("an address prefix gives the row its chain, and must agree with any other")
+    func prefixes() throws {
+        let rows = [("arb1", ""), ("base", "8453"), ("eth", "base"), ("nowhere", ""), ("solana", "")]
+        let text = rows.map { "\n\($0),\($0):\(address),1 ETH,\($1)" }.joined()
+        var list = try read("id,to,amount,chain\(text)\nz,eth:Ann,1 ETH")
+        #expect(list.rows.map(\.network) == ["arbitrum", "base", nil])
+        #expect(list.rows.map(\.to) == [address, address, "eth:Ann"])
+        list.require(chain: "base")
+        #expect(list.faults.map(\.row) == [4, 5, 6, 2])
+        #expect(PaymentList(id: "a", to: "oeth:\(address)", amount: "1 ETH", note: nil).rows[0].network == "optimism")
+    }
+
+    @Test(
+        "no marked row is skipped, and a mark that every ID has is part of it",
+        arguments: [
+            (["#A1", "A2"], [2]), (["A1", "// A2"], [3]), (["#1", "#2"], []), (["# #1", "#2"], [2]),
+            (["0051", "=\"0051\"", "52"], [2, 3]),
+        ])
+    func marks(ids: [String], marked: [Int]) throws {
+        let list = try read("id,to,amount" + ids.map { "\n\($0),Ann,1 ETH" }.joined())
+        #expect(list.rows.map(\.id) == ids && list.markedRows.keys.sorted() == marked)
+    }
+
+    @Test("a marked ID works if the journal has it, and a marked line only if nothing is left to pay")
+    func journaled() throws {
+        let id = MarkedRow.id(marks: "#")
+        #expect(id.flaw(isJournaled: false, isSettled: false) != nil)
+        #expect(id.flaw(isJournaled: true, isSettled: false) == nil)
+        let line = try #require(try read("team,id,to,amount\n#Sales,a,Ann,1 ETH\nSales,b,Ann,1 ETH").markedRows[2])
+        #expect(line.flaw(isJournaled: true, isSettled: false) != nil)
+        #expect(line.flaw(isJournaled: true, isSettled: true) == nil)
+    }
+
+    @Test("a payment with its symbol first isn't taken for a title")
+    func aboveHeader() throws {
+        #expect(try read("a,Ann,ETH 1\nPayouts,Sales,May 2027\nid,to,amount\nb,Ann,ETH 1").faults.map(\.row) == [1])
+    }
+}
