@@ -159,8 +159,18 @@ package struct Signer: Sendable {
     }
 
     func answer(_ request: SignerRequest) async -> SignerResponse {
-        switch request.route {
-        case .rpc(let key): await rpc.answer(request, key: key)
+        let head = request.route
+        do {
+            try head.requireHonored(with: request.body)
+        } catch {
+            return refusal(error, on: head.route)
+        }
+        return await answer(request, with: head)
+    }
+
+    private func answer(_ request: SignerRequest, with head: SignerHead) async -> SignerResponse {
+        switch head.route {
+        case .rpc: await rpc.answer(request, key: head.key?.text)
         case .payments(let route):
             await rest(route.name) {
                 guard let paymentCalls else { throw EthereumMethods.needsNode(route.name) }
@@ -216,7 +226,7 @@ package struct Signer: Sendable {
         return SignerResponse(text: monitor.exposition)
     }
 
-    /// The answer to a request that was not read to its end.
+    /// The answer to a request that didn't reach its route.
     ///
     /// - Parameter route: nil if its head was refused.
     func refusal(_ cause: RequestError, on route: SignerRoute?) -> SignerResponse {

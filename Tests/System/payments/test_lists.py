@@ -32,6 +32,24 @@ def test_a_paid_list_whose_ids_a_spreadsheet_has_changed_is_not_paid_again_but_t
     assert (payer.dollars(ANN), payer.dollars(BEN)) == (102 * DOLLAR, 32 * DOLLAR)
 
 
+def test_nothing_that_could_decide_a_payment_is_dropped_from_a_list_or_a_request(payer):
+    payer.start().mint()
+    send_list(payer, HEADER + "#1001,Ann,1 USD\n")
+    send_list(payer, HEADER + f"#1001,Ann,1 USD\n0051,eip155:1337:{ANN},USD 2\n")
+    rows = '#0051,Ann,2 USD\n"=""0051""",Ann,2 USD\n#new,Ann,4 USD\nnext,Ann,8 USD\n'
+    lines = send_list(payer, HEADER + rows, 1).stderr.splitlines()
+    assert [line[:6] for line in lines[:-1]] == ["Row 2:", "Row 3:", "Row 4:"]
+    said = send_list(payer, "id,to,amount,Payment Status,Memo\nlast,Ann,16 USD,Pending,rent\n", 1).stderr
+    order = {"id": "query", "to": "Ann", "amount": "32 USD"}
+    assert payer.signer.ask("payments?dry_run=true", order)[1]["reason"] == "unknown_field"
+    assert payer.signer.ask("payments", order, **{"Idempotency-Key": "other"})[1]["reason"] == "unknown_field"
+    assert len(payer.gateway.signed) == 2
+    options = "--ignore 'Payment Status'", "--column Memo=note"
+    assert all(option in said for option in options)
+    send(payer, f"--file list.csv {' '.join(options)}")
+    assert payer.dollars(ANN) == 19 * DOLLAR and payer.payment("last")["note"] == "rent"
+
+
 def test_an_id_with_spaces_around_it_is_the_same_on_every_way_to_pay(payer):
     send(payer.start(), "0.5 ETH --to Ann --id 'INV-0007 '")
     assert "Already paid" in send(payer, "0.5 ETH --to Ann --id INV-0007").stdout

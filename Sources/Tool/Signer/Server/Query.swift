@@ -15,7 +15,10 @@ struct Query {
                 let list = names.dropLast().joined(separator: ", ") + " and \(names.last ?? "")"
                 throw RequestError(.unknownField, message: "The only query parameters allowed are \(list).")
             }
-            values[String(name)] = String(pair[name.endIndex...].dropFirst())
+            let value = String(pair[name.endIndex...].dropFirst())
+            if let earlier = values.updateValue(value, forKey: String(name)), earlier != value {
+                throw RequestError(.duplicateKey, String(name), "must be sent only once")
+            }
         }
     }
 

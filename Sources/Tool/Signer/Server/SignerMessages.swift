@@ -5,8 +5,28 @@ import Contract
 import LocalServer
 import NIOHTTP1
 
-typealias SignerRequest = Request<SignerRoute>
+typealias SignerRequest = Request<SignerHead>
 typealias SignerResponse = Response
+
+/// What the head of a request asks for.
+struct SignerHead: Route {
+    let route: SignerRoute
+    let key: IdempotencyKey?
+
+    /// - Parameter token: nil if none is needed.
+    init(_ head: HTTPRequestHead, token: String?) throws(RequestError) {
+        route = try SignerRoute(head, token: token)
+        key = route.method == .POST ? try IdempotencyKey(in: head.headers) : nil
+    }
+
+    var isOpen: Bool { route.isOpen }
+
+    /// Refuses a request of which the route would drop a part that could decide a payment.
+    func requireHonored(with body: [UInt8]) throws(RequestError) {
+        try key?.requireHonored(on: route, body: body)
+        if case .payments(.cancel) = route { try UnreadOptions.refuse(unreadBody: body) }
+    }
+}
 
 extension Response {
     init(_ json: WrittenJSON, status: Int = 200, fields: HTTPHeaders = [:]) {
@@ -30,10 +50,10 @@ struct SignerResponder: Responder {
 
     let signer: Signer
 
-    func route(for head: HTTPRequestHead) throws(RequestError) -> SignerRoute {
-        try SignerRoute(head, token: signer.token)
+    func route(for head: HTTPRequestHead) throws(RequestError) -> SignerHead {
+        try SignerHead(head, token: signer.token)
     }
 
     func answer(_ request: SignerRequest) async -> Response { await signer.answer(request) }
-    func refusal(_ cause: RequestError, on route: SignerRoute?) -> Response { signer.refusal(cause, on: route) }
+    func refusal(_ cause: RequestError, on head: SignerHead?) -> Response { signer.refusal(cause, on: head?.route) }
 }

@@ -3,15 +3,13 @@
 
 import Contract
 import GatewayAccess
-import LocalServer
 import NIOHTTP1
 import Protocol
 import SecretMemory
 
 /// What a request asks for.
-enum SignerRoute: Route {
-    /// With the header `Idempotency-Key`.
-    case rpc(key: String?)
+enum SignerRoute: Sendable {
+    case rpc
     case payments(PaymentRoute)
     case wallet(WalletRequest.Call)
     case signBatch
@@ -43,14 +41,14 @@ enum SignerRoute: Route {
         let query = head.uri.drop { $0 != "?" }.dropFirst()
         let payments = try PaymentRoute(path, query: query, method: head.method).map(SignerRoute.payments)
         let events = path == "/events" ? SignerRoute.events(try EventSelection(query: query)) : nil
-        guard var route = payments ?? events ?? Self.named(path) else {
+        guard let route = payments ?? events ?? Self.named(path) else {
             throw RequestError(
                 .notFound, message: "There is no such path.", hint: "send JSON-RPC requests to the signer's URL")
         }
         guard head.method == route.method || head.method == .HEAD && route.isOpen else {
             throw RequestError(.methodNotAllowed, message: "This path only accepts \(route.method.rawValue) requests.")
         }
-        if case .rpc = route { route = .rpc(key: try Self.idempotencyKey(in: head)) }
+        try UnreadOptions.refuse(query: query, headers: head.headers, on: route)
         self = route
     }
 
@@ -74,7 +72,7 @@ enum SignerRoute: Route {
 
     private static func named(_ path: Substring) -> SignerRoute? {
         switch path {
-        case "", "/": .rpc(key: nil)
+        case "", "/": .rpc
         case "/upcheck": .upcheck
         case "/healthcheck": .healthcheck
         case "/ready": .ready
@@ -89,14 +87,6 @@ enum SignerRoute: Route {
         case _ where path.hasPrefix(signPrefix): .signBytes(key: String(path.dropFirst(signPrefix.count)))
         default: WalletRequest.Call.allCases.first { $0.declaration.path == path }.map(SignerRoute.wallet)
         }
-    }
-
-    /// The header's draft puts the key in quotes, and most clients do not.
-    private static func idempotencyKey(in head: HTTPRequestHead) throws(RequestError) -> String? {
-        let keys = head.headers["Idempotency-Key"]
-        guard keys.count <= 1 else { throw RequestError(.duplicateKey, "Idempotency-Key", "must be sent only once") }
-        guard let key = keys.first, key.count >= 2, key.hasPrefix("\""), key.hasSuffix("\"") else { return keys.first }
-        return String(key.dropFirst().dropLast())
     }
 
     /// What follows the token. A client that adds a path to a URL with a slash at its end writes two slashes.
