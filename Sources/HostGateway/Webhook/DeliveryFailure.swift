@@ -29,7 +29,6 @@ struct DeliveryFailure {
             case let problem as FileProblem: problem.description
             case is TimeLimitExceeded: "timed out waiting for a response"
             case HTTPClientError.closed: "the connection closed before a response arrived"
-            case HTTPClientError.tooLong: "the response is too long"
             case is HTTPParserError: "the response is not HTTP"
             default: "could not connect"
             }

@@ -167,6 +167,7 @@ final class Webhook: ServiceLifecycle.Service {
             let time = "\(Moment.now.milliseconds / 1000)"
             let body = ChatMessage.body(of: event, as: settings.format, topic: target.topic, console: console)
             var request = JSONRequest(target.path, posting: body)
+            request.needsOnlyHead = true
             request.headers.add(name: "User-Agent", value: "renclave-host/\(Version.product)")
             request.headers.add(name: "webhook-id", value: event.identifier)
             request.headers.add(name: "webhook-timestamp", value: time)

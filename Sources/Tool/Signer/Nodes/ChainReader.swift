@@ -77,7 +77,8 @@ extension NodeAddress {
     ///
     /// - Returns: why it wasn't accepted; nil if it was.
     package func failure(posting body: JSONValue) async -> String? {
-        let request = request(posting: body.compact())
+        var request = request(posting: body.compact())
+        request.needsOnlyHead = true
         let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 1 << 20)
         do {
             let status = try await http.send(request, to: server.origin, within: .seconds(15)).status
