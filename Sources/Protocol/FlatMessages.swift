@@ -45,7 +45,7 @@ extension WalletResult: FlatMessage {
         (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
         (refusal, decision) = try (fields.readOptional(), fields.readOptionalFlat())
         rehearsed = try fields.readOptional()
-        paymentID = try fields.readOptional()
+        paymentID = try fields.readOptionalText()
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -54,7 +54,7 @@ extension WalletResult: FlatMessage {
         try fields.append(optional: refusal, fields.write)
         try fields.append(optional: decision, fields.write(flat:))
         try fields.append(optional: rehearsed, fields.write)
-        try fields.append(optional: paymentID, fields.write)
+        fields.append(optional: paymentID) { fields.append($0) }
     }
 }
 

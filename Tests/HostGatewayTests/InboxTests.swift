@@ -54,6 +54,10 @@ struct InboxTests {
         #expect(try rejecters(caller: "c", at: 999) == ["a"])
         #expect(try rejecters(caller: "other", at: 999) == [])
         #expect(try rejecters(caller: "c", at: 1000) == [])
+
+        let restarted = Inbox(rejections: stored.rejections, now: { 0 })
+        restarted.merge(try Self.entry(0, paymentID: "INV-0"))
+        #expect(restarted.entries.map(\.state) == [.rejected], "a peer's open copy doesn't reopen it")
     }
 
     @Test("copies give the same entry in every order")

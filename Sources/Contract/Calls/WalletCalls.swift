@@ -92,7 +92,7 @@ package enum WalletCalls {
             "Keeps [approvals valid when the nonce changes](guides/waiting.md#keep-approvals-when-the-nonce-changes).")
         package let requiresApprovals = Field(
             "require_approvals", Truth().optional,
-            "If true, only a rule with approvals can permit the request, as if earlier rules' budgets were used up.")
+            "If true, rules without approvals are skipped. This can never permit more.")
         package let dryRun = Field(
             "dry_run", Truth().optional, "If true, nothing is signed, and the response reports the decision.")
 

@@ -46,7 +46,8 @@ struct RuledOperation {
 
     /// The first rule that matches decides. If its budgets are short, its fallbacks do, in their order.
     private func ruling(from first: SigningRules.Match) throws -> Ruling {
-        let candidates = rules.fallbacks(from: first, operation.use, by: caller)
+        let candidates = rules.fallbacks(
+            from: first, operation.use, by: caller, requiringApprovals: approvals.areRequired)
         var approvers: [String] = []
         // Approvals that are enough for a fallback hold at any time. The enclave cannot know whether the budgets before
         // it were short when people approved.
@@ -59,7 +60,7 @@ struct RuledOperation {
             }
         }
         var shortage: Shortage?
-        for match in candidates where match.rule.approvals > 0 || !approvals.areRequired {
+        for match in candidates {
             // Only approvals can permit a repeat. Other rules just explain why it waits.
             if pipeline.isRepeat, match.rule.approvals == 0 {
                 shortage = shortage ?? self.shortage(of: match)

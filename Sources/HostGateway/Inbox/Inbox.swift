@@ -81,6 +81,12 @@ final class Inbox: Sendable {
     @discardableResult
     func merge(_ entry: InboxEntry) -> Bool {
         let isNewRejection = keepRejection(of: entry)
+        var entry = entry
+        // A peer that has missed a rejection can offer its open copy after the rejected one has made room.
+        let kept = entry.callersPayment.map(rejectedRequests)?.first { $0.identifier == entry.identifier }
+        if entry.rejection == nil, let rejection = kept?.rejection {
+            entry.rejection = InboxEntry.Rejection(name: rejection.name, reason: rejection.reason, at: now())
+        }
         return mergeEntry(entry) || isNewRejection
     }
 

@@ -74,13 +74,13 @@ struct InboxRoutes: RouteGroup {
         let (_, after, reach) = try await decide(received, body, by: signature, reason: reason) { entry, now in
             entry.rejection = InboxEntry.Rejection(name: signature.name, reason: reason, at: now)
         }
+        webhook?.send(.rejected(after))
+        // A rejection stands although the disk is full. The enclave then keeps its entry until there is room.
+        try? await audit?.written(nil, on: loops.any()).get()
         // A peer can have signed it while the rejection was on its way there.
         let copies = await inbox.view(key: after.key, requestIdentifier: received.requestIdentifier).entries
         let isTooLate = copies.contains { $0.identifier == after.identifier && $0.state == .signed }
         guard !isTooLate else { throw RequestError.alreadySigned }
-        webhook?.send(.rejected(after))
-        // A rejection stands although the disk is full. The enclave then keeps its entry until there is room.
-        try? await audit?.written(nil, on: loops.any()).get()
         return .json { object in
             after.write(to: &object)
             guard reach.peers > 0 else { return }

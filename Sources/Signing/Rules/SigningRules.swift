@@ -199,8 +199,17 @@ package final class SigningRules: Sendable {
     }
 
     /// A match, and all that can decide in its place. Only the last one can be without budgets.
-    package func fallbacks(from first: Match, _ use: WalletUse, by caller: String) -> some Sequence<Match> {
-        sequence(first: first) { $0.rule.budgets.isEmpty ? nil : self.search(use, by: caller, after: $0).match }
+    ///
+    /// - Parameter requiringApprovals: leaves out the rules without approvals. That can't permit more: the search
+    ///   continues past a rule without budgets only if that rule would have signed the request by itself.
+    package func fallbacks(
+        from first: Match, _ use: WalletUse, by caller: String, requiringApprovals: Bool = false
+    ) -> some Sequence<Match> {
+        func isLeftOut(_ match: Match) -> Bool { requiringApprovals && match.rule.approvals == 0 }
+        let all = sequence(first: first) { match in
+            match.rule.budgets.isEmpty && !isLeftOut(match) ? nil : self.search(use, by: caller, after: match).match
+        }
+        return all.lazy.filter { !isLeftOut($0) }
     }
 
     /// Of the caller's rules for this chain, the one that gets furthest; nil if it has no such rule.

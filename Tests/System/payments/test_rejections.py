@@ -7,7 +7,8 @@ import shutil
 
 import pytest
 from evm import ETHER
-from payer import NAMES, RULES, SUBJECTS, Payer, PayoutOffice
+from evm_chain import CHAIN_ID
+from payer import ANN, FUNDS, NAMES, RULES, SUBJECTS, Payer, PayoutOffice
 
 
 class BudgetOffice(PayoutOffice):
@@ -106,6 +107,23 @@ def test_a_budget_pays_a_waiting_payment_only_while_the_inbox_shows_that_nobody_
 def test_a_refusal_by_the_rules_can_be_repeated_without_a_second_event(payer):
     for _ in range(3):
         assert payer.order("INV-1", "200 ETH")["reason"] == "over_budget"
+    payer.node.set_balance(payer.address, 1)
+    payer.until("it lacks funds", lambda: payer.order("INV-1", "200 ETH")["reason"] == "insufficient_funds")
     assert events(payer) == ["payment.rejected"]
+    payer.node.set_balance(payer.address, FUNDS)
     payer.office.load("500 ETH")
     assert payer.order("INV-1", "200 ETH")["state"] == "sent"
+
+
+def test_requiring_approvals_skips_rules_without_them_and_permits_nothing_more(payer):
+    def decision(ether, **fields):
+        transaction = {"to": ANN, "value": hex(int(ether * ETHER)), "nonce": "0x0", "gas": "0x5208",
+                       "gasPrice": "0x1", "chainId": hex(CHAIN_ID)}
+        body = {"chain": "ethereum", "transaction": transaction, "dry_run": True} | fields
+        return payer.signer.ask("sign", body)[1]["decision"]
+
+    office = payer.office
+    for rules, expected in ([RULES[0], RULES[2]], "approval_required"), ([RULES[0]], "not_permitted"):
+        office.members.load(office.instance, *rules, approvers=[office.dora.entry], **NAMES)
+        assert (decision(0.5), decision(0.5, require_approvals=True)) == ("sign", expected)
+        assert decision(200, require_approvals=True) == "not_permitted"

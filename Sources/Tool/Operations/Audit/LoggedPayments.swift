@@ -87,7 +87,7 @@ package struct LoggedPayments: Sendable {
         let facts = event.facts
         guard let id = facts.paymentID else { return }
         let json = JSONValue.fields([
-            "id": .string(id), "caller": event.decision.caller.map(JSONValue.string), "time_ms": .number(event.time),
+            "id": .string(id), "caller": event.decision.caller.map(JSONValue.string),
             "note": facts.note.map(JSONValue.string), "rejected_by": facts.rejectedBy.map(JSONValue.string),
             "rejection_reason": facts.rejectionReason.map(JSONValue.string),
         ])

@@ -203,6 +203,8 @@ extension Engine {
         let continues = isAccepted || earlier?.continues(as: settings.caller) == true
         // An order that failed before its first attempt leaves its id unused.
         guard earlier != nil || continues else { return finish(.failure(error)) }
+        // A failed repeat leaves a rejected payment as it is, or it would be rejected a second time when it expires.
+        if case .rejected = earlier?.phase, !continues, error.openRequest == nil { return finish(.failure(error)) }
         let payment = record(error, for: order, continues: continues)
         if continues { schedule.retry(payment, after: setback, at: now) }
         finish(order.continues && continues ? .success(.recorded) : .failure(error))

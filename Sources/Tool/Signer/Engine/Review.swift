@@ -40,28 +40,26 @@ struct Review: Equatable, Sendable {
     var requiresApprovals: Bool { exposure == .unknown || !rejections.isEmpty }
 
     /// Whether a dry run must show the inbox before the payment is requested again.
-    var needsInbox: Bool {
-        if case .inInbox = exposure { !requiresApprovals } else { false }
-    }
+    var needsInbox: Bool { exposure != .unseen && !requiresApprovals }
 
     func rejection(ofNote note: String?) -> Rejection? { rejections.last { $0.note ?? "" == note ?? "" } }
 
     /// Must be in the journal before a signature is requested.
     mutating func beginRequest(at now: Moment) {
-        switch exposure {
-        case .unseen: exposure = .possible(since: now)
-        case .possible(let since): if now.hasReached(since.adding(Self.retention)) { exposure = .unknown }
-        case .inInbox, .unknown: break
-        }
+        if exposure == .unseen { exposure = .possible(since: now) }
     }
 
     /// Records the gateway's response to the request that began at `start`.
     ///
     /// - Parameter request: the inbox request that the response names.
     mutating func endRequest(begunAt start: Moment, waitingAs request: String?) {
-        // The response says nothing about an earlier request whose own response was lost.
-        guard exposure == .possible(since: start) else { return }
-        exposure = request.map(Exposure.inInbox) ?? .unseen
+        guard case .possible(let since) = exposure else { return }
+        if let request {
+            exposure = .inInbox(request: request)
+        } else if since == start {
+            // Otherwise, an earlier request whose response was lost may be in the inbox.
+            exposure = .unseen
+        }
     }
 
     /// Compares the exposure with the result of a dry run.
@@ -72,7 +70,7 @@ struct Review: Equatable, Sendable {
         switch exposure {
         case .inInbox(let request): if !present.contains(request) { exposure = .unknown }
         case .possible(let since) where now.hasReached(since.adding(Self.retention)): exposure = .unknown
-        case .unseen, .possible: if let oldest = present.first { exposure = .inInbox(request: oldest) }
+        case .unseen, .possible: if requests != nil { exposure = present.first.map(Exposure.inInbox) ?? .unseen }
         case .unknown: break
         }
     }
@@ -88,7 +86,8 @@ struct Review: Equatable, Sendable {
     /// Adds what a recovery has found in the audit log.
     mutating func merge(recovered: Review) {
         add(recovered.rejections)
-        if exposure == .unseen { exposure = recovered.exposure }
+        if case .inInbox = exposure { return }
+        if recovered.exposure == .unknown { exposure = .unknown }
     }
 }
 

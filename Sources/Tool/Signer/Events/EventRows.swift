@@ -42,25 +42,30 @@ extension Records {
         }
     }
 
-    /// Reads the events in pages, because a statement has a time limit in PostgreSQL.
     private func paymentsLastReportedAsUnpaidButNotFinal() throws -> Set<Int64> {
-        let sql = """
-            SELECT payment, body FROM events WHERE number > ? AND number <= ?
-            AND state IN ('failed', 'replaced', 'cancelled') ORDER BY number
-            """
+        var payments: Set<Int64> = []
+        try forEachEvent(in: [.failed, .replaced, .cancelled]) { payment, report in
+            if report.member("final") == .bool(true) { payments.remove(payment) } else { payments.insert(payment) }
+        }
+        return payments
+    }
+
+    /// Reads the events in pages, because a statement has a time limit in PostgreSQL.
+    func forEachEvent(in states: [StateName], _ read: (_ payment: Int64, _ report: JSONValue) throws -> Void) throws {
+        let names = states.map { "'\($0.rawValue)'" }.joined(separator: ", ")
+        let sql =
+            "SELECT payment, body FROM events WHERE number > ? AND number <= ? AND state IN (\(names)) ORDER BY number"
         let last: Int64? = try database.run("SELECT max(number) AS last FROM events").first?["last"]
         let pageSize: Int64 = 50_000
-        var payments: Set<Int64> = []
         for start in stride(from: 0, to: last ?? 0, by: Int(pageSize)) {
             for row in try database.run(sql, [start, start + pageSize]) {
                 let (payment, body): (Int64, [UInt8]) = try (row["payment"], row["body"])
-                guard let isFinal = try? JSONNode(parsing: body).object().required("final").truth() else {
+                guard let report = try? JSONValue(parsing: body), report.member("final") != nil else {
                     throw JournalFault.damaged("an event is not valid JSON")
                 }
-                if isFinal { payments.remove(payment) } else { payments.insert(payment) }
+                try read(payment, report)
             }
         }
-        return payments
     }
 
     private func addEvent(_ report: PaymentReport, at now: Moment) throws {

@@ -25,9 +25,11 @@ struct JournalCopy {
     func run() throws -> Int64 {
         // A signer that has only started has left its webhook there.
         try target.database.run("DELETE FROM webhooks")
-        let tables = try source.database.hasTable(Self.reviews.name) ? Self.tables + [Self.reviews] : Self.tables
+        let hasReviews = try source.database.hasTable(Self.reviews.name)
+        let tables = hasReviews ? Self.tables + [Self.reviews] : Self.tables
         for table in tables { try copy(table) }
         for table in tables { try compare(table) }
+        if !hasReviews { try target.recoverRejectionsFromEvents() }
         if try source.stopsNewAccounts() { try target.stopNewAccounts() }
         return try target.countOfPayments()
     }

@@ -87,6 +87,7 @@ enum JournalMigration {
                 if version == 3 { try database.execute(script: JournalSchema.additions) }
                 if (3...4).contains(version) { try database.execute(script: JournalSchema.ownWallets) }
                 if (3...5).contains(version) { try database.execute(script: JournalSchema.reviews) }
+                if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
                 try database.execute(script: JournalSchema.stamp)
             }
         } catch {

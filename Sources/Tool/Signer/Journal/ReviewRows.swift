@@ -54,7 +54,7 @@ extension Review: JSONColumn {
 
 // The audit log's rejections name no wallet or chain, so a recovery stores them by ID, apart from the payments.
 extension Records {
-    /// - Parameter caller: empty if the log doesn't name one, because the rules no longer had that caller.
+    /// - Parameter caller: empty if it is unknown. The review then applies to every caller.
     func addRecovered(_ review: Review, of id: PaymentID, caller: String) throws {
         let found = try database.run("SELECT review FROM reviews WHERE id = ? AND caller = ?", [id.text, caller])
         var merged: Review = try found.first.map { try $0["review"] } ?? Review()
@@ -62,6 +62,14 @@ extension Records {
         try database.run(
             "INSERT INTO reviews VALUES (?, ?, ?3) ON CONFLICT (id, caller) DO UPDATE SET review = ?3",
             [id.text, caller, merged])
+    }
+
+    /// Before version 6, a repeat could overwrite a rejection, which then remained only as an event.
+    func recoverRejectionsFromEvents() throws {
+        try forEachEvent(in: [.rejected]) { _, report in
+            guard let id = report.text("id"), report.text("reason") == Reason.rejected.rawValue else { return }
+            try addRecovered(Review(rejections: [Rejection(note: report.text("note"))]), of: PaymentID(id), caller: "")
+        }
     }
 
     /// nil if no recovery has found a request with this ID.

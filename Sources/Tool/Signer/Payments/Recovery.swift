@@ -59,15 +59,15 @@ struct ImportedRequest: Sendable {
     let review: Review
 
     init(_ node: JSONNode) throws {
-        let fields = try node.object(["id", "caller", "note", "time_ms", "rejected_by", "rejection_reason"])
+        let fields = try node.object(["id", "caller", "note", "rejected_by", "rejection_reason"])
         id = PaymentID(try fields.required("id").string())
         caller = try fields["caller"]?.string() ?? ""
         if let name = try fields["rejected_by"]?.string() {
             let reason = try fields["rejection_reason"]?.string()
             review = Review(rejections: [Rejection(note: try fields["note"]?.note(), name: name, reason: reason)])
         } else {
-            let time = Moment(milliseconds: Int64(try fields.required("time_ms").amount(bits: 48).low))
-            review = Review(exposure: .possible(since: time))
+            // The log doesn't name the inbox request, so the signer can't follow it.
+            review = Review(exposure: .unknown)
         }
     }
 }

@@ -79,6 +79,7 @@ enum PostgresSchema {
         guard let row = try database.run("SELECT version FROM journal WHERE version IN (4, 5)").first else { return }
         if row.column("version") == .integer(4) { try database.execute(script: JournalSchema.ownWallets) }
         try database.execute(script: reviews)
+        try Records(database: database).recoverRejectionsFromEvents()
         try JournalHistory(database: database).raiseVersion()
     }
 

@@ -30,6 +30,8 @@ struct SignerHead: Route {
 
 extension Response {
     init(_ json: WrittenJSON, status: Int = 200, fields: HTTPHeaders = [:]) {
+        var fields = fields
+        fields.replaceOrAdd(name: "Cache-Control", value: "no-store")
         self.init(json.bytes, mediaType: "application/json", status: status, fields: fields)
     }
 

@@ -194,14 +194,21 @@ struct DepositSweep: Sendable {
         }
     }
 
-    private var wayToCancel: String {
-        " Or cancel it, with the same --caller and --state: "
-            + "renclave payments cancel \(moveID.shellWord) --type \(route.order.seedType.shellWord) "
+    private var wayToCancel: String { " Or cancel it, with the same --caller and --state: \(cancelCommand)" }
+
+    private var cancelCommand: String {
+        "renclave payments cancel \(moveID.shellWord) --type \(route.order.seedType.shellWord) "
             + "\(result.data.asSeedDataOption) --node \(route.names.chain.word)=URL"
     }
 
-    /// The signer advises to pay in parts, which a sweep can't do.
+    /// The signer advises to change the note or to pay in parts, which a sweep can't do.
     private func hint(for refusal: SignerRefusal) -> String? {
+        if refusal.reason == "rejected" {
+            let step =
+                plan.hasRequestedMove
+                ? cancelCommand : "cancel \(topUpID(topUpCount).quoted) from the wallet of --gas-from"
+            return "to sweep this deposit after all, cancel the rejected payment and run the sweep again: \(step)"
+        }
         let neverFits = refusal.reason == "over_budget" && refusal.json.integer("retry_after_ms") == nil
         return neverFits
             ? "a deposit is always swept in full, so the members must raise the limit with renclave rules budget"

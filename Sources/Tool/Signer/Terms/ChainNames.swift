@@ -73,8 +73,8 @@ struct ChainNames: Sendable {
 
     func has(symbol: String) -> Bool { currencies.contains { $0.symbol == symbol } }
 
-    func transfer(to written: JSONNode, amount: JSONNode) throws -> NamedTransfer {
-        let recipient = try recipients.judge(written)
+    func transfer(to written: JSONNode, amount: JSONNode, isOwnWallet: Bool = false) throws -> NamedTransfer {
+        let recipient = try recipients.judge(written, isOwnWallet: isOwnWallet)
         let (units, asset) = try money(amount)
         return NamedTransfer(
             chain: chain, recipient: recipient.address, name: recipient.name, amount: units, asset: asset,

@@ -89,7 +89,7 @@ struct PaymentTerms: Sendable {
     private func pay(_ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?) async throws -> String? {
         let choice = await choice(under: try await rules.recentOrLast(), needing: [written])
         let (place, payer, names) = try choice.choose(for: written, from: sender)
-        let named = try names.transfer(to: written.to, amount: written.amount)
+        let named = try names.transfer(to: written.to, amount: written.amount, isOwnWallet: toWallet != nil)
         var summary = named.summary
         summary.toWallet = toWallet
         do {

@@ -67,10 +67,12 @@ struct KnownRecipients: Sendable {
     }
 
     /// Judges the field `to`. A name and its address get the same result.
-    func judge(_ node: JSONNode) throws -> Recipient {
+    ///
+    /// - Parameter isOwnWallet: whether the request has `to_wallet`. The enclave then proves that it holds the key.
+    func judge(_ node: JSONNode, isOwnWallet: Bool = false) throws -> Recipient {
         let (address, entries) = try read(node)
         let onChain = entries.filter(isOnChain)
-        if onChain.isEmpty, let other = entries.first { throw wrongChain(of: other, node) }
+        if onChain.isEmpty, !isOwnWallet, let other = entries.first { throw wrongChain(of: other, node) }
         let entry = onChain.first { $0.memo == nil }
         guard entry != nil || onChain.isEmpty else {
             throw node.refusal(

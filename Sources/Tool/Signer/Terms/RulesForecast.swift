@@ -40,8 +40,7 @@ struct RulesForecast {
         guard let first = rules.match(use, by: caller) else { return refusal(of: use) }
         for (budget, cost) in Self.costs(of: first) { wanted[budget.name] = wanted[budget.name, default: .zero] + cost }
         var shortage: Outcome?
-        for match in rules.fallbacks(from: first, use, by: caller) where match.rule.approvals > 0 || !requiringApprovals
-        {
+        for match in rules.fallbacks(from: first, use, by: caller, requiringApprovals: requiringApprovals) {
             let costs = Self.costs(of: match)
             if let found = costs.compactMap({ self.shortage(of: $0.budget, for: $0.cost) }).first {
                 shortage = shortage ?? found

@@ -51,7 +51,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
         if isLocked { return Refusals.locked }
         if let people, let id = order.id {
             switch people.judge(
-                id, note: order.note, requiresApprovals: order.requiresApprovals, isDryRun: isDryRun, at: now)
+                id, note: order.note, requiresApprovals: order.requiresApprovals, isDryRun: isDryRun)
             {
             case .sign: return nil
             case .waits(let request): return Refusals.refusal(403, "approval_required", #","request":"\#(request)""#)

@@ -27,7 +27,7 @@ final class SimulatedPeople {
     var hasBudget = false
     var rulesVersion = 1
     /// The audit log's waits and rejections.
-    private(set) var log: [(id: String, note: String?, time: Moment, isRejection: Bool)] = []
+    private(set) var log: [(id: String, note: String?, isRejection: Bool)] = []
     /// The IDs that a person has rejected, and nobody has approved since.
     private(set) var barred: Set<String> = []
     /// The IDs that were approved after a rejection.
@@ -43,7 +43,7 @@ final class SimulatedPeople {
     }
 
     /// - Returns: nil for a dry run whose request would open an entry.
-    func judge(_ id: String, note: String?, requiresApprovals: Bool, isDryRun: Bool, at now: Moment) -> Verdict? {
+    func judge(_ id: String, note: String?, requiresApprovals: Bool, isDryRun: Bool) -> Verdict? {
         var entries = inbox[id, default: []]
         defer { if !isDryRun { inbox[id] = entries } }
         let entry = entries.last { $0.note == note && $0.rulesVersion == rulesVersion }
@@ -57,12 +57,12 @@ final class SimulatedPeople {
         guard entry == nil else { return .rejected }
         let request = (0..<16).map { UInt8(truncatingIfNeeded: log.count >> (8 * $0)) }
         entries.append(Entry(request: request, note: note, rulesVersion: rulesVersion))
-        log.append((id, note, now, false))
+        log.append((id, note, false))
         return .waits(request: Hex.encode(request))
     }
 
     /// Decides an ID's newest request, if that is open. Nobody approves the very request that was rejected.
-    func decide(_ id: String, rejects: Bool, at now: Moment) {
+    func decide(_ id: String, rejects: Bool) {
         guard let entry = inbox[id]?.last, entry.state == .open else { return }
         let wasRejected = log.contains { $0.isRejection && $0.id == id && $0.note == entry.note }
         inbox[id]?.removeLast()
@@ -71,7 +71,7 @@ final class SimulatedPeople {
         inbox[id]?.append(decided)
         if decided.state == .rejected {
             barred.insert(id)
-            log.append((id, entry.note, now, true))
+            log.append((id, entry.note, true))
         } else if barred.remove(id) != nil {
             reconsidered.insert(id)
         }

@@ -35,7 +35,7 @@ extension Simulation {
         if dice.chance(2) { people.rulesVersion += 1 }
         if dice.chance(3) { crash() }
         for id in invoices.ids where dice.chance(8) && !gateway.hasSigned(id) {
-            people.decide(id, rejects: dice.chance(50), at: now)
+            people.decide(id, rejects: dice.chance(50))
         }
         // A chain without nonces would have to make all blocks of those days.
         if signer.engine == nil, World.pace == nil, dice.chance(8) {

@@ -193,7 +193,7 @@ extension Simulation {
         for entry in gateway.people?.log ?? [] {
             let review =
                 entry.isRejection
-                ? Review(rejections: [Rejection(note: entry.note)]) : Review(exposure: .possible(since: entry.time))
+                ? Review(rejections: [Rejection(note: entry.note)]) : Review(exposure: .unknown)
             try signer.records.addRecovered(review, of: PaymentID(entry.id), caller: "")
         }
     }
