@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Glibc
 import Members
 package import Quorum
@@ -52,12 +53,6 @@ package struct RulesDraft {
         lowest: UInt64 = 0, in session: any ToolSession
     ) throws(CommandFailure) -> SigningRules {
         let memory = RulesMemory(quorumKey: before.quorumKey, in: session)
-        let highest = try memory.highest
-        if highest > before.version {
-            remarks.append(
-                "Warning: You have already seen version \(highest), but \(path) was at version "
-                    + "\(before.version). It may be missing later changes; renclave rules approve will show them.")
-        }
         text.set("version", to: .number(max(before.version + 1, try memory.nextVersion(), lowest)))
         let old = before
         let manifest = manifest
@@ -90,6 +85,7 @@ package struct RulesDraft {
         guard unsafe stat(path, &status) == 0 else { throw .system("\(path) cannot be read", errno) }
         let bytes = rules.bytes
         try StagedFile(bytes.span, for: path, mode: status.st_mode & 0o777).publish(replacing: true)
+        RulesAncestry.record(rules, from: before.mark, in: session)
     }
 }
 

@@ -320,6 +320,36 @@ def test_an_approval_of_a_harmless_change_brings_no_removed_recipient_back(board
     assert board.pay(SOUTH) == "approval_required"
 
 
+def test_a_change_starts_from_the_active_rules_and_an_undone_removal_is_marked(board, subtests):
+    (alice, bob, carol), gateway = board.company.people, board.gateway
+
+    def change(person, *words):
+        return person.run(gateway, "rules", *words, "--propose", "--approve").stdout.split("inbox approve ")[1][:32]
+
+    board.approve(bob, change(alice, "add", "receiver", "South", SOUTH))
+    wait_until("the gateway has kept it", lambda: SOUTH in (board.company.folder / "i0.jsonl.rules").read_text())
+    board.edit(alice, "add", "receiver", "Northwind", NORTHWIND)
+    removal = change(bob, "remove", "receiver", "South")
+    assert change(bob, "remove", "receiver", "South") == removal and not (bob.home / "rules.json").exists()
+    board.approve(alice, removal)
+
+    with subtests.test("the older file is refused"):
+        assert f"--replace {removal}" in alice.run(gateway, "rules", "propose", code=1).stderr
+        assert all(each["state"] == "loaded" for each in board.listed().values())
+
+    with subtests.test("a member who never saw the recipient is told that it returns"):
+        proposal, mark = board.propose(alice, "--replace", removal), "UNDOES A REMOVAL"
+        alice.send("rules.json", carol)
+        for screen in (carol.run(gateway, "rules", "approve", "rules.json", code=2).stderr,
+                       board.approve(carol, proposal), board.listed()[proposal]["changes"][0]["text"]):
+            line, = [line for line in screen.splitlines() if mark in line]
+            assert SOUTH in line
+
+    with subtests.test("the same change with --propose has only the new recipient"):
+        assert mark not in board.approve(bob, change(alice, "add", "receiver", "Northwind", NORTHWIND))
+        assert (board.pay(NORTHWIND), board.pay(SOUTH)) == ("signed", "approval_required")
+
+
 def test_the_files_of_version_15_open(company):
     gateway, board = company.first, Board(company)
     gateway.stop("gateway")

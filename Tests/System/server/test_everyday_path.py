@@ -239,6 +239,9 @@ def test_people_who_get_only_invitations_pay_replace_a_member_and_upgrade_in_few
     company.end_task(11, ["dave"])
     rules = json.loads(json.loads(company.server.get("/rules", company.server.invitation("root"))[1])["document"])
     assert sorted(rules["rules"][-1]["approvers"]) == ["alice", "bob", "dave", "erin"]
+    older = company.type("alice", "renclave rules propose", code=1)
+    assert "--replace" in older and "--new-members" not in older, "her file still lists Carol"
+    company.begin_task()
 
     upgrade(company, signer, chat)
     company.end_task(4, [])

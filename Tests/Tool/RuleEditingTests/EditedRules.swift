@@ -22,7 +22,7 @@ final class EditedRules {
     private static let people = ["quorum", "alice", "bob", "carol", "dora", "erik", "payouts", "agent", "refunds"]
 
     private let folder: TemporaryDirectory
-    private let manifest: CheckedManifest
+    let manifest: CheckedManifest
     private let session = SilentSession()
 
     /// As `rules new` writes it, or `rules new --daily` with these terms.
@@ -86,9 +86,9 @@ final class EditedRules {
     }
 }
 
-/// It has no home directory, no input and no output.
-private struct SilentSession: ToolSession, Reporter, CommandInput {
-    let environment: @Sendable (String) -> String? = { _ in nil }
+/// It has no input and no output, and by default no home directory.
+struct SilentSession: ToolSession, Reporter, CommandInput {
+    var environment: @Sendable (String) -> String? = { _ in nil }
     let clock: @Sendable () -> Moment = { Moment(milliseconds: 1_800_000_000_000) }
     let timeLimit = Duration.zero
     let pins = TokenPINs()

@@ -23,18 +23,20 @@ extension GatewayClient {
 
     /// Puts rules into the inbox.
     ///
-    /// - Parameter current: the rules that they replace; nil if none are proven.
+    /// - Parameters:
+    ///   - current: the rules that they replace; nil if none are proven.
+    ///   - warnings: sentences for the top of the summary, where they are never cut off.
     /// - Returns: the proposal, as the gateway reports it.
     package func propose(
         _ rules: SigningRules, replacing current: SigningRules?, by name: String, note: String?,
-        under manifest: CheckedManifest
+        warnings: [String] = [], under manifest: CheckedManifest
     ) async throws(CommandFailure) -> RulesProposal {
         let keys = RulesProposal.Keys.keys
         var object = JSONObject()
         object.write(keys.document, String(decoding: rules.bytes, as: UTF8.self))
         object.write(keys.proposer, name)
         object.write(keys.note, note)
-        let changes = current.map { Self.summary(of: rules.changes(from: $0, quote: \.quoted)) }
+        let changes = current.map { Self.summary(of: rules.changes(from: $0, quote: \.quoted), after: warnings) }
         let allNew = RulesProposal.Change(
             "No earlier rules could be verified, so all of this is new", permitsMore: true)
         object.write(keys.changes, changes ?? [allNew]) { $1.write(to: &$0) }
@@ -69,7 +71,7 @@ extension GatewayClient {
     }
 
     /// A line for each sentence, and for each line that goes or comes.
-    private static func summary(of changes: [RuleChange]) -> [RulesProposal.Change] {
+    private static func summary(of changes: [RuleChange], after warnings: [String]) -> [RulesProposal.Change] {
         func line(_ text: String, permitsMore: Bool) -> RulesProposal.Change {
             var text = TerminalText.printable(text)
             let mark = " (CUT)"
@@ -80,7 +82,8 @@ extension GatewayClient {
             while text.utf8.count + mark.utf8.count > RulesProposal.changeBytes { text.removeLast() }
             return RulesProposal.Change(text + mark, permitsMore: permitsMore)
         }
-        let all = changes.flatMap { change in
+        var all = warnings.map { line($0, permitsMore: true) }
+        all += changes.flatMap { change in
             [line(change.text, permitsMore: change.permitsMore)]
                 + change.lines.map { line("\($0.label) \($0.text)", permitsMore: false) }
         }
@@ -97,8 +100,11 @@ extension SigningRules {
 }
 
 extension RulesProposal {
+    /// The SHA-256 of the document.
+    package var hash: [UInt8] { SHA256.digest(Array(document.utf8)) }
+
     /// Whether the id is the hash of the document, and so stands for it.
-    package var isNamedByItsDocument: Bool { SHA256.digest(Array(document.utf8)).starts(with: identifier) }
+    package var isNamedByItsDocument: Bool { hash.starts(with: identifier) }
 
     /// The rules that the id stands for. They may have ended.
     package func rules(under manifest: CheckedManifest) throws(CommandFailure) -> SigningRules {

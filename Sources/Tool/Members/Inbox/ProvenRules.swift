@@ -18,11 +18,14 @@ package struct ProvenRules: Sendable {
     package let current: SigningRules?
     /// What the fleet knows about freezes, after it was shown the member's record.
     package let freezes: FreezeLog
+    /// The gateway that was asked.
+    package let address: GatewayAddress
     private let runs: [RunStatus]
 
     package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession) async throws
     {
         let exchange = FreezeExchange(at: address, under: manifest, in: session)
+        self.address = address
         runs = try await exchange.synchronize().map(\.status)
         freezes = runs.freezes
         current = try await Self.active(in: runs, at: address, under: manifest, in: session)
@@ -78,6 +81,19 @@ package struct ProvenRules: Sendable {
         let next = try max(lowestVersion, RulesMemory(quorumKey: rules.quorumKey, in: session).nextVersion())
         let taken = others.map { UInt64($0.version) }.filter { $0 < max(next, rules.version) + Self.largestStep }
         return max(next, (taken.max() ?? 0) + 1)
+    }
+
+    /// The rules from which a change starts. After a restart, the enclave has no rules, and requires at least those
+    /// that were active.
+    package func rulesToChange(
+        under manifest: CheckedManifest, in session: any ToolSession
+    ) throws(CommandFailure) -> SigningRules {
+        if let current { return current }
+        if let seen = try Self.lastSeen(under: manifest, in: session), seen.version + 1 >= lowestVersion { return seen }
+        throw .failed(
+            "Can't verify which rules are active. Nothing was proposed.",
+            hint: "Ask a member who approved the active rules to run this command. To create your first rules, run "
+                + "renclave rules new.")
     }
 
     /// The newest rules that the member has seen in force, if ``current`` is not proven.

@@ -37,7 +37,7 @@ package struct RulesMemory: Sendable {
     }
 
     /// The versions that have a file with this ending.
-    private func versions(_ ending: String = "") throws(CommandFailure) -> [UInt64] {
+    func versions(_ ending: String = "") throws(CommandFailure) -> [UInt64] {
         try (folder?.names() ?? []).filter { $0.hasSuffix(ending) }.compactMap { UInt64($0.dropLast(ending.count)) }
     }
 
@@ -131,7 +131,7 @@ extension RulesMemory {
 // MARK: - Rules and proposals
 
 extension RulesMemory {
-    private func hash(ofVersion version: UInt64) throws(CommandFailure) -> [UInt8]? {
+    func hash(ofVersion version: UInt64) throws(CommandFailure) -> [UInt8]? {
         try folder?.read("\(version)", in: session) {
             try JSONValue.string(String(decoding: $0, as: UTF8.self)).hexBytes(count: 32)
         }

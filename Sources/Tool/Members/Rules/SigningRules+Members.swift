@@ -10,7 +10,8 @@ import TextFormats
 
 extension SigningRules {
     fileprivate static let afterChangeOfMembers =
-        "If a member has left, first run: renclave rules propose --new-members"
+        "If a member has left, start from the active rules: renclave rules get --force. If those still list that "
+        + "member, first run: renclave rules propose --new-members"
 
     /// One objection if the rules have ended, otherwise none.
     package func objectionsToEnd(in session: any ToolSession) -> [CommandFailure] {

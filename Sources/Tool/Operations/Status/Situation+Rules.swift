@@ -95,8 +95,7 @@ extension Situation {
 
     private func upkeep(of rules: SigningRules, by members: [String]) -> [OpenTask] {
         func change(_ action: String, _ edit: String) -> OpenTask {
-            let command = "renclave rules get --force && renclave rules \(edit) && renclave rules propose"
-            return OpenTask(.member(among: members), action, command)
+            OpenTask(.member(among: members), action, "renclave rules \(edit) --propose")
         }
         guard rules.validUntil > now.milliseconds else {
             return [change("renew the rules, which have expired", "renew")]

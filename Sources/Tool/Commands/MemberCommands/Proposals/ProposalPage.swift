@@ -57,6 +57,8 @@ package struct ProposalPage {
         }
         if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(say) }
         if comparison.permitsMore { say("Warning: These rules permit MORE than before.") }
+        let bases = proven.current.map { [$0] } ?? predecessors.map(\.rules)
+        try await UndoneRemovals(by: rules, since: bases, at: proven.address, in: session).lines.forEach(say)
         if isInForce, proven.lackGrant(rules) {
             say(
                 """

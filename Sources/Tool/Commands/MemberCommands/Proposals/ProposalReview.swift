@@ -55,7 +55,8 @@ package struct ProposalReview {
             throw .failed(
                 "This proposal is for version \(rules.version), but the enclave only accepts version "
                     + "\(proven.lowestVersion) or higher. Ask for the rules to be proposed again.",
-                hint: RulesProposal.howToRepeat(rules.proposalIdentifier))
+                hint: proven.current?.version ?? 0 < rules.version
+                    ? RulesProposal.howToRepeat(rules.proposalIdentifier) : RulesProposal.howToStartAgain)
         }
         try options.approving.requireNew(rules, in: session)
         _ = try options.approving.endsFreeze(proven.freezes)
@@ -150,6 +151,10 @@ package struct ProposalReview {
 }
 
 extension RulesProposal {
+    /// How a change gets a successor after other rules were loaded.
+    package static let howToStartAgain =
+        "Repeat the editing command with --propose. Or make the change again after: renclave rules get --force"
+
     /// How a proposal that is closed gets a successor.
     package static func howToRepeat(_ identifier: [UInt8]) -> String {
         "To propose it again with a higher version: renclave rules get again.json --proposal \(Hex.encode(identifier)) "

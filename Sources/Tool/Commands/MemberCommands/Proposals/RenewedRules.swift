@@ -29,7 +29,7 @@ package struct RenewedRules {
         let proven = try await ProvenRules(at: address, under: manifest, in: session)
         let old = try await voidedRules(proven)
         let others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
-        let waiting = try waiting(among: others, repeating: old)
+        let waiting = try others.waiting(repeating: old, in: session)
         let rules = try waiting ?? old.renumbered(as: proven.freeVersion(for: old, after: others, in: session))
         let review = ProposalReview(
             rules: rules, proven: proven, options: try ProposalOptions.parse(["--lift-freeze"]), exchange: exchange,
@@ -75,11 +75,13 @@ package struct RenewedRules {
         }
         return newest
     }
+}
 
+extension [RulesProposal] {
     /// The newest proposal that only renumbers the rules, and that this member can approve.
-    private func waiting(among others: [RulesProposal], repeating old: SigningRules) throws -> SigningRules? {
+    func waiting(repeating old: SigningRules, in session: CommandSession) throws -> SigningRules? {
         let memory = RulesMemory(quorumKey: old.quorumKey, in: session)
-        for proposal in others.filter({ $0.state == .waiting }).sorted(by: { $0.version > $1.version }) {
+        for proposal in filter({ $0.state == .waiting }).sorted(by: { $0.version > $1.version }) {
             let rules = try old.renumbered(as: UInt64(proposal.version))
             if rules.proposalIdentifier == proposal.identifier, (try? memory.demandNewest(rules)) != nil {
                 return rules

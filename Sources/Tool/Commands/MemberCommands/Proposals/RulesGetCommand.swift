@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import CommandKit
+import Contract
 import GatewayAPI
 import GatewayAccess
 import Members
@@ -57,7 +58,11 @@ struct RulesGetCommand: ToolCommand {
             guard let found = try all.proposal(beginningWith: digits) else {
                 throw CommandFailure.failed("The inbox has no proposal \(digits).", hint: "Run renclave inbox --all.")
             }
-            return (try found.rules(under: manifest), "the proposed rules")
+            let rules = try found.rules(under: manifest)
+            if let base = rules.valid(found.approvals.map(\.given), under: manifest).first?.base, base.hash != nil {
+                RulesAncestry.record(rules, from: base, in: session)
+            }
+            return (rules, "the proposed rules")
         }
         if let current = try await ProvenRules(at: address, under: manifest, in: session).current {
             return (current, "the active rules")

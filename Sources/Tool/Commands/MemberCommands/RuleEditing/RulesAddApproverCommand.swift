@@ -48,7 +48,6 @@ struct RulesAddApproverCommand: ToolCommand {
 
     @OptionGroup var rules: RuleChoiceOptions
     @OptionGroup var edit: RulesEditOptions
-    @OptionGroup var gateway: GatewayOptions
 
     private var asksForPasskey: Bool { newPasskey || words != nil }
 
@@ -59,7 +58,7 @@ struct RulesAddApproverCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         let credential = try await credential(under: draft.before, in: session)
         try draft.addApprover(name, credential, passkeys: passkeys, to: rules.choice)
         if let mayFreeze { try draft.setMayFreeze(mayFreeze, of: name) }
@@ -74,7 +73,7 @@ struct RulesAddApproverCommand: ToolCommand {
             }
             if words == nil { try compare(new, in: session) }
         }
-        return try edit.finish(draft, in: session)
+        return try await edit.finish(draft, in: session)
     }
 
     private func credential(under rules: SigningRules, in session: CommandSession) async throws -> RulesDraft.Credential
@@ -89,7 +88,7 @@ struct RulesAddApproverCommand: ToolCommand {
             return .entry(try entry(from: key, in: session))
         }
         if !asksForPasskey {
-            let members = try edit.own.manifest(in: session)?.manifestSet.people.map(\.0) ?? []
+            let members = try edit.proposing.own.manifest(in: session)?.manifestSet.people.map(\.0) ?? []
             if hasEntry || members.contains(name) { return .known }
             if MemberFiles.exists("\(name).pub") { return .entry(try entry(from: "\(name).pub", in: session)) }
         }
@@ -112,7 +111,8 @@ struct RulesAddApproverCommand: ToolCommand {
 
     /// The passkey with the given words, or else the only new one.
     private func offeredPasskey(under rules: SigningRules, in session: CommandSession) async throws -> NamedPasskey {
-        let offers = try await GatewayClient.withClients(of: [gateway.address(in: session)], in: session) {
+        let address = try edit.proposing.gateway.address(in: session)
+        let offers = try await GatewayClient.withClients(of: [address], in: session) {
             try await $0[0].passkeys(of: name)
         }
         if let words, let same = offers.first(where: { $0.words.match(words) }) { return same }

@@ -19,7 +19,7 @@ struct RulesAddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add a recipient, caller, wallet, approver, limit or deposits.",
         discussion:
-            "Each subcommand increments the version and shows the change. Members then approve and load the file.",
+            "Each subcommand edits the rules file, or with --propose the active rules. Members then approve the change.",
         subcommands: [
             RulesAddReceiverCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
             RulesAddApproverCommand.self, RulesAddLimitCommand.self, RulesAddDepositsCommand.self,
@@ -51,10 +51,10 @@ struct RulesAddReceiverCommand: ToolCommand {
     @OptionGroup var edit: RulesEditOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         try draft.addReceiver(
             name, address: address, memo: memo, on: chain, to: rules.choice, closesOpenRules: only)
-        return try edit.finish(draft, in: session)
+        return try await edit.finish(draft, in: session)
     }
 }
 
@@ -86,7 +86,7 @@ struct RulesAddCallerCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         if let known = draft.before.callers.first(where: { $0.name == name }) {
             guard publicKey.map({ Hex.decode($0).flatMap { P256.uncompressed($0) } == known.point }) ?? true else {
                 throw CommandFailure.failed(
@@ -94,12 +94,12 @@ struct RulesAddCallerCommand: ToolCommand {
                     hint: "Use a new caller name for the new key.")
             }
             try draft.addCaller(name, entry: nil, to: rules.choice)
-            return try edit.finish(draft, in: session)
+            return try await edit.finish(draft, in: session)
         }
         let key = publicKey == nil ? try await RulesSources(comparison: comparison, session: session).caller(name) : nil
         let given = JSONValue.fields(["name": .string(name), "public_key": publicKey.map(JSONValue.string)])
         try draft.addCaller(name, entry: key?.entry ?? given, to: rules.choice)
-        return try edit.finish(draft, with: key, in: session)
+        return try await edit.finish(draft, with: key, in: session)
     }
 }
 
@@ -142,9 +142,9 @@ struct RulesAddWalletCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let entry = try await entry(in: session)
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         try draft.addWallet(entry, to: rules.choice)
-        return try edit.finish(draft, in: session)
+        return try await edit.finish(draft, in: session)
     }
 
     private func entry(in session: CommandSession) async throws -> Names.KnownWallet {
@@ -201,7 +201,7 @@ struct RulesAddLimitCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         guard let terms = try await limit.terms(among: draft.before.names, in: session) else {
             throw CommandFailure.misuse("Specify the limit with --daily AMOUNT, and the chain with --chain.")
         }
@@ -211,6 +211,6 @@ struct RulesAddLimitCommand: ToolCommand {
         let key = isKnown ? nil : try await limit.asset.sources(in: session).caller(limit.caller)
         try draft.addLimit(
             DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry, approvals: required)
-        return try edit.finish(draft, with: key, in: session)
+        return try await edit.finish(draft, with: key, in: session)
     }
 }

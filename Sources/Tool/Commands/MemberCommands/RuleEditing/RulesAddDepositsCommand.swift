@@ -39,7 +39,7 @@ struct RulesAddDepositsCommand: ToolCommand {
     func validate() throws { try type.requireOneValue(of: "--type") }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         guard let terms = try limit.terms(among: draft.before.names, in: session) else {
             throw CommandFailure.misuse(
                 "Specify the daily sweep limit with --daily AMOUNT, and the chain with --chain.")
@@ -50,6 +50,6 @@ struct RulesAddDepositsCommand: ToolCommand {
         try draft.addDeposits(
             DepositTerms(seedType: type.first ?? "deposit", destination: to, gasWallet: gasFrom ?? to),
             within: DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry)
-        return try edit.finish(draft, with: key, in: session)
+        return try await edit.finish(draft, with: key, in: session)
     }
 }

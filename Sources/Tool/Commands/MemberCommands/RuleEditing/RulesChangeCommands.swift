@@ -19,8 +19,8 @@ struct RulesRemoveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a recipient, caller, wallet, approver or budget from the rules.",
-        discussion: "Increments the version and shows the change. Members then approve and load the file.",
-        examples: ["renclave rules remove receiver Acme"])
+        discussion: "Increments the version and shows the change. Members then approve it.",
+        examples: ["renclave rules remove receiver Acme --propose"])
 
     @Argument(help: "What to remove.")
     var kind: Kind
@@ -46,7 +46,7 @@ struct RulesRemoveCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         let removal = RulesDraft.Removal(from: rule.isEmpty ? .fitting : .named(rule), removesRules: withRules)
         switch kind {
         case .receiver: try draft.removeReceiver(name, on: chain, removal)
@@ -55,7 +55,7 @@ struct RulesRemoveCommand: ToolCommand {
         case .approver: try draft.removeApprover(name, removal)
         case .budget: try draft.removeBudget(name, removal)
         }
-        return try edit.finish(draft, in: session)
+        return try await edit.finish(draft, in: session)
     }
 }
 
@@ -66,7 +66,7 @@ struct RulesBudgetCommand: ToolCommand {
         discussion: """
             If the asset has no budget, or none with this window, this command creates one and applies it to the rules \
             that pay the asset without approvals. It increments the version and shows the change. Members then approve \
-            and load the file.
+            it.
             """,
         examples: ["renclave rules budget 30000 USDC"])
 
@@ -89,9 +89,9 @@ struct RulesBudgetCommand: ToolCommand {
     @OptionGroup var edit: RulesEditOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         try draft.setBudget(amount, symbol, window: window, name: name, for: rule.isEmpty ? .fitting : .named(rule))
-        return try edit.finish(draft, in: session)
+        return try await edit.finish(draft, in: session)
     }
 }
 
@@ -101,7 +101,7 @@ struct RulesRenewCommand: ToolCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "renew", abstract: "Change when the rules expire.",
-        discussion: "Increments the version. Members then approve and load the file, which also renews the grant.",
+        discussion: "Increments the version. Members then approve the change, which also renews the grant.",
         examples: ["renclave rules renew --days 180"])
 
     @Option(help: ArgumentHelp("Expire this many days from today. (default: \(FirstRules.days))", valueName: "number"))
@@ -124,8 +124,8 @@ struct RulesRenewCommand: ToolCommand {
         if let end = until.flatMap({ Moment(dayOrTime: $0) }), end.milliseconds <= Moment.now.milliseconds {
             throw CommandFailure.failed("--until is in the past. Nothing was written. Specify a future date.")
         }
-        var draft = try edit.draft(in: session)
+        var draft = try await edit.draft(in: session)
         draft.renew(until: until ?? FirstRules.day(after: days ?? FirstRules.days, in: session))
-        return try edit.finish(draft, in: session)
+        return try await edit.finish(draft, in: session)
     }
 }

@@ -12,31 +12,86 @@ import Rules
 import Session
 import TextFormats
 
-/// Which file a command edits, and what every such command does around its own change.
+/// Which rules a command edits, and what every such command does around its own change.
 struct RulesEditOptions: ParsableArguments {
     static let usualFile = "rules.json"
 
-    @Option(help: ArgumentHelp("The rules file.", valueName: "file"), completion: .file())
-    var file = Self.usualFile
+    @Option(
+        name: .customLong("file"), help: ArgumentHelp("The rules file. (default: \(usualFile))", valueName: "file"),
+        completion: .file())
+    var namedFile: String?
 
-    @OptionGroup var own: QuorumOptions
+    @Flag(
+        help: "Change the active rules instead of a file, and propose them. Accepts rules propose's approval options.")
+    var propose = false
 
-    func draft(in session: CommandSession) throws(CommandFailure) -> RulesDraft {
-        try RulesDraft(file, under: own.manifest(in: session), in: session)
+    @OptionGroup var proposing: ProposerOptions
+    @OptionGroup(visibility: .hidden) var reading: ProposalOptions
+
+    private var file: String { namedFile ?? Self.usualFile }
+
+    func validate() throws {
+        guard !propose || namedFile == nil else {
+            throw ValidationError("--propose and --file can't be used together.")
+        }
+        guard propose || proposing.note == nil && !proposing.approve else {
+            throw ValidationError("--note and --approve require --propose.")
+        }
     }
 
-    /// Raises the version, writes the file, and shows the change.
+    func draft(in session: CommandSession) async throws -> RulesDraft {
+        if propose { return try await Proposer(proposing, in: session).draft() }
+        let draft = try RulesDraft(file, under: proposing.own.manifest(in: session), in: session)
+        try warnIfOlder(draft.before, in: session)
+        return draft
+    }
+
+    /// Editing works offline, so only `rules propose` can compare the file with the active rules.
+    private func warnIfOlder(_ rules: SigningRules, in session: CommandSession) throws {
+        guard let seen = try RulesMemory(quorumKey: rules.quorumKey, in: session).newest()?.rules,
+            try RulesAncestry(of: rules, in: session).standing(against: seen, known: []) != .current
+        else { return }
+        session.output.remark(
+            "Warning: You have already seen version \(seen.version), but \(file) was made from earlier rules, so it "
+                + "may be missing later changes. To change the active rules instead, use --propose.")
+    }
+
+    /// Raises the version, writes the file or proposes the result, and shows the change.
     ///
     /// - Parameter key: of a new caller. It is saved only if the result is valid.
     func finish(
         _ changed: RulesDraft, with key: CallerKeyFile? = nil, in session: CommandSession
-    ) throws -> CommandStatus {
+    ) async throws -> CommandStatus {
         var draft = changed
-        guard draft.isChanged else {
-            try session.output.lines(["\(file) already contains this change. Nothing was written."])
+        if !draft.isChanged {
+            try session.output.lines([
+                propose
+                    ? "The active rules already contain this change. Nothing was proposed."
+                    : "\(file) already contains this change. Nothing was written."
+            ])
             for remark in draft.remarks { session.output.remark(remark) }
-            return .done
+        } else if propose {
+            try await submit(&draft, with: key, in: session)
+        } else {
+            try write(&draft, with: key, in: session)
         }
+        return .done
+    }
+
+    private func submit(_ draft: inout RulesDraft, with key: CallerKeyFile?, in session: CommandSession) async throws {
+        let proposer = try await Proposer(proposing, in: session)
+        let rules = try proposer.finish(&draft)
+        if let expiry = rules.objectionsToEnd(in: session).first {
+            throw CommandFailure.failed(
+                "\(expiry.sentence) Nothing was proposed.", hint: "First run: renclave rules renew --propose")
+        }
+        // A rule that was already unreachable must not block other changes, such as removing a stolen key.
+        if draft.before.remarks.areRulesReachable { try proposer.requireReachable(rules) }
+        for line in try key?.saveIfNew(in: session) ?? [] { try session.output.lines([line]) }
+        try await proposer.propose(rules, reading: reading, remarks: draft.remarks)
+    }
+
+    private func write(_ draft: inout RulesDraft, with key: CallerKeyFile?, in session: CommandSession) throws {
         let (before, after) = (draft.before, try draft.finish(in: session))
         let created = try key?.saveIfNew(in: session) ?? []
         try draft.write(after, in: session)
@@ -48,7 +103,6 @@ struct RulesEditOptions: ParsableArguments {
         for remark in draft.remarks + new { session.output.remark(remark) }
         session.warnIfRulesEnd(at: after.validUntil)
         session.output.suggest("To ask the members for their approval: renclave rules propose \(file.shellWord)")
-        return .done
     }
 }
 

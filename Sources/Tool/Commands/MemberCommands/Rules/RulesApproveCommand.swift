@@ -42,14 +42,17 @@ struct RulesApproveCommand: ToolCommand {
         }
         try approving.requireNew(rules, in: session)
         let address = try? gateway.address(in: session)
-        let comparison = RulesComparison(
-            of: rules, with: try await memory.predecessors(of: rules, under: manifest, at: address))
+        let predecessors = try await memory.predecessors(of: rules, under: manifest, at: address)
+        let comparison = RulesComparison(of: rules, with: predecessors)
         for line in comparison.lines + [""] + LabelledLines(rules.page).lines { session.output.remark(line) }
         _ = file.remarkOnOrder(to: session.output)
         rules.remarkOnGrant(under: manifest, to: session.output)
         if comparison.permitsMore {
             session.output.remark("Warning: These rules permit MORE than before. The changes are marked at the top.")
         }
+        let undone = try await UndoneRemovals(
+            by: rules, since: predecessors.map(\.rules), at: manifest == nil ? nil : address, in: session)
+        undone.lines.forEach(session.output.remark)
         let freezes = try await freezes(before: rules, under: manifest, at: address, in: session)
         let endsFreeze = try approving.endsFreeze(freezes)
         if freezes.isFrozen { session.output.remark(freezes.warning(isKept: !endsFreeze)) }
