@@ -8,7 +8,7 @@ package import Networks
 package import Rules
 package import TextFormats
 
-/// The most that one request of a caller can cost in one asset, without any approval by key.
+/// The most that one request of a caller can cost in one asset.
 package struct Exposure: Sendable {
     /// What can be lost.
     package enum Stake: Hashable, Sendable {
@@ -57,6 +57,10 @@ package struct Exposure: Sendable {
     package let budgets: [Budget]
     /// Whether the rule pays only the quorum's own wallets, so that only its fees leave them.
     package let staysInOwnWallets: Bool
+    /// The types whose wallets the rule pays, whatever their data. A thief can choose data that no one else knows.
+    package let recipientSeedTypes: [String]
+    /// Whether the rule has no allowlist.
+    package let paysAnyone: Bool
     /// Whether the coin can be lost only as fees.
     package fileprivate(set) var isOnlyFee: Bool
 }
@@ -72,6 +76,11 @@ extension SigningRules {
         exposures(of: caller, by: isOpenToPasskeys)
     }
 
+    /// What more it can cost if approvers are deceived, and approve whatever they are asked to. It has no requests.
+    package func exposuresWithApprovals(of caller: String) -> [Exposure] {
+        exposures(of: caller, tries: 0, by: { $0.approvals > 0 })
+    }
+
     /// Whether the passkeys of its approvers are enough for a rule.
     private func isOpenToPasskeys(_ rule: Rule) -> Bool {
         guard rule.approvals > 0, !rule.needsApprovalByKey else { return false }
@@ -80,8 +89,10 @@ extension SigningRules {
         return counted.count { $0.passkey != nil } >= rule.approvals
     }
 
-    /// - Parameter isOpen: whether the thief can have a rule sign.
-    private func exposures(of caller: String, by isOpen: (Rule) -> Bool) -> [Exposure] {
+    /// - Parameters:
+    ///   - tries: how many cases of each rule are searched for an example.
+    ///   - isOpen: whether the thief can have a rule sign.
+    private func exposures(of caller: String, tries: Int = 64, by isOpen: (Rule) -> Bool) -> [Exposure] {
         let shapes = rules.map(RuleShape.init)
         var all: [Exposure] = []
         for (index, rule) in rules.enumerated() where isOpen(rule) && shapes[index].callers.contains(caller) {
@@ -97,7 +108,7 @@ extension SigningRules {
             }
             for (whole, open) in parts where !open.isEmpty {
                 // Only the enclave knows the addresses of own wallets.
-                let cases = Array(open.prefix(Self.mostTries)).filter { $0.payees != [] }
+                let cases = Array(open.prefix(tries)).filter { $0.payees != [] }
                 let costliest = example(among: cases, for: caller, under: rule)
                 for (stake, most) in whole.openStakes {
                     var request = costliest
@@ -112,14 +123,13 @@ extension SigningRules {
                             rule: rule.name, walletNames: names.wallets.filter(rule.covers).map(\.name),
                             payers: whole.namedPayers, request: request, uncounted: whole.uncounted,
                             budgets: whole.budgets(counting: stake), staysInOwnWallets: whole.paysOnlyOwnWallets,
+                            recipientSeedTypes: whole.recipientSeedTypes, paysAnyone: rule.receivers.payees == nil,
                             isOnlyFee: stake == .coin && whole.coins == .zero))
                 }
             }
         }
         return all
     }
-
-    private static let mostTries = 64
 
     private func example(among cases: [RuleShape], for caller: String, under rule: Rule) -> JSONValue? {
         cases.lazy.flatMap(\.sharesOfCoins).flatMap { SampleRequest.variants($0, names: self.names) }
@@ -137,12 +147,25 @@ extension SigningRules {
 }
 
 extension [Exposure] {
-    /// Keeps the higher of two amounts for the same asset.
+    /// Such as `at most 5 ETH per 24h ("daily ETH")`; nil unless budgets count everything. The budgets of one rule all
+    /// hold, and those of different rules add up.
+    ///
+    /// - Parameter isPlain: whether to leave out thousands separators.
+    package func total(isPlain: Bool = false, quote: Quoting) -> String? {
+        guard allSatisfy({ !$0.budgets.isEmpty }) else { return nil }
+        let limits: [String] = map { exposure in
+            exposure.budgets.map { "\(isPlain ? $0.plainWords : $0.words) (\(quote($0.name)))" }
+                .joined(separator: " and ")
+        }
+        return "at most " + Set(limits).sorted().joined(separator: ", plus ")
+    }
+
+    /// Keeps the higher of two amounts for the same asset under one rule.
     fileprivate mutating func add(_ new: Exposure) {
         let same = firstIndex {
             ($0.network, $0.chainID, $0.stake, $0.uncounted) == (new.network, new.chainID, new.stake, new.uncounted)
                 && $0.budgets.map(\.name) == new.budgets.map(\.name) && $0.payers == new.payers
-                && $0.staysInOwnWallets == new.staysInOwnWallets
+                && $0.staysInOwnWallets == new.staysInOwnWallets && $0.rule == new.rule
         }
         guard let same else { return append(new) }
         let isOnlyFee = self[same].isOnlyFee && new.isOnlyFee
@@ -167,6 +190,10 @@ extension RuleShape {
 
     /// Another program, or staking, can move money elsewhere.
     fileprivate var paysOnlyOwnWallets: Bool { payees == [] && programs?.isEmpty == true && uncounted == nil }
+
+    fileprivate var recipientSeedTypes: [String] {
+        cancelling == .only ? [] : ownPayees.seedTypes.map { String(decoding: $0, as: UTF8.self) }.sorted()
+    }
 
     /// Of a part; empty unless it is for the transactions of the accounts in `from`.
     fileprivate var namedPayers: [Address] {

@@ -31,6 +31,7 @@ extension RuleShape {
             guard canPayFee else { return [] }
             if cancelling == .only { return [(.coin, coinsWithFee)] }
             if kind.permitsUnread { return [(.everything("what the enclave does not read"), nil)] }
+            if kind.handOver == subject { return [(.everything("a change of control"), nil)] }
             let unread: [(Exposure.Stake, Amount?)] =
                 programs?.isEmpty == true ? [] : [(.everything("a program that the enclave does not read"), nil)]
             return [(.coin, coinsWithFee)] + (kind.transactions.canMoveTokens ? tokenStakes : []) + unread

@@ -11,7 +11,7 @@ import Rules
 package import Session
 package import TextFormats
 
-/// The document that `renclave rules new --daily` writes: one asset within a budget, and approvals for all else.
+/// The document that `renclave rules new --daily` writes: one asset within a budget, and approvals beyond it.
 package struct DailyRules {
     /// What the author asks for. Amounts are in whole units.
     package struct Terms {
@@ -26,8 +26,11 @@ package struct DailyRules {
         /// The coin's symbol on an EVM chain that the tool does not know; nil for that of the network.
         package var coin: String?
         package var dailyFees: String?
-        /// nil for the derived wallets of the type `hot`.
+        /// What approvers may pay in a day, in addition to ``daily``; nil to let them approve anything.
+        package var ceiling: String?
+        /// nil for the derived wallets of ``seedType``.
         package var wallet: Names.KnownWallet?
+        var seedType = "hot"
         /// Each is `NAME=ADDRESS` or an address. With none, anyone is paid.
         package var receivers: [String] = []
 
@@ -42,12 +45,12 @@ package struct DailyRules {
 
     let terms: Terms
     /// Set in a document that has other rules. It makes the names of the new rule and its budgets their own.
-    private let label: String?
+    let label: String?
     private let known: KnownChain?
     private let coin: String
     let token: (symbol: String, contract: String, decimals: Int)?
     /// With their symbols. The first one is for the payments.
-    private let limits: [(symbol: String, text: String)]
+    let limits: [(symbol: String, text: String)]
     let mostFee: String
 
     /// - Parameter label: for the names of the budgets, such as `agent on Base`; nil in a new document.
@@ -131,6 +134,11 @@ package struct DailyRules {
     ) throws(CommandFailure) -> String {
         let subjects = String(JSONValue.object(subjects(caller: name)).spaced.dropFirst().dropLast())
         let lists = [("wallets", terms.wallet.map { [$0.json] } ?? []), ("assets", assets), ("addresses", addresses)]
+        let approvals = UsualApprovers.fields(approvals: manifest.manifestSet.threshold, names: nil, passkeys: 0)
+        let approved = ceiling.map {
+            "{\"name\": \"approved payments\", \(subjects),\n     "
+                + JSONValue.object($0.conditions + approvals).spaced.dropFirst()
+        }
         let text = """
             {
             \(try FirstRules.opening(for: manifest, in: session))
@@ -138,7 +146,7 @@ package struct DailyRules {
               "rules": [
                 {"name": "daily payments", \(subjects),
                  \(JSONValue.object(conditions).spaced.dropFirst()),
-                \(FirstRules.lastRule(subjects, on: terms.network, for: manifest))
+                \(approved ?? FirstRules.lastRule(subjects, on: terms.network, for: manifest))
               ]
             }
 
@@ -157,7 +165,7 @@ package struct DailyRules {
     func subjects(caller: String) -> [JSONMember] {
         Self.members([
             ("callers", .array([.string(caller)])), ("wallets", terms.wallet.map { .array([.string($0.name)]) }),
-            ("seed_types", terms.wallet == nil ? .array([.string("hot")]) : nil),
+            ("seed_types", terms.wallet == nil ? .array([.string(terms.seedType)]) : nil),
             ("chain", .string(terms.network.name)), ("chain_ids", terms.chainID.map { .array([$0.inRules]) }),
         ])
     }
@@ -195,10 +203,9 @@ package struct DailyRules {
     }
 
     var budgets: [JSONValue] {
-        limits.map {
-            .fields([
-                "name": .string(budgetName($0.symbol)), "limit": .string($0.text), "window": .string(Self.window),
-            ])
+        let all = limits.map { (name: budgetName($0.symbol), limit: $0.text) } + (ceiling?.budgets ?? [])
+        return all.map {
+            .fields(["name": .string($0.name), "limit": .string($0.limit), "window": .string(Self.window)])
         }
     }
 
@@ -208,7 +215,9 @@ package struct DailyRules {
     /// The budget that counts the fees.
     var feeBudget: String { budgetName(limits[limits.count - 1].symbol) }
 
-    var conditions: [JSONMember] {
+    var conditions: [JSONMember] { conditions(mostFee: mostFee, budgets: limits.map { budgetName($0.symbol) }) }
+
+    func conditions(mostFee: String, budgets: [String]) -> [JSONMember] {
         let family = terms.network.family
         let isCall = token != nil && family.tokens == .byMethod
         return Self.members([
@@ -216,7 +225,7 @@ package struct DailyRules {
             ("method", isCall ? .string("transfer(address,uint256)") : nil),
             ("to", receivers.isEmpty ? nil : .array(receivers.map { .string($0.name ?? $0.address) })),
             ("max_fee", .string(mostFee)), ("also", family.hasCancellations ? .array([.string("cancel")]) : nil),
-            ("budgets", .array(limits.map { .string(budgetName($0.symbol)) })),
+            ("budgets", .array(budgets.map(JSONValue.string))),
         ])
     }
 
@@ -239,7 +248,7 @@ package struct DailyRules {
     /// The author has written options, not fields.
     private func inTermsOfOptions(_ refusal: RequestError?) -> CommandFailure {
         let options = [
-            ("budgets[0]", "--daily"), ("budgets[1]", "--daily-fees"),
+            ("budgets[\(limits.count)]", "--ceiling"), ("budgets[0]", "--daily"), ("budgets[1]", "--daily-fees"),
             ("assets[0].symbol", token == nil ? "--coin" : "--token"),
             ("assets[1].symbol", "--coin"),
             ("assets[0].contract", "--contract"), ("assets[0].decimals", "--decimals"), ("addresses", "--to"),
@@ -262,12 +271,15 @@ package struct DailyRules {
             limits.count == 1
             ? "included" : "up to \(limits[1].text.withThousands) per \(Self.window); --daily-fees sets this"
         let listed = receivers.map { $0.name?.quoted ?? $0.address }.joined(separator: ", ")
+        let beyond =
+            ceiling?.summary(approvals: approvals) ?? [
+                ("Anything else", "requires approvals from \(approvals) members, including payments above the limit")
+            ]
         return [
             ("Chain", chain), ("Wallet", terms.wallet?.name ?? "every derived wallet of the type \"hot\""),
             ("Limit", "\(caller) may pay up to \(limits[0].text.withThousands) per \(Self.window)"),
             ("Recipients", receivers.isEmpty ? "ANYONE" : listed),
             ("Fees", "\(fees); at most \(mostFee.withThousands) per transaction"),
-            ("Anything else", "requires approvals from \(approvals) members, including payments above the limit"),
-        ]
+        ] + beyond
     }
 }

@@ -19,7 +19,7 @@ extension RulesDraft {
     ///
     /// - Parameters:
     ///   - given: nil for the chain in the address's prefix, or else the only network of the rules with such addresses.
-    ///   - closesOpenRules: whether rules that pay anyone without approvals get a list too.
+    ///   - closesOpenRules: whether rules that pay anyone without approvals, or up to a ceiling, get a list too.
     package mutating func addReceiver(
         _ name: String, address: String, memo: String?, on given: ChainWord?, to choice: Choice, closesOpenRules: Bool
     ) throws(CommandFailure) {
@@ -28,10 +28,12 @@ extension RulesDraft {
         let chain = pasted.chain ?? ChainWord(network)
         if chain.chainID != nil, choice == .fitting { try requireRule(for: chain) }
         try addEntry(of: name, address: pasted.text, memo: memo, on: network)
+        let ceilings = before.ceilings.map(\.name)
         let chosen = try places(choice) { rule in
             // A rule for sweeps must not begin to pay customers' deposits to a supplier.
             guard rule.isFor(chain), rule.paysReceivers(on: network), rule.receivers.payees != [] else { return false }
-            return rule.receivers.payees != nil || closesOpenRules && rule.approvals == 0
+            return rule.receivers.payees != nil
+                || closesOpenRules && (rule.approvals == 0 || ceilings.contains(rule.name))
         }
         try requireAlike(chosen.filter { before.rules[$0].receivers.payees != nil }, in: ["to"], choice)
         if let other = chosen.first(where: { !before.rules[$0].isFor(chain) }) {

@@ -3,6 +3,7 @@
 
 import Intent
 import Networks
+import RuleAnalysis
 import Rules
 package import Session
 import TextFormats
@@ -49,6 +50,10 @@ extension RulesDraft {
             return budget.identity.symbol == symbol && hasWindow
         }
         guard fitting.count > 1 else { return fitting.first }
+        // A ceiling changes only by its name.
+        let ofCeilings = before.ceilings.flatMap(\.budgets).map(\.name)
+        let everyday = fitting.filter { !ofCeilings.contains($0.name) }
+        if everyday.count == 1 { return everyday[0] }
         throw .failed(
             "There are several budgets for \(symbol): \(fitting.map(\.name.quoted).joined(separator: ", ")).",
             hint: "Choose one with --name.")

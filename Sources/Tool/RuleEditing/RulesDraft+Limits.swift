@@ -23,8 +23,9 @@ package struct LimitApprovals {
 }
 
 extension RulesDraft {
-    /// Adds a rule that pays one asset within budgets of its own, with all that it names. People approve the rest,
-    /// unless a rule with approvals is already for this caller, wallet and chain.
+    /// Adds a rule that pays one asset within budgets of its own, with all that it names. People approve more, up to
+    /// its ceiling. Without one they approve anything, unless a rule with approvals is already for this caller, wallet
+    /// and chain.
     ///
     /// - Parameters:
     ///   - name: of the rule, and the label of `daily`.
@@ -39,12 +40,15 @@ extension RulesDraft {
                 "The rule \(name.quoted) already exists.",
                 hint: "To change its limit: renclave rules budget AMOUNT SYMBOL --name \(name.shellWord)")
         }
+        let scope = daily.scope(for: caller)
+        if daily.ceiling != nil { try requireNoRule(exceedingCeilingFor: scope) }
         try addVocabulary(of: daily, callerEntry: entry)
 
         func rule(_ name: String, _ conditions: [JSONMember]) -> JSONValue {
             .object([JSONMember(name: "name", value: .string(name))] + daily.subjects(caller: caller) + conditions)
         }
-        let usual = UsualApprovers(in: before, of: caller, members: members)
+        let usual = UsualApprovers(
+            in: before, of: caller, members: members, ceilings: daily.ceiling == nil ? [] : before.ceilings)
         let limit = rule(name, daily.conditions + (approvals.map { fields(of: $0, usual: usual) } ?? []))
         let own = try places(.fitting) { $0.isFor(caller, daily.terms) }
         let paying = own.filter { before.rules[$0].approvals == 0 && before.rules[$0].mayPay(daily) }
@@ -63,15 +67,36 @@ extension RulesDraft {
                 approvals == nil ? "pays without approvals" : "payments that exceed its budgets are still handled there"
             remarks.append("Note: The new rule comes before \(names(of: asking)), and \(outcome).")
         } else {
+            text.append(limit, to: "rules")
+        }
+        let ceilings = before.ceilings(around: scope)
+        if let ceiling = daily.ceiling {
+            text.append(rule("\(name), ceiling", ceiling.conditions + usual.fields), to: "rules")
+            remarkOnApprovers(usual, of: "\(name), ceiling")
+        } else if asking.isEmpty {
             let fallback = unusedName("anything else on \(daily.chainName)")
             let allows = JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network))
-            text.append(limit, to: "rules")
             text.append(rule(fallback, [allows] + usual.fields), to: "rules")
-            remarks += usual.leftOut.map {
-                "Note: \($0.quoted) is an approver in only some rules, so they weren't added to the new rule "
-                    + "\(fallback.quoted). To add them: renclave rules add approver \($0.shellWord) --rule "
-                    + "\(fallback.shellWord)"
-            }
+            remarkOnApprovers(usual, of: fallback)
+            warnOfCeilings(ceilings, exceededBy: fallback)
+        } else if approvals != nil {
+            warnOfCeilings(ceilings.filter { $0.mayPay(daily) }, exceededBy: name)
+        }
+        if approvals == nil, let warning = warning(ofPayingAnyone: daily) { remarks.append(warning) }
+    }
+
+    /// Set if a limit has no allowlist although other rules have one, because authors expect theirs to apply.
+    package func warning(ofPayingAnyone daily: DailyRules) -> String? {
+        let hasAllowlist = before.rules.contains { $0.paysOthers && $0.receivers.payees != nil }
+        guard hasAllowlist, daily.terms.receivers.isEmpty else { return nil }
+        return "WARNING: The new rule can pay \(daily.subject) to ANYONE. The allowlists of your other rules don't "
+            + "apply to it. To give it one, pass --to NAME or --to NAME=ADDRESS for each recipient."
+    }
+
+    private mutating func remarkOnApprovers(_ usual: UsualApprovers, of rule: String) {
+        remarks += usual.leftOut.map {
+            "Note: \($0.quoted) is an approver in only some rules, so they weren't added to the new rule "
+                + "\(rule.quoted). To add them: renclave rules add approver \($0.shellWord) --rule \(rule.shellWord)"
         }
     }
 
@@ -127,7 +152,7 @@ extension Rule {
             return false
         }
         if let chain = terms.chainID, chainIDs.identifiers?.contains(chain) == false { return false }
-        guard let wallet = terms.wallet else { return wallets.seedTypes.contains(Array("hot".utf8)) }
+        guard let wallet = terms.wallet else { return wallets.seedTypes.contains(Array(terms.seedType.utf8)) }
         return covers(wallet)
     }
 

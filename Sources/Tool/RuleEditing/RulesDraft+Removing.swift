@@ -80,6 +80,18 @@ extension RulesDraft {
             "Warning: The address can still be paid, because ANYONE can be paid under \(self.names(of: open)).")
     }
 
+    /// Removes whole rules, with the budgets that no other rule uses.
+    package mutating func removeRules(_ names: [String]) throws(CommandFailure) {
+        let chosen = try places(.named(names)) { _ in false }
+        let kept = before.rules.filter { !names.contains($0.name) }.flatMap(\.budgets).map(\.name)
+        for place in chosen.reversed() {
+            text.remove(["rules", .element(place)])
+            for budget in before.rules[place].budgets where !kept.contains(budget.name) {
+                if let entry = text.entry(in: "budgets", budget.name) { text.remove(entry) }
+            }
+        }
+    }
+
     /// Removes a caller.
     package mutating func removeCaller(_ name: String, _ removal: Removal) throws(CommandFailure) {
         try remove(from: "callers", removal) { $1 == name }
@@ -238,7 +250,7 @@ extension RulesDraft {
 
 extension Names.KnownWallet {
     /// nil for a derived wallet.
-    fileprivate var sealedID: [UInt8]? {
+    var sealedID: [UInt8]? {
         if case .sealed(_, let identifier) = source { identifier } else { nil }
     }
 }

@@ -24,6 +24,8 @@ package struct RulesDraft {
     package let before: SigningRules
     /// What the author should know of the change; whole sentences.
     package internal(set) var remarks: [String] = []
+    /// The options with which a command in a hint edits the same rules, such as `--propose`.
+    package var hintOptions: [String] = []
     let manifest: CheckedManifest?
     var text: JSONDraft
     private let path: String

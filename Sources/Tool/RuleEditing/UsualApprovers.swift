@@ -16,11 +16,14 @@ struct UsualApprovers {
     private var approvals: Int
 
     /// Rules with budgets are not comparable: their approvers are trusted only up to an amount.
-    init(in document: SigningRules, of caller: String, members: CheckedMembers) {
+    ///
+    /// - Parameter ceilings: those that are comparable all the same, because the new rule is a ceiling too.
+    init(in document: SigningRules, of caller: String, members: CheckedMembers, ceilings: [Rule] = []) {
         approvals = Int(members.threshold)
-        let all = document.rules.filter {
+        var all = document.rules.filter {
             $0.kind.reliesOnApprovers && $0.kind.allowed.isDisjoint(with: [.export, .delegate])
         }
+        all += ceilings.filter { $0.approvals >= members.threshold }
         let ofCaller = all.filter { $0.callers.names.contains(caller) }
         let models = ofCaller.isEmpty ? all : ofCaller
         guard !models.isEmpty else { return }
@@ -37,7 +40,7 @@ struct UsualApprovers {
         leftOut = listed.subtracting(memberNames).subtracting(names ?? []).sorted()
     }
 
-    /// For a rule without budgets.
+    /// For the rule that follows a limit.
     var fields: [JSONMember] { Self.fields(approvals: approvals, names: names, passkeys: passkeys) }
 
     static func fields(approvals: Int, names: [String]?, passkeys: Int) -> [JSONMember] {

@@ -64,6 +64,7 @@ def test_a_rule_that_pays_deposit_wallets_does_not_show_a_cancellation_as_its_ex
     rule = SMALL | {"to_seed_types": ["deposit"], "also": ["cancel"]}
     trial.write("rules.json", members.document(rule) | {"version": 1})
     assert "request no example, because only the enclave knows these addresses" in said(trial, "exposure rules.json")
+    assert 'can be hidden a thief can pay any wallet of the type "deposit"' in said(trial, "exposure rules.json")
 
 
 def test_a_method_of_a_safe_and_staking_are_listed_as_not_counted(trial, instance, members):

@@ -92,6 +92,32 @@ def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, ins
             for each in (ANN, BEN)] == [19999 * DOLLAR, 0]
 
 
+def test_approvals_cannot_exceed_a_ceiling_and_an_approved_payment_is_bumped_and_cancelled(
+        trial, instance, members, base):
+    wallet = new_wallet(trial, instance, members)
+    trial.run(instance.url, "renclave rules new --chain base --token USDC --daily 100 --ceiling 1000 "
+                            f"--wallet hot.wallet --to Ann={ANN}; {LOAD}")
+    assert "1000 USDC per 24h" in exposure(trial)["with_approvals"]["total"]
+    assert "1,000 USDC per 24h" in said(trial, "renclave doctor", 1, instance.url)
+    own = wallet.call("/derive-address", chain="ethereum")["address"]
+    fund(base, own)
+    with running_signer(trial, instance.url, "hot", "--caller", "payouts.pem", "--node", base.url,
+                        "--bump", "--bump-after", "0", "--max-fee", "0.002 ETH") as signer:
+        def pay(name, to, amount):
+            return signer.ask("payments", {"id": name, "to": to, "amount": amount})[1]
+
+        assert pay("stranger", BEN, "1 USDC")["reason"] == pay("coin", ANN, "1 ETH")["reason"] == "not_permitted"
+        assert pay("above", ANN, "1001 USDC")["reason"] == "over_budget"
+        request = pay("all", ANN, "1000 USDC")["request"]
+        trial.run(instance.url, f"for name in alice bob; do renclave inbox approve {request} --as $name --yes; done")
+        wait_until("it is sent", base.pooled)
+        first = base.pooled()[0].hash
+        base.pass_blocks()
+        wait_until("it is bumped", lambda: base.pooled()[0].hash != first)
+        signer.ask("payments/all/cancel", {})
+        wait_until("it is outbid", lambda: [each.to for each in base.pooled()] == [own.lower()])
+
+
 def test_the_coin_is_mined_up_to_the_limit_with_its_fees_and_only_for_listed_receivers(trial, instance, members, base):
     wallet = new_wallet(trial, instance, members)
     trial.run(instance.url, f"renclave rules new --chain base --daily 2 --wallet hot.wallet --to Ann={ANN}; {LOAD}")
@@ -185,6 +211,7 @@ def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
     ("--chain base --token USDC --daily 20,000", 2, "--daily must not contain a comma"),
     ("--chain base --token USDC --daily 0.0000001", 2, "at most 6 decimal places"),
     ("--chain base --daily 1 --to Ann=0x12", 2, "--to "), ("--chain base --token USDC", 2, "require --daily"),
+    ("--chain base --ceiling 1", 2, "require --daily"), ("--chain base --daily 1 --ceiling 2,000", 2, "--ceiling must"),
     ("--daily 1", 2, "requires --chain"), ("--chain base --chain-id 1 --daily 1", 2, "only applies to ethereum"),
     ("--chain base --daily 1 --wallet payouts.pem", 1, "not a sealed wallet")])
 def test_wrong_options_are_named_and_nothing_is_written(ruled, options, code, words):

@@ -126,6 +126,22 @@ def test_doubtful_decimals_get_a_warning_on_any_chain(author):
         assert "USDC usually has 6" in author.says("check rules.json")
 
 
+def test_a_limit_that_pays_anyone_beside_an_allowlist_is_confirmed_at_a_terminal(author):
+    add, before = "add limit --chain arbitrum --daily 5", author.read()
+    code, shown = run_at_terminal(["renclave", "rules", *add.split()], author.trial.environment(""),
+                                  author.trial.folder, [("Type yes to confirm: ", "no")])
+    assert (code, author.read()) == (1, before), shown
+    assert "WARNING" in author.says(add)
+
+
+def test_the_hint_of_a_refused_ceiling_removes_the_rules_in_its_way(author):
+    author.says(f"add limit {ON_BASE} --caller agent")
+    add = "add limit --chain base --daily 1 --ceiling 10 --to Northwind"
+    author.says(author.refuses(add).split("renclave rules ")[-1])
+    author.says(add)
+    assert all(author.lists("budgets"))
+
+
 def test_the_coin_of_an_unknown_chain_is_asked_for(author):
     assert "This chain's coin is ETH" in author.refuses("add limit --chain base --coin xDAI --daily 1", 2)
     assert "ASSUMES that it's ETH" in author.starts("--chain-id 100 --daily 5")

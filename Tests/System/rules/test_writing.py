@@ -29,9 +29,9 @@ def load_example(members, instance, example):
 
 
 @pytest.mark.parametrize("name,costs", [
-    ("payment-service", ["510000000000000000", "2000000000"]), ("bitcoin", ["2050000"]),
-    ("solana", ["2005000000", "2000000000"]),
-    ("safe-treasury", ["5000000000000000000", "50000000000", "100000000000"]), ("x402-agent", ["250000"]),
+    ("payment-service", ["510000000000000000", "10000000000000000", "2000000000"]), ("bitcoin", ["2050000"]),
+    ("solana", ["2005000000", "5000000", "2000000000"]),
+    ("safe-treasury", ["5000000000000000000", "50000000000", "100000000000"]), ("x402-agent", ["250000"] * 2),
     ("rollup-batcher", ["200000000000000000"])])
 def test_an_example_has_budgets_for_all_and_the_enclave_signs_its_exposure(trial, instance, members, name, costs):
     jsonschema.validate(EXAMPLES[name], SCHEMA)
@@ -41,6 +41,8 @@ def test_an_example_has_budgets_for_all_and_the_enclave_signs_its_exposure(trial
     found = exposure(trial, "rules.json")
     assert [each["most"] for each in found["requests"]] == costs and found["total"].startswith("at most")
     for each in found["requests"]:
+        if each["rule"] == "pay by Permit2":  # the tool finds no example for this rule
+            continue
         trial.write("request.json", each["request"])
         assert "payouts: permitted" in trial.run("", "renclave rules check rules.json request.json").stdout
         if each["chain"] == "ethereum":  # the coins and signers of the other samples are made up
@@ -129,7 +131,9 @@ def test_exposure_names_the_most_for_one_request_and_that_the_total_has_no_limit
                             'under the rule "small"')
     assert "In total no limit" in shown and "Caller slow In total nothing" in shown
     trial.write("guarded.json", members.document(LARGE, SMALL | {"chain_ids": [1]}) | {"version": 1})
-    assert exposure(trial, "guarded.json") == {"name": "payouts", "total": "0", "requests": []}
+    guarded = exposure(trial, "guarded.json")
+    assert guarded.pop("with_approvals")["total"] == "no limit"
+    assert guarded == {"name": "payouts", "total": "0", "requests": []}
 
 
 DOLLAR = {"symbol": "USD", "chain": "ethereum", "chain_id": 1, "contract": "0x" + "22" * 20, "decimals": 6}

@@ -119,7 +119,8 @@ def pay_first_invoice(company, node):
     company.type("carol", "renclave status --words")
     company.follow("wallet import")
     company.expect("payouts", None, "alice, bob, carol to agree on the first rules")
-    company.expect("alice", "renclave rules new --chain base --token USDC --daily 1000 --wallet hot --caller payouts")
+    company.expect("alice", "renclave rules new --chain base --token USDC --daily 1000 --ceiling 10000 "
+                            "--wallet hot --caller payouts")
     company.follow("rules new")
     company.expect("alice", None, "bob, carol to approve the rules")
     company.follow("inbox approve")

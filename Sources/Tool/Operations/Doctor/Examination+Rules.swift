@@ -80,10 +80,20 @@ extension Examination {
         return .warning("The rules expire at \(time). After that, nothing can be signed.", cure: Self.newRules)
     }
 
+    private static func names(_ exposures: [Exposure]) -> String {
+        Set(exposures.map(\.rule.quoted)).sorted().joined(separator: ", ")
+    }
+
+    /// Members may choose to trust their approvers with everything, so this doesn't change the verdict.
+    private static func lossByApprovers(under rules: SigningRules) -> String {
+        let all = rules.callers.flatMap { rules.exposuresWithApprovals(of: $0.name) }
+        guard !all.isEmpty else { return "Approvals can't override any limit." }
+        if let total = all.total(quote: \.quoted) { return "Deceived approvers can lose \(total)." }
+        return "Deceived approvers can lose ANY AMOUNT under \(names(all.filter(\.budgets.isEmpty))); see --ceiling in "
+            + "docs/guides/everyday-rules.md."
+    }
+
     private static func limits(of rules: SigningRules) -> Finding {
-        func names(_ exposures: [Exposure]) -> String {
-            Set(exposures.map(\.rule.quoted)).sorted().joined(separator: ", ")
-        }
         let all = rules.callers.flatMap { rules.exposures(of: $0.name) }
         let open = all.filter { $0.budgets.isEmpty && $0.stake != .uncounted }
         let payments = open.filter { !$0.isOnlyFee }
@@ -99,8 +109,11 @@ extension Examination {
         if !staking.isEmpty { gaps.append("staked amounts under \(names(staking))") }
         let byPasskeys = rules.callers.flatMap { rules.exposuresWithConsole(of: $0.name) }.filter(\.budgets.isEmpty)
         if !byPasskeys.isEmpty { gaps.append("anything that passkeys alone can approve under \(names(byPasskeys))") }
-        guard gaps.isEmpty else { return .warning("No budget covers \(gaps.joined(separator: ", or ")).", cure: cure) }
-        return .ok("Every payment either requires approvals or counts against a budget.")
+        let approved = lossByApprovers(under: rules)
+        guard gaps.isEmpty else {
+            return .warning("No budget covers \(gaps.joined(separator: ", or ")). \(approved)", cure: cure)
+        }
+        return .ok("Every payment either requires approvals or counts against a budget. \(approved)")
     }
 
     func grant() async -> Finding {

@@ -84,8 +84,9 @@ extension Situation {
         return [
             OpenTask(
                 .member(among: members), "write the first rules",
-                "renclave rules new \(asset) --daily 1000 --wallet \(wallet.name) --caller \(caller.shellWord)",
-                note: "Choose your own chain, token and limit. To pay only listed recipients, add --to NAME=ADDRESS.")
+                "renclave rules new \(asset) --daily 1000 --ceiling 10000 --wallet \(wallet.name) "
+                    + "--caller \(caller.shellWord)",
+                note: "Choose your own chain, token and limits. To pay only listed recipients, add --to NAME=ADDRESS.")
         ]
     }
 

@@ -19,7 +19,8 @@ struct DailyLimitOptions: ParsableArguments {
     @Option(
         name: .customLong("wallet"),
         help: ArgumentHelp(
-            "A sealed wallet's file, or its name at the gateway. (default: all derived wallets of type hot)",
+            "A sealed wallet's file, or its name at the gateway. (default: the wallet that the caller already pays "
+                + "from, otherwise all derived wallets of type hot)",
             valueName: "wallet"),
         completion: .file())
     var wallets: [String] = []
@@ -27,11 +28,20 @@ struct DailyLimitOptions: ParsableArguments {
     @Option(help: ArgumentHelp("An allowed recipient. Can be repeated. (default: anyone)", valueName: "name=address"))
     var to: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Let approvers pay at most this much more in any 24 hours, and only to the same recipients. (default: "
+                + "they can approve any transaction)",
+            valueName: "amount"))
+    var ceiling: String?
+
     var caller: String { asset.caller }
 
     func validate() throws {
         guard wallets.count <= 1 else { throw DailyAssetOptions.repeated }
-        guard asset.daily != nil || wallets.isEmpty && to.isEmpty else { throw DailyAssetOptions.withoutDaily }
+        guard asset.daily != nil || wallets.isEmpty && to.isEmpty && ceiling == nil else {
+            throw DailyAssetOptions.withoutDaily
+        }
     }
 
     /// nil without `--daily`.
@@ -39,6 +49,8 @@ struct DailyLimitOptions: ParsableArguments {
     /// - Parameter names: those of the document, in which `--wallet` can be a name.
     func terms(among names: Names, in session: CommandSession) async throws -> DailyRules.Terms? {
         guard var terms = try asset.terms(among: names, in: session) else { return nil }
+        if let ceiling { try DailyAssetOptions.requireOneReading(of: ceiling, in: "--ceiling") }
+        terms.ceiling = ceiling
         if let word = wallets.first, !MemberFiles.exists(word), let known = names.wallet(named: word) {
             terms.wallet = known
         } else if let word = wallets.first {
@@ -113,7 +125,7 @@ struct DailyAssetOptions: ParsableArguments {
     fileprivate static let repeated = ValidationError(
         "Pass --token and --wallet only once each. To add more, run renclave rules add limit.")
     fileprivate static let withoutDaily = ValidationError(
-        "--token, --contract, --daily-fees, --wallet and --to require --daily.")
+        "--token, --contract, --daily-fees, --ceiling, --wallet and --to require --daily.")
     var network: Network { chain?.network ?? FirstRules.usualNetwork }
 
     /// The chain that `--chain-id` or `--chain` names, in the form of the network's ids.
@@ -189,7 +201,7 @@ struct DailyAssetOptions: ParsableArguments {
     }
 
     /// In many countries, `20.000` is twenty thousand.
-    private static func requireOneReading(of amount: String, in option: String) throws(CommandFailure) {
+    fileprivate static func requireOneReading(of amount: String, in option: String) throws(CommandFailure) {
         let parts = amount.split(separator: ".")
         guard parts.count == 2, (1...3).contains(parts[0].count), !parts[0].hasPrefix("0"), parts[1].count == 3,
             parts.joined().allSatisfy(\.isNumber)

@@ -19,7 +19,7 @@ struct RulesAddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add a recipient, caller, wallet, approver, limit or deposits.",
         discussion:
-            "Each subcommand edits the rules file, or with --propose the active rules. Members then approve the change.",
+            "Each subcommand edits the rules file, or with --propose the active rules. Members then approve it.",
         subcommands: [
             RulesAddReceiverCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
             RulesAddApproverCommand.self, RulesAddLimitCommand.self, RulesAddDepositsCommand.self,
@@ -44,7 +44,7 @@ struct RulesAddReceiverCommand: ToolCommand {
     @Option(help: "The chain. ethereum means every EVM chain. (default: detected from the address)")
     var chain: ChainWord?
 
-    @Flag(help: "Also add an allowlist to rules that currently pay anyone without approvals.")
+    @Flag(help: "Also add an allowlist to rules that currently pay anyone without approvals, or up to a ceiling.")
     var only = false
 
     @OptionGroup var rules: RuleChoiceOptions
@@ -169,7 +169,8 @@ struct RulesAddLimitCommand: ToolCommand {
             --approver, even payments within the budget require approvals.
             """,
         examples: [
-            "renclave rules add limit --caller agent --chain base --token USDC --daily 100",
+            "renclave rules add limit --chain base --token USDC --daily 100 --ceiling 900",
+            "renclave rules add limit --caller agent --wallet hot --chain base --daily 1",
             "renclave rules add limit --chain base --daily 50 --approver fay",
         ])
 
@@ -202,15 +203,20 @@ struct RulesAddLimitCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try await edit.draft(in: session)
-        guard let terms = try await limit.terms(among: draft.before.names, in: session) else {
+        guard var terms = try await limit.terms(among: draft.before.names, in: session) else {
             throw CommandFailure.misuse("Specify the limit with --daily AMOUNT, and the chain with --chain.")
         }
+        try draft.chooseWallet(of: limit.caller, for: &terms)
         let subject = try DailyRules(terms).subject
         let name = name ?? (required == nil ? "\(limit.caller) pays \(subject)" : "approved \(subject)")
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }
         let key = isKnown ? nil : try await limit.asset.sources(in: session).caller(limit.caller)
-        try draft.addLimit(
-            DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry, approvals: required)
+        let daily = try DailyRules(terms, label: name)
+        try draft.addLimit(daily, named: name, caller: limit.caller, entry: key?.entry, approvals: required)
+        if session.input.isTerminal, required == nil, let warning = draft.warning(ofPayingAnyone: daily) {
+            session.output.remark(warning)
+            try Confirmation.ask("Let it pay anyone?", isGiven: false, in: session)
+        }
         return try await edit.finish(draft, with: key, in: session)
     }
 }

@@ -13,20 +13,22 @@ import TextFormats
 /// `renclave rules remove`
 struct RulesRemoveCommand: ToolCommand {
     enum Kind: String, CaseIterable, ExpressibleByArgument {
-        case receiver, caller, wallet, approver, budget
+        case receiver, caller, wallet, approver, budget, rule
     }
 
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Remove a recipient, caller, wallet, approver or budget from the rules.",
+        abstract: "Remove a recipient, caller, wallet, approver, budget or rule.",
         discussion: "Increments the version and shows the change. Members then approve it.",
         examples: ["renclave rules remove receiver Acme --propose"])
 
     @Argument(help: "What to remove.")
     var kind: Kind
 
-    @Argument(help: "Its name. You can also pass a recipient's address or a wallet ID.")
-    var name: String
+    @Argument(
+        help: ArgumentHelp(
+            "Its name. You can also pass a recipient's address, a wallet ID, or several rules.", valueName: "name"))
+    var names: [String]
 
     @Option(help: ArgumentHelp("Remove it only from this rule. Can be repeated.", valueName: "name"))
     var rule: [String] = []
@@ -43,17 +45,23 @@ struct RulesRemoveCommand: ToolCommand {
         guard chain == nil || kind == .receiver else {
             throw ValidationError("--chain only applies when removing a recipient.")
         }
+        guard names.count == 1 || kind == .rule else {
+            throw ValidationError("Specify one name. If it contains spaces, put it in quotation marks.")
+        }
+        guard rule.isEmpty || kind != .rule else { throw ValidationError("--rule doesn't apply when removing a rule.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try await edit.draft(in: session)
         let removal = RulesDraft.Removal(from: rule.isEmpty ? .fitting : .named(rule), removesRules: withRules)
+        let name = names[0]
         switch kind {
         case .receiver: try draft.removeReceiver(name, on: chain, removal)
         case .caller: try draft.removeCaller(name, removal)
         case .wallet: try draft.removeWallet(name, removal)
         case .approver: try draft.removeApprover(name, removal)
         case .budget: try draft.removeBudget(name, removal)
+        case .rule: try draft.removeRules(names)
         }
         return try await edit.finish(draft, in: session)
     }

@@ -34,14 +34,19 @@ struct RulesEditOptions: ParsableArguments {
         guard !propose || namedFile == nil else {
             throw ValidationError("--propose and --file can't be used together.")
         }
-        guard propose || proposing.note == nil && !proposing.approve else {
-            throw ValidationError("--note and --approve require --propose.")
+        guard propose || proposing.note == nil && !proposing.approve && proposing.member.key == nil else {
+            throw ValidationError("--note, --approve and --key require --propose.")
         }
     }
 
     func draft(in session: CommandSession) async throws -> RulesDraft {
-        if propose { return try await Proposer(proposing, in: session).draft() }
-        let draft = try RulesDraft(file, under: proposing.own.manifest(in: session), in: session)
+        if propose {
+            var draft = try await Proposer(proposing, in: session).draft()
+            draft.hintOptions = ["--propose"] + (proposing.member.alias.map { ["--as", $0] } ?? [])
+            return draft
+        }
+        var draft = try RulesDraft(file, under: proposing.own.manifest(in: session), in: session)
+        draft.hintOptions = namedFile.map { ["--file", $0] } ?? []
         try warnIfOlder(draft.before, in: session)
         return draft
     }

@@ -20,13 +20,16 @@ struct RulesNewCommand: ToolCommand {
         commandName: "new", abstract: "Create the first rules for your quorum.",
         discussion: """
             With --daily, one caller may pay one asset within a daily limit, and everything else requires the members' \
-            approval.
+            approval. With --ceiling too, they can approve only that asset, for the same recipients, up to the ceiling.
 
             Without --daily, the file has one caller and two rules for derived wallets of the type "hot": small \
             payments are signed immediately, and everything else requires approval. Edit it, then run renclave rules \
             check. In both cases, the rules expire after \(FirstRules.days) days.
             """,
-        examples: ["renclave rules new --chain base --token USDC --daily 5000 --wallet hot.wallet"])
+        examples: [
+            "renclave rules new --chain base --token USDC --daily 5000 --wallet hot.wallet",
+            "renclave rules new --chain base --token USDC --daily 5000 --ceiling 50000",
+        ])
 
     @Argument(help: ArgumentHelp("Where to write the rules.", valueName: "file"), completion: .file())
     var file = "rules.json"

@@ -21,14 +21,16 @@ struct RulesExposureCommand: ToolCommand {
             included in coin amounts. You can pass any request that it shows to renclave rules check.
 
             If passkeys alone can approve a request, it also shows what a thief could get by taking over the console's \
-            server as well.
+            server as well. Last, it shows what a thief could get by deceiving the approvers.
             """,
         examples: ["renclave rules exposure rules.json"])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file: String
 
-    @Flag(help: "Print one JSON object: callers, each with name, total, requests and, if applicable, with_console.")
+    @Flag(
+        help:
+            "Print one JSON object: callers, each with name, total, requests, and any with_console and with_approvals.")
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -36,21 +38,21 @@ struct RulesExposureCommand: ToolCommand {
         let all = rules.callers.map { caller in
             (
                 name: caller.name, alone: rules.exposures(of: caller.name),
-                more: rules.exposuresWithConsole(of: caller.name)
+                more: rules.exposuresWithConsole(of: caller.name),
+                approved: rules.exposuresWithApprovals(of: caller.name)
             )
         }
         guard !json else {
-            let callers = all.map { name, alone, more in
+            let callers = all.map { name, alone, more, approved in
                 JSONValue.fields([
                     "name": .string(name), "total": Self.totalAsJSON(of: alone), "requests": .array(alone.map(\.json)),
-                    "with_console": more.isEmpty
-                        ? nil : .fields(["total": Self.totalAsJSON(of: more), "requests": .array(more.map(\.json))]),
+                    "with_console": Self.json(of: more), "with_approvals": Self.json(of: approved),
                 ])
             }
             try session.output.json(JSONValue.fields(["callers": .array(callers)]).line)
             return .done
         }
-        let pages = all.map { name, alone, more in
+        let pages = all.map { name, alone, more, approved in
             var rows = [("Caller", name)] + Self.rows(alone, names: rules.names)
             if !more.isEmpty {
                 rows.append(
@@ -60,31 +62,44 @@ struct RulesExposureCommand: ToolCommand {
                     ))
                 rows += Self.rows(more, names: rules.names)
             }
-            return LabelledLines(rows).lines
+            return LabelledLines(rows + Self.rows(withApprovals: approved, names: rules.names)).lines
         }
         try session.output.lines(Array(pages.joined(separator: [""])))
         return .done
     }
 
     private static func totalAsJSON(of exposures: [Exposure]) -> JSONValue {
-        .string(exposures.isEmpty ? "0" : total(of: exposures, isPlain: true) ?? "no limit")
+        .string(exposures.isEmpty ? "0" : exposures.total(isPlain: true, quote: \.quoted) ?? "no limit")
     }
 
-    /// nil unless budgets count everything. The budgets of one rule all hold, and those of different rules add up.
-    private static func total(of exposures: [Exposure], isPlain: Bool = false) -> String? {
-        guard exposures.allSatisfy({ !$0.budgets.isEmpty }) else { return nil }
-        let limits: [String] = exposures.map { exposure in
-            exposure.budgets.map { "\(isPlain ? $0.plainWords : $0.words) (\($0.name.quoted))" }
-                .joined(separator: " and ")
+    private static func json(of exposures: [Exposure]) -> JSONValue? {
+        guard !exposures.isEmpty else { return nil }
+        return .fields(["total": totalAsJSON(of: exposures), "requests": .array(exposures.map(\.json))])
+    }
+
+    private static func rows(withApprovals exposures: [Exposure], names: Names) -> [Statement] {
+        guard !exposures.isEmpty else { return [] }
+        let requests = exposures.map { exposure in
+            let recipients = exposure.isOnlyFee ? ", as fees" : exposure.paysAnyone ? ", to ANYONE" : ""
+            return "\(exposure.words(names))\(recipients), under the rule \(exposure.rule.quoted)"
         }
-        return "at most " + Set(limits).sorted().joined(separator: ", plus ")
+        var rows: [Statement] = [("Approvals", "a thief who deceives the approvers could get this too")]
+        rows += labelled("  One request", requests) + labelled("  In total", totals(exposures, names: names))
+        if exposures.contains(where: \.budgets.isEmpty) {
+            rows.append(("", "to limit this, use --ceiling; see docs/guides/everyday-rules.md"))
+        }
+        return rows
+    }
+
+    private static func labelled(_ label: String, _ texts: [String]) -> [Statement] {
+        texts.enumerated().map { ($0.offset == 0 ? label : "", $0.element) }
     }
 
     /// Where budgets count only some assets, each of the others is named.
     private static func totals(_ exposures: [Exposure], names: Names) -> [String] {
-        if let total = total(of: exposures) { return [total] }
+        if let total = exposures.total(quote: \.quoted) { return [total] }
         let counted = exposures.filter { !$0.budgets.isEmpty }
-        guard !counted.isEmpty, let limit = total(of: counted) else {
+        guard !counted.isEmpty, let limit = counted.total(quote: \.quoted) else {
             return ["no limit, because a request can be repeated"]
         }
         let open = exposures.filter(\.budgets.isEmpty).map {
@@ -103,7 +118,7 @@ struct RulesExposureCommand: ToolCommand {
             let words = "\(exposure.words(names))\(place), under the rule \(exposure.rule.quoted)"
             rows.append((rows.isEmpty ? "  One request" : "", words))
         }
-        rows += totals(exposures, names: names).enumerated().map { ($0.offset == 0 ? "  In total" : "", $0.element) }
+        rows += labelled("  In total", totals(exposures, names: names))
         var shown: Set<String> = []
         for exposure in exposures where shown.insert(exposure.rule).inserted {
             let none =
@@ -127,6 +142,12 @@ struct RulesExposureCommand: ToolCommand {
             }
             let uncounted = ofRule.compactMap(\.uncounted?.words)
             rows += Set(uncounted).sorted().map { ("    not counted", $0) }
+            rows += Set(ofRule.flatMap(\.recipientSeedTypes)).sorted().map { type in
+                let words =
+                    "a thief can pay any wallet of the type \(type.quoted), with data that only the audit log records; "
+                    + "without that log, the money is lost"
+                return ("    can be hidden", words)
+            }
         }
         return rows
     }
@@ -187,6 +208,7 @@ extension Exposure {
             "from": payers.isEmpty ? nil : .array(payers.map { .string($0.description) }),
             "budgets": budgets.isEmpty ? nil : .array(budgets.map { .string($0.name) }),
             "to_own_wallets": staysInOwnWallets ? .bool(true) : nil,
+            "to_seed_types": recipientSeedTypes.isEmpty ? nil : .array(recipientSeedTypes.map(JSONValue.string)),
             "not_counted": uncounted.map { .string($0.word) },
             "request": request,
         ])

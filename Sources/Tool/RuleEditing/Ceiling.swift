@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Networks
+import RuleAnalysis
+import Rules
+import Session
+import TextFormats
+
+/// The rule for approvals that `--ceiling` writes: the limit's asset and allowlist, within budgets of its own.
+///
+/// It shares no budget with the limit, so approvers can still cancel a payment after the limit's fees are used up.
+struct Ceiling {
+    /// A cancellation or a fee bump must outbid a transaction that may already pay the limit's highest fee.
+    private static let feeFactor: UInt64 = 10
+
+    /// The first one is for the payments.
+    let budgets: [(name: String, limit: String)]
+    let conditions: [JSONMember]
+
+    fileprivate init(_ amount: String, above daily: DailyRules) {
+        let name = daily.label.map { "\($0), ceiling" } ?? "ceiling"
+        let limit = amount.hasSuffix(" \(daily.symbol)") ? amount : "\(amount) \(daily.symbol)"
+        budgets = [(name, limit)] + daily.limits.dropFirst().map { ("\(name) fees", $0.text) }
+        let digits = daily.mostFee.prefix { $0 != " " }
+        let fee = WholeUnits(String(digits)) ?? .zero
+        let raised = WholeUnits(fee.smallestUnits.times(Self.feeFactor), decimals: fee.decimals)
+        conditions = daily.conditions(
+            mostFee: "\(raised)\(daily.mostFee.dropFirst(digits.count))", budgets: budgets.map(\.name))
+    }
+
+    /// Labels and texts for the author.
+    func summary(approvals: Int) -> [(String, String)] {
+        let limit = "\(budgets[0].limit.withThousands) more per \(DailyRules.window)"
+        return [
+            ("Ceiling", "\(approvals) members can approve up to \(limit), to the same recipients"),
+            ("Anything else", "is refused, even with approvals"),
+        ]
+    }
+}
+
+extension DailyRules {
+    /// nil without `--ceiling`.
+    var ceiling: Ceiling? { terms.ceiling.map { Ceiling($0, above: self) } }
+
+    func scope(for caller: String) -> LimitScope {
+        LimitScope(
+            caller: caller, wallet: terms.wallet, seedType: terms.seedType,
+            chain: ChainWord(terms.network, chainID: terms.chainID),
+            token: token.flatMap { terms.network.address($0.contract) })
+    }
+}
+
+extension RulesDraft {
+    /// Refuses a ceiling that wouldn't hold.
+    func requireNoRule(exceedingCeilingFor scope: LimitScope) throws(CommandFailure) {
+        let names = before.rules(exceedingCeilingFor: scope).map(\.name)
+        guard !names.isEmpty else { return }
+        let command = ["renclave rules remove rule"] + names.map(\.shellWord) + hintOptions.map(\.shellWord)
+        throw .failed(
+            "Approvals could exceed this ceiling under \(names.map(\.quoted).joined(separator: ", ")). Nothing was "
+                + "written.",
+            hint: "First run: \(command.joined(separator: " "))")
+    }
+
+    /// For a new rule that lets approvers do more with a wallet that has a ceiling.
+    mutating func warnOfCeilings(_ ceilings: [Rule], exceededBy name: String) {
+        guard !ceilings.isEmpty else { return }
+        remarks.append(
+            "Warning: The new rule \(name.quoted) lets approvers EXCEED THE CEILING of "
+                + "\(ceilings.map(\.name.quoted).joined(separator: ", ")). See docs/guides/everyday-rules.md.")
+    }
+}
