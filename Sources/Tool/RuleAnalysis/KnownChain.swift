@@ -96,6 +96,13 @@ package struct KnownChain: Sendable {
     /// The token with a symbol, in any case.
     package func token(_ symbol: String) -> Token? { tokens.first { $0.symbol == symbol.uppercased() } }
 
+    /// The decimals of USDC or USDT on a chain where they differ from the issuers' own: Binance's pegged tokens on BNB
+    /// Smart Chain have 18. nil for other symbols and chains.
+    package func peggedDecimals(of symbol: String) -> Int? {
+        let isStablecoin = Self.all.contains { $0.token(symbol) != nil }
+        return isStablecoin && network == .ethereum && chainID == .number(Amount(56)) ? 18 : nil
+    }
+
     /// Such as `Base`, `solana` or `noble-1`.
     package var name: String {
         if case .text(let identifier) = chainID { return identifier }
@@ -112,21 +119,24 @@ extension SigningRules {
             // The decimals of such a network's tokens can't be wrong.
             guard network.family.tokenDecimals == nil else { return nil }
             let chain = ChainWord(network, chainID: asset.chainID)
-            return KnownChain.remark(onUnlisted: asset, subject: "\(asset.symbol) on \(chain)")
+            return KnownChain.remark(onUnlisted: asset, on: nil, subject: "\(asset.symbol) on \(chain)")
         }
     }
 }
 
 extension KnownChain {
     /// For a token that is not in the table, but has a stablecoin's symbol, or one such as `USDC.e`.
-    fileprivate static func remark(onUnlisted asset: Names.KnownAsset, subject: String) -> String? {
+    fileprivate static func remark(
+        onUnlisted asset: Names.KnownAsset, on chain: KnownChain?, subject: String
+    ) -> String? {
         let symbol = String(asset.symbol.prefix { $0 != "." })
         guard asset.contract != nil, let token = all.lazy.compactMap({ $0.token(symbol) }).first else { return nil }
-        guard asset.decimals != token.decimals else {
+        let usual = chain?.peggedDecimals(of: symbol) ?? token.decimals
+        guard asset.decimals != usual else {
             return "Note: renclave doesn't recognize \(subject). Verify its contract and decimals yourself."
         }
         return "Warning: \(subject) has \(asset.decimals) decimals here, but \(token.symbol) usually has "
-            + "\(token.decimals). Check with the issuer: with the WRONG DECIMALS, every limit and amount is wrong."
+            + "\(usual). Check with the issuer: with the WRONG DECIMALS, every limit and amount is wrong."
     }
 
     fileprivate func remark(on asset: Names.KnownAsset) -> String? {
@@ -151,7 +161,7 @@ extension KnownChain {
                 + "\(listed.contract). Check the contract with the issuer before you approve."
         }
         guard let listed = tokens.first(where: { $0.contract == contract }) else {
-            return Self.remark(onUnlisted: asset, subject: subject)
+            return Self.remark(onUnlisted: asset, on: self, subject: subject)
         }
         if listed.decimals != asset.decimals {
             return "Warning: \(subject) has DIFFERENT DECIMALS than its issuer lists: \(asset.decimals) instead of "

@@ -238,7 +238,7 @@ package struct DailyRules {
     package var remarks: [String] {
         guard let token, terms.contract != nil, terms.network.family.tokenDecimals == nil else { return [] }
         let isListed = known?.tokens.contains { $0.contract.lowercased() == token.contract.lowercased() } ?? false
-        guard !isListed else { return [] }
+        guard !isListed, known?.peggedDecimals(of: token.symbol) != token.decimals else { return [] }
         return [
             "Warning: renclave can't verify that \(subject) has \(token.decimals) decimals. Check with the "
                 + "issuer: each extra decimal makes the real limit ten times higher."

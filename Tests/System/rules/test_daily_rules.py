@@ -250,12 +250,19 @@ def test_without_the_options_for_a_limit_the_first_document_is_as_it_always_was(
     ({"symbol": "USD", "decimals": 18}, "DIFFERENT DECIMALS"),
     ({"symbol": "USDT"}, "uses the contract address of USDC"),
     ({"symbol": "ETH"}, "NOT the chain's coin"), ({"contract": None, "decimals": None}, "refers to the chain's coin"),
-    ({"chain_id": 56}, "Note: renclave doesn't recognize USDC on BNB Smart Chain")])
+    ({"chain_id": 56}, "USDC usually has 18"),
+    ({"chain_id": 56, "decimals": 18}, "Note: renclave doesn't recognize USDC on BNB Smart Chain")])
 def test_members_are_warned_of_a_known_symbol_with_another_meaning(ruled, change, words):
     asset = {"symbol": "USDC", "chain": "ethereum", "chain_id": BASE, "contract": USDC.lower(), "decimals": 6}
     ruled.write("assets.json", ruled.members.document(assets=[asset | change], version=2))
     assert words in said(ruled, "renclave rules check assets.json")
     assert words in said(ruled, "renclave rules approve assets.json --as carol", 2)
+
+
+def test_a_stablecoin_with_18_decimals_gets_no_warning_on_bnb_smart_chain(ruled):
+    ruled.run("", "renclave rules new bsc.json --chain base --daily 1")
+    assert "Warning" not in said(ruled, "renclave rules add limit --file bsc.json --chain bsc --token USDT --daily 1 "
+                                        f"--contract {ANN} --decimals 18; renclave rules check bsc.json")
 
 
 def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance, members, base):
