@@ -326,7 +326,7 @@ let tests: [Target] = [
         "HostGatewayTests",
         [
             "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings", "TAPNetwork",
-            .httpTypes, .logging, .metrics, .nioCore, .nioEmbedded, .nioHTTP1, .nioPosix,
+            "VectorKit", .httpTypes, .logging, .metrics, .nioCore, .nioEmbedded, .nioHTTP1, .nioPosix,
         ]),
     .tests(
         "ModelTests",

@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Foundation
 import GatewayAPI
 import Protocol
 import Synchronization
 import Testing
+import VectorKit
 
 @testable import HostGateway
 
@@ -58,6 +60,15 @@ struct InboxTests {
         let restarted = Inbox(rejections: stored.rejections, now: { 0 })
         restarted.merge(try Self.entry(0, paymentID: "INV-0"))
         #expect(restarted.entries.map(\.state) == [.rejected], "a peer's open copy doesn't reopen it")
+    }
+
+    @Test("an inbox of version 23 opens with its rejection")
+    func version23() throws {
+        let bytes = try Data(contentsOf: Vectors.ownFolder.appending(path: "files/23/audit.jsonl.inbox"))
+        let lines = Array(bytes).split(separator: 0x0A).map { Array($0) }
+        let stored = try #require(StoredInbox(head: lines[0], lines: Array(lines.dropFirst())))
+        #expect(stored.entries.map(\.state) == [.rejected, .waiting])
+        #expect(stored.rejections == stored.entries.compactMap { KeptRejection($0) })
     }
 
     @Test("copies give the same entry in every order")

@@ -18,6 +18,29 @@ extension SigningRules {
     /// Names that people can't tell apart, and recipients that can't spend what they get.
     package var pitfalls: [Pitfall] { similarRecipients + similarEntries + rules.flatMap(lostPayments) }
 
+    /// One warning for each pair of named or allowlisted addresses that resemble each other.
+    package var lookAlikeWarnings: [String] {
+        Network.all.flatMap { network -> [String] in
+            let named = names.addresses.filter { $0.network == network.name }.map(\.address)
+            let listed = rules.filter { $0.kind.network == network }.flatMap { $0.receivers.payees ?? [] }.map(
+                \.address)
+            let all = named + Set(listed).subtracting(named).sorted { $0.description < $1.description }
+            let known = LookAlikes(among: all)
+            func text(_ address: Address) -> String {
+                names.entries(of: address, on: network).first.map { "\(ForeignText.quoted($0.name)) (\(address))" }
+                    ?? "\(address)"
+            }
+            var pairs: Set<Set<Address>> = []
+            return all.reversed().compactMap { address in
+                guard let other = known.first(like: address), pairs.insert([address, other]).inserted else {
+                    return nil
+                }
+                return "Warning: LOOK-ALIKE: \(text(address)) resembles \(text(other)), but is a DIFFERENT address. "
+                    + "Confirm the whole address with the recipient."
+            }
+        }
+    }
+
     /// A rule looks a word up in `addresses` before `assets`, so a recipient can also take the place of a token.
     private var similarRecipients: [Pitfall] {
         Network.all.flatMap { network -> [Pitfall] in

@@ -199,8 +199,13 @@ package struct DailyRules {
     }
 
     var addresses: [JSONValue] {
-        receivers.compactMap { name, address in name.map { .address(address, named: $0, on: terms.network) } }
+        receivers.compactMap { name, address in name.map { .address(address, named: $0, on: chainWord) } }
     }
+
+    var chainWord: ChainWord { ChainWord(terms.network, chainID: terms.chainID) }
+
+    /// The names and addresses on the new allowlist.
+    var allowlist: [String] { receivers.map { name, address in name ?? address } }
 
     var budgets: [JSONValue] {
         let all = limits.map { (name: budgetName($0.symbol), limit: $0.text) } + (ceiling?.budgets ?? [])
@@ -223,7 +228,7 @@ package struct DailyRules {
         return Self.members([
             ("contract", token.map { .string($0.symbol) }),
             ("method", isCall ? .string("transfer(address,uint256)") : nil),
-            ("to", receivers.isEmpty ? nil : .array(receivers.map { .string($0.name ?? $0.address) })),
+            ("to", receivers.isEmpty ? nil : .array(allowlist.map(JSONValue.string))),
             ("max_fee", .string(mostFee)), ("also", family.hasCancellations ? .array([.string("cancel")]) : nil),
             ("budgets", .array(budgets.map(JSONValue.string))),
         ])
@@ -232,7 +237,7 @@ package struct DailyRules {
     /// The asset and the chain, such as `USDC on Base`.
     package var subject: String { "\(limits[0].symbol) on \(chainName)" }
 
-    var chainName: String { known?.name ?? ChainWord(terms.network, chainID: terms.chainID).description }
+    var chainName: String { known?.name ?? chainWord.description }
 
     /// A warning if only the author vouches for the token's decimals; whole sentences.
     package var remarks: [String] {

@@ -27,11 +27,16 @@ extension RulesDraft {
         let network = try self.network(of: pasted.text, given: pasted.chain?.network)
         let chain = pasted.chain ?? ChainWord(network)
         if chain.chainID != nil, choice == .fitting { try requireRule(for: chain) }
-        try addEntry(of: name, address: pasted.text, memo: memo, on: network)
+        try addEntry(of: name, address: pasted.text, memo: memo, on: chain)
+        let earlier = before.names.addresses.first { $0.name == name && $0.network == network.name }
+        // Without a chain, a name that already has chains keeps to them.
+        let chains =
+            chain.chainID == nil ? earlier?.chainIDs?.map { ChainWord(network, chainID: $0) } ?? [chain] : [chain]
         let ceilings = before.ceilings.map(\.name)
         let chosen = try places(choice) { rule in
             // A rule for sweeps must not begin to pay customers' deposits to a supplier.
-            guard rule.isFor(chain), rule.paysReceivers(on: network), rule.receivers.payees != [] else { return false }
+            guard chains.contains(where: rule.isFor), rule.paysReceivers(on: network), rule.receivers.payees != []
+            else { return false }
             return rule.receivers.payees != nil
                 || closesOpenRules && (rule.approvals == 0 || ceilings.contains(rule.name))
         }
@@ -44,7 +49,8 @@ extension RulesDraft {
         let wider = chosen.filter { chain.chainID != nil && before.rules[$0].chainIDs.identifiers?.count ?? 1 > 1 }
         if !wider.isEmpty {
             remarks.append(
-                "Warning: \(name.quoted) can now also be paid on the other chains covered by \(names(of: wider)).")
+                "Warning: The enclave now also permits this address on the other chains covered by \(names(of: wider))."
+            )
         }
         let open = openRules(on: network).filter { !chosen.contains($0) && before.rules[$0].isFor(chain) }
         guard !open.isEmpty else { return }
@@ -62,8 +68,9 @@ extension RulesDraft {
 
     /// Gives an address its name, unless the document has done so.
     private mutating func addEntry(
-        of name: String, address: String, memo: String?, on network: Network
+        of name: String, address: String, memo: String?, on chain: ChainWord
     ) throws(CommandFailure) {
+        let network = chain.network
         let payee = network.payee(address, mayBeOfOtherChain: true)
         if let payee, let pitfall = before.pitfall(ofRecipient: payee.address, on: network) { throw pitfall.objection }
         if let known = before.names.addresses.first(where: { $0.name == name && $0.network == network.name }) {
@@ -72,9 +79,22 @@ extension RulesDraft {
                     "The name \(name.quoted) already refers to \(Payee(known.address, memo: known.memo)).",
                     hint: "Choose another name, or remove that recipient.")
             }
+            extend(name, to: chain)
         } else {
-            text.append(.address(address, named: name, memo: memo, on: network), to: "addresses")
+            text.append(.address(address, named: name, memo: memo, on: chain), to: "addresses")
         }
+    }
+
+    /// Adds a chain to a name that so far applies only on others.
+    mutating func extend(_ name: String, to chain: ChainWord) {
+        let place = before.names.addresses.firstIndex { $0.name == name && $0.network == chain.network.name }
+        guard let place, let identifier = chain.evmID, !before.names.addresses[place].isOn(chain.chainID) else {
+            return
+        }
+        text.append(identifier, to: "chain_ids", in: ["addresses", .element(place)])
+        remarks.append(
+            "Warning: \(name.quoted) was added for another chain, and can now be paid on \(chain) too. Confirm that "
+                + "the recipient has this address there: a Safe or an exchange's address may exist on only one chain.")
     }
 
     /// The rules that pay anyone without approvals.
@@ -124,12 +144,18 @@ extension Network {
 
 extension JSONValue {
     /// An entry of `addresses`.
-    static func address(_ address: String, named name: String, memo: String? = nil, on network: Network) -> JSONValue {
+    static func address(_ address: String, named name: String, memo: String? = nil, on chain: ChainWord) -> JSONValue {
         .fields([
-            "name": .string(name), "chain": .string(network.name), "address": .string(address),
+            "name": .string(name), "chain": .string(chain.network.name), "chain_ids": chain.evmID.map { .array([$0]) },
+            "address": .string(address),
             "memo": memo.map(JSONValue.string),
         ])
     }
+}
+
+extension ChainWord {
+    /// As the rules write it; nil unless this is one EVM chain.
+    fileprivate var evmID: JSONValue? { network == .ethereum ? chainID?.inRules : nil }
 }
 
 // MARK: Callers

@@ -124,6 +124,7 @@ extension RulesDraft {
         for address in daily.addresses where !hasAddress(address, on: daily.terms.network) {
             text.append(address, to: "addresses")
         }
+        for name in Set(daily.allowlist).sorted() { extend(name, to: daily.chainWord) }
         for budget in daily.budgets { text.append(budget, to: "budgets") }
     }
 

@@ -2,8 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Foundation
+import Intent
 import Testing
 import TextFormats
+import VectorKit
 
 @testable import Signer
 
@@ -41,5 +44,38 @@ struct ReviewTests {
             let review = Review(exposure: exposure, rejections: rejections)
             #expect(Review(column: review.column) == review)
         }
+    }
+
+    @Test("an upgrade from version 22 keeps a rejection, even one that a later refusal had overwritten")
+    func version22() throws {
+        let records = try journal(ofVersion: 22)
+        #expect(try payment("rejected", in: records).rejection(ofRepeatWithNote: "March") != nil)
+        let overwritten = try records.recoveredReview(of: PaymentID("overwritten"), caller: "payouts")
+        #expect(overwritten?.rejection(ofNote: "March") != nil)
+        #expect(try payment("waiting", in: records).review.needsInbox)
+        #expect(try payment("refused", in: records).review == Review())
+        #expect(try records.recoveredReview(of: PaymentID("refused"), caller: "payouts") == nil)
+    }
+
+    @Test("a journal of version 23 opens with its reviews and fees")
+    func version23() throws {
+        let records = try journal(ofVersion: 23)
+        #expect(try payment("mined", in: records).attempts[0].receipt?.details.fee == Amount(42_000_000_000_000))
+        #expect(try payment("rejected", in: records).standingRejection?.name == "dora")
+        #expect(try payment("waiting", in: records).review.needsInbox)
+        #expect(try records.recoveredReview(of: PaymentID("rejected"), caller: "payouts")?.rejections.count == 1)
+        #expect(try records.recoveredReview(of: PaymentID("rejected"), caller: "another") == nil)
+    }
+
+    private func journal(ofVersion version: Int) throws -> Records {
+        let path = Vectors.ownFolder.appending(path: "files/\(version)/signer/payments.sqlite").path
+        let copy = try SQLiteDatabase(path).copied()
+        try JournalMigration.run(on: copy)
+        return Records(database: copy)
+    }
+
+    private func payment(_ id: String, in records: Records) throws -> Payment<EVMFamily> {
+        let entry: JournalEntry<EVMFamily>? = try records.entry(withID: PaymentID(id))
+        return try #require(entry).payment
     }
 }

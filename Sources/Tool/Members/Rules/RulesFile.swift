@@ -182,7 +182,7 @@ extension SigningRules {
         let review = review(quote: \.quoted)
         var seen: Set<Pitfall> = []
         let misleading = pitfalls.filter { seen.insert($0).inserted }.map { "Warning: \($0.sentence) \($0.hint)" }
-        return (assetRemarks + misleading + walletWarnings + review.remarks, review.areAllReachable)
+        return (assetRemarks + misleading + lookAlikeWarnings + walletWarnings + review.remarks, review.areAllReachable)
     }
 }
 

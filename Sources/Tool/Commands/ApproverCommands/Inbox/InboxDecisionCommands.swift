@@ -74,7 +74,7 @@ struct InboxApproveCommand: ToolCommand {
         } else if proposal.state == .outdated, rules.version >= proven.lowestVersion {
             throw CommandFailure.failed(
                 "This proposal is outdated: it would undo rules that were loaded after a member approved it.",
-                hint: "Run renclave rules get --force, make the change again, and run renclave rules propose.")
+                hint: RulesProposal.howToStartAgain)
         }
         let review = ProposalReview(
             rules: rules, proven: proven, options: reading, exchange: exchange, session: session)

@@ -64,7 +64,9 @@ struct RulesNewCommand: ToolCommand {
         let summary = rules.summary(caller: caller, approvals: manifest.manifestSet.threshold)
         try session.output.lines([""] + LabelledLines(summary).lines)
         let written = try RulesFile(file, in: session)
-        for remark in written.rules.assetRemarks + rules.remarks { session.output.remark(remark) }
+        for remark in written.rules.assetRemarks + written.rules.lookAlikeWarnings + rules.remarks {
+            session.output.remark(remark)
+        }
         written.rules.remarkOnGrant(under: manifest, to: session.output)
         for line in [""] + nextSteps(paysAnyone: terms.receivers.isEmpty) { session.output.remark(line) }
         return .done
