@@ -12,6 +12,7 @@ from evm_chain import CHAIN_ID
 from fleet_faults import BudgetFleet
 from instances import ROOT, Instance, ask, find_executables
 from ledgers import EVM
+from payer import reworded
 
 VERIFY = f"python '{ROOT}/examples/verify_evidence.py'"
 
@@ -77,7 +78,8 @@ def test_a_csv_for_a_spreadsheet_has_dates_protected_ids_and_decimal_commas(on_e
 def test_the_files_of_version_21_open_whole(trial, folder, stack):
     old = shutil.copytree(ROOT / "Tests/Vectors/files/21", trial.home / "old")
     listed = trial.run("", "renclave payments list --state old/signer --json").stdout
-    assert json.loads(listed) == json.loads((old / "signer/payments.json").read_text())
+    stored = json.loads((old / "signer/payments.json").read_text())
+    assert json.loads(listed) == {"payments": [*map(reworded, stored["payments"])]}
     kept = json.loads((old / "state.json").read_text())
     said = trial.run("", "renclave audit reconcile old/audit.jsonl --quorum old/trial.quorum --rules old/rules.json "
                          f"--state old/state.json --node {CHAIN_ID}=http://127.0.0.1:1", 3).stdout

@@ -13,7 +13,7 @@ from evm import DOLLAR, ETHER
 from geth_node import METHODS, HTTPFailure
 from instances import ROOT
 from jsonschema import Draft202012Validator
-from payer import ANN, Payer, raising
+from payer import ANN, Payer, raising, reworded
 from solders.hash import Hash
 from solders.message import Message
 from solders.pubkey import Pubkey
@@ -183,7 +183,8 @@ def test_a_journal_of_version_19_opens_whole(payer):
     shutil.copy(source / "payments.sqlite", payer.journal)
     payer.start()
     for name in "payments", "events":
-        assert payer.signer.ask(name)[1] == json.loads((source / f"{name}.json").read_text())
+        stored = json.loads((source / f"{name}.json").read_text())
+        assert payer.signer.ask(name)[1] == stored | {name: [*map(reworded, stored[name])]}
     assert payer.order("signed", "1 SOL")["reason"] == "id_conflict"
     payer.stop()
     # A signer reads the transactions only of its own addresses.

@@ -47,7 +47,9 @@ REWORDED = {
 
 
 def reworded(payment):
-    """A report of an earlier release, with today's wording of the explanations that a journal doesn't store."""
+    """A report of an earlier release, with today's form of what a journal doesn't store."""
+    if money := re.fullmatch(r"(?P<quantity>\S+) (?P<symbol>[A-Z]+)", payment.get("amount", "")):
+        payment = payment | money.groupdict()
     text = payment.get("explanation")
     for old, new in REWORDED.items():
         text = text and re.sub(old, new, text)

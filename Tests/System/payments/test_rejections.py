@@ -109,10 +109,14 @@ def test_a_refusal_by_the_rules_can_be_repeated_without_a_second_event(payer):
         assert payer.order("INV-1", "200 ETH")["reason"] == "over_budget"
     payer.node.set_balance(payer.address, 1)
     payer.until("it lacks funds", lambda: payer.order("INV-1", "200 ETH")["reason"] == "insufficient_funds")
-    assert events(payer) == ["payment.rejected"]
     payer.node.set_balance(payer.address, FUNDS)
+    payer.until("another payment takes its nonce", lambda: payer.order("INV-2").get("state") == "sent")
+    assert payer.order("INV-1", "200 ETH")["reason"] == "over_budget"
+    assert events(payer) == ["payment.rejected", "payment.sent"]
+    payer.settle()
     payer.office.load("500 ETH")
-    assert payer.order("INV-1", "200 ETH")["state"] == "sent"
+    payer.order("INV-1", "200 ETH")
+    payer.reaches("INV-1", "sent")
 
 
 def test_requiring_approvals_skips_rules_without_them_and_permits_nothing_more(payer):

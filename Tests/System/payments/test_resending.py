@@ -222,11 +222,12 @@ def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(office, payer,
     payer.wallet["seed_type"] = "listed"
     rule = SUBJECTS | {"seed_types": ["listed"], "max_value": "1 ETH"}
     office.load(rule | {"name": "only Ann", "to": ["Ann"]}, rule | APPROVED | {"name": "others"})
-    first = payer.start(*MAX_FEE).pay("invoice")
-    assert payer.cancel("invoice")["reason"] == "approval_required"
-    office.inbox.reject(payer.payment("invoice")["request"], office.dora, "It is due.")
+    name = f"due {asks_again}"  # the shared gateway keeps a rejection by its ID
+    first = payer.start(*MAX_FEE).pay(name)
+    assert payer.cancel(name)["reason"] == "approval_required"
+    office.inbox.reject(payer.payment(name)["request"], office.dora, "It is due.")
     if asks_again:
-        assert payer.cancel("invoice")["reason"] == "rejected"
+        assert payer.cancel(name)["reason"] == "rejected"
     payer.kill()
     replacement(payer.start(*BUMP, *MAX_FEE), first)
     assert payer.paid() == [1]

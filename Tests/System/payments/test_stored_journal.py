@@ -66,7 +66,7 @@ def test_a_journal_of_version_18_opens_whole(payer):
     shutil.copy(source / "payments.sqlite", payer.journal)
     found = payer.start().signer.ask("payments")[1]["payments"]
     for new, old in zip(found, json.loads((source / "payments.json").read_text())["payments"], strict=True):
-        assert reworded(old).items() <= new.items() and new.keys() - old.keys() <= {"chain", "reason"}
+        assert reworded(old).items() <= new.items() and new.keys() - reworded(old).keys() <= {"chain", "reason"}
     assert payer.refusal("mined")["reason"] == "id_conflict"
     payer.pay("new", 9)
     assert payer.paid() == [9]

@@ -39,7 +39,7 @@ def test_a_payment_is_mined_from_its_first_block_and_final_once_the_node_has_fin
     assert payer.start().order("invoice")["final"] is False
     is_final_at(payer, "invoice", FINALITY + 1)
     assert payer.order("invoice")["final"] is payer.signer.ask("payments")[1]["payments"][0]["final"] is True
-    assert payer.cancel("invoice")["reason"] == "payment_closed"
+    assert payer.cancel("invoice")["reason"] == "cannot_cancel"
 
 
 @pytest.mark.parametrize("depth", [2, FINALITY + 5])

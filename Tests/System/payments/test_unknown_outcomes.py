@@ -14,7 +14,7 @@ def test_an_unknown_outcome_stays_after_a_failed_asking_and_cannot_be_cancelled(
     payer.node.faults["eth_estimateGas"] = raising(HTTPFailure(502))
     assert payer.refusal("invoice")["reason"] == "outcome_unknown"
     payer.node.faults.clear()
-    assert payer.cancel("invoice")["reason"] == "payment_closed"
+    assert payer.cancel("invoice")["reason"] == "cannot_cancel"
     assert payer.payment("invoice")["state"] == "outcome_unknown" and payer.paid() == [1]
 
 

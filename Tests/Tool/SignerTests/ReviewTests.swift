@@ -50,11 +50,9 @@ struct ReviewTests {
     func version22() throws {
         let records = try journal(ofVersion: 22)
         #expect(try payment("rejected", in: records).rejection(ofRepeatWithNote: "March") != nil)
-        let overwritten = try records.recoveredReview(of: PaymentID("overwritten"), caller: "payouts")
-        #expect(overwritten?.rejection(ofNote: "March") != nil)
+        #expect(try payment("overwritten", in: records).rejection(ofRepeatWithNote: "March") != nil)
         #expect(try payment("waiting", in: records).review.needsInbox)
         #expect(try payment("refused", in: records).review == Review())
-        #expect(try records.recoveredReview(of: PaymentID("refused"), caller: "payouts") == nil)
     }
 
     @Test("a journal of version 23 opens with its reviews and fees")

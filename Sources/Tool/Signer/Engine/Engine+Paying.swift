@@ -57,7 +57,10 @@ extension Engine {
         try requireNoRejection(of: order)
         var earlier = jobs[0].key.flatMap { book[$0] }
         if retry.awaitsApprovals, let earlier, startPoll(of: earlier) { return }
-        if let earlier { try requireFreeSlot(for: earlier, order) }
+        if let earlier, startRecheck(ofRefused: earlier, for: order) { return }
+        if let earlier, !hasFreeSlot(earlier, for: order) {
+            throw .mustWait(for: earlier, "belongs to another payment that is not final yet")
+        }
         if earlier?.permittedSlots ?? .any == .any, mustQueue(order, from: jobs[0].call) { return queue(order) }
         guard let quote = try quote(for: .pay(order, earlier: earlier, age: retry.age)) else { return }
         // The quote can show that an earlier attempt may have been mined.
@@ -124,6 +127,19 @@ extension Engine {
         return true
     }
 
+    /// A repeat that had to wait for its turn, only to be refused again, would write a second pair of events.
+    private mutating func startRecheck(ofRefused payment: Payment<Family>, for order: Order<Family>) -> Bool {
+        guard order.continues, !jobs[0].hasPolled, case .rejected = payment.state, let last = payment.attempts.last,
+            let transaction = last.transaction,
+            !hasFreeSlot(payment, for: order) || mustQueue(order, from: jobs[0].call)
+        else { return false }
+        var repeated = payment
+        repeated.note = order.note
+        repeated.summary = order.summary
+        poll(repeated.order(for: transaction, in: last.slot, maxFee: nil), of: payment.key)
+        return true
+    }
+
     /// Meets most refusals without making an attempt, which would have to expire before the next one.
     private mutating func rehearse(_ draft: Draft<Family>, for order: Order<Family>, after earlier: Payment<Family>?) {
         let note = earlier?.refusal?.request == nil ? order.note : earlier?.note
@@ -137,11 +153,11 @@ extension Engine {
     }
 
     /// Spares the node a quote while the payment can't make an attempt anyway.
-    private func requireFreeSlot(for payment: Payment<Family>, _ order: Order<Family>) throws(SignerError) {
+    private func hasFreeSlot(_ payment: Payment<Family>, for order: Order<Family>) -> Bool {
         switch payment.permittedSlots {
-        case .any: return
-        case .only(let slot) where !book.isTaken(slot) || Family.slot(namedIn: order.transfer) == slot: return
-        case .only, .none: throw .mustWait(for: payment, "belongs to another payment that is not final yet")
+        case .any: true
+        case .only(let slot): !book.isTaken(slot) || Family.slot(namedIn: order.transfer) == slot
+        case .none: false
         }
     }
 
@@ -204,7 +220,9 @@ extension Engine {
         // An order that failed before its first attempt leaves its id unused.
         guard earlier != nil || continues else { return finish(.failure(error)) }
         // A failed repeat leaves a rejected payment as it is, or it would be rejected a second time when it expires.
-        if case .rejected = earlier?.phase, !continues, error.openRequest == nil { return finish(.failure(error)) }
+        if case .rejected = earlier?.phase, !continues, [.outage, .obstacle].contains(setback) {
+            return finish(.failure(error))
+        }
         let payment = record(error, for: order, continues: continues)
         if continues { schedule.retry(payment, after: setback, at: now) }
         finish(order.continues && continues ? .success(.recorded) : .failure(error))

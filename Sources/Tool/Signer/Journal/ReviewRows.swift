@@ -66,9 +66,12 @@ extension Records {
 
     /// Before version 6, a repeat could overwrite a rejection, which then remained only as an event.
     func recoverRejectionsFromEvents() throws {
-        try forEachEvent(in: [.rejected]) { _, report in
-            guard let id = report.text("id"), report.text("reason") == Reason.rejected.rawValue else { return }
-            try addRecovered(Review(rejections: [Rejection(note: report.text("note"))]), of: PaymentID(id), caller: "")
+        try forEachEvent(in: [.rejected]) { number, report in
+            guard report.text("reason") == Reason.rejected.rawValue else { return }
+            let found: [JournalEntry<UnreadChain>] = try entries("WHERE number = ? AND id IS NOT NULL", number)
+            guard var review = found.first?.payment.review else { return }
+            review.add([Rejection(note: report.text("note"))])
+            try database.run("UPDATE payments SET review = ? WHERE number = ?", [review, number])
         }
     }
 
