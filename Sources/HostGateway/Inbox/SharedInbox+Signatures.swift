@@ -38,7 +38,7 @@ struct RecentSignatures: Sendable {
 }
 
 extension SharedInbox {
-    /// Records a signature in each entry of its payment, also in a rejected one. It was made with the approvals of one
+    /// Records a signature in each entry of its payment. It was made with the approvals of one
     /// of them, with files, or under a budget that has enough again. Approvals that it has not used up become void, or
     /// they could pay a second time.
     ///
@@ -55,7 +55,12 @@ extension SharedInbox {
             let signature = (payment, own.time, payment.isFlexible ? transaction() : nil)
             recent.withLock { $0.add(signature) }
         }
-        let closed = own.entries { $0.identifier == used || $0.payment == payment && $0.signedAt == nil }
+        func isClosed(_ entry: InboxEntry) -> Bool {
+            // If people approved a new request, the one that they rejected stays rejected.
+            let isOpen = used == nil ? entry.signedAt == nil : entry.isUndecided
+            return entry.identifier == used || entry.payment == payment && isOpen
+        }
+        let closed = own.entries(where: isClosed)
             .compactMap { close($0, at: own.time, transaction: transaction(), keepsApprovals: $0.identifier == used) }
         return closed.first { $0.identifier == used } ?? closed.last
     }

@@ -102,7 +102,9 @@ extension SigningRules {
             }
         }
         let movesAddress = names.addresses.contains { new in
-            old.names.addresses.contains { ($0.name, $0.network) == (new.name, new.network) && $0 != new }
+            old.names.addresses.contains {
+                ($0.name, $0.network) == (new.name, new.network) && ($0.address, $0.memo) != (new.address, new.memo)
+            }
         }
         let moves = movesAsset || movesAddress
         return [

@@ -51,6 +51,14 @@ extension SigningRules {
         }
     }
 
+    /// One warning for each earlier ceiling whose rule remains, but no longer limits approvers.
+    package func warnings(ofCeilingsLostSince old: SigningRules) -> [String] {
+        let unbounded = Set(rules.filter { $0.approvals > 0 }.map(\.name)).subtracting(ceilings.map(\.name))
+        return old.ceilings.map(\.name).filter(unbounded.contains).map {
+            "Warning: These rules let approvers EXCEED THE CEILING of \(ForeignText.quoted($0))."
+        }
+    }
+
     /// The ceilings on these wallets and this chain, for any caller and asset.
     package func ceilings(around scope: LimitScope) -> [Rule] {
         ceilings.filter { $0.isFor(scope.chain) && WalletSet($0.wallets).meets(scope.wallets) }

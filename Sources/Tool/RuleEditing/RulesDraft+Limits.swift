@@ -25,7 +25,7 @@ package struct LimitApprovals {
 extension RulesDraft {
     /// Adds a rule that pays one asset within budgets of its own, with all that it names. People approve more, up to
     /// its ceiling. Without one they approve anything, unless a rule with approvals is already for this caller, wallet
-    /// and chain.
+    /// and chain, or the wallet has another ceiling.
     ///
     /// - Parameters:
     ///   - name: of the rule, and the label of `daily`.
@@ -73,14 +73,17 @@ extension RulesDraft {
         if let ceiling = daily.ceiling {
             text.append(rule("\(name), ceiling", ceiling.conditions + usual.fields), to: "rules")
             remarkOnApprovers(usual, of: "\(name), ceiling")
-        } else if asking.isEmpty {
+        } else if asking.isEmpty, ceilings.isEmpty {
             let fallback = unusedName("anything else on \(daily.chainName)")
             let allows = JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network))
             text.append(rule(fallback, [allows] + usual.fields), to: "rules")
             remarkOnApprovers(usual, of: fallback)
-            warnOfCeilings(ceilings, exceededBy: fallback)
         } else if approvals != nil {
             warnOfCeilings(ceilings.filter { $0.mayPay(daily) }, exceededBy: name)
+        } else if asking.isEmpty {
+            remarks.append(
+                "Note: This wallet has a ceiling, so payments above the new limit are refused. To let approvers pay "
+                    + "more, use --ceiling.")
         }
         if approvals == nil, let warning = warning(ofPayingAnyone: daily) { remarks.append(warning) }
     }

@@ -22,6 +22,12 @@ def test_a_payment_on_solana_or_tron_reports_its_fee_and_its_block_time(payer, c
     assert datetime.datetime.fromisoformat(payment["block_time"]).year >= 2020
 
 
+def test_a_check_forecasts_the_approvals_that_a_payment_will_need(payer, chain):
+    row = {"id": "large", "to": "Ann", "amount": f"2000 {chain.token}"}
+    checked, = payer.signer.ask("payments/check", {"payments": [row]})[1]["payments"]
+    assert checked["forecast"] == payer.signer.ask("payments", row)[1]["reason"] == "approval_required"
+
+
 def test_an_evm_payment_reports_its_fee_and_its_block_time_and_cannot_be_cancelled(payer):
     sent = payer.start().order("coin", "0.5 ETH", note="Acme\0")
     payer.node.mine()

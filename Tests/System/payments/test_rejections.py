@@ -58,7 +58,7 @@ def test_a_rejection_holds_after_the_signer_was_down_and_only_new_approvals_pay_
     assert again != request and len(payer.gateway.signed) == 1
     office.approve(again)
     assert "rejected_by" not in payer.reaches("INV-1", "sent") and payer.paid() == [3 * ETHER, 2 * ETHER]
-    assert office.reject(again)["reason"] == "request_closed"
+    assert office.reject(again)["reason"] == "request_closed" and office.inbox[request]["state"] == "rejected"
 
 
 @pytest.mark.both_stores

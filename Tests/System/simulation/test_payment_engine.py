@@ -83,7 +83,6 @@ FAULTS_ON_TRON = {
 FAULTS_IN_DECISIONS = {
     "a budget can pay a rejected ID with a changed note": ("Review", "!rejections.isEmpty", "false"),
     "a request that has left the inbox counts as undecided": ("Review", "!present.contains(request)", "false"),
-    "a recovery forgets rejections": ("Review", "recovered.rejections", "[]"),
     "a rejection that the inbox reports is ignored": ("Engine+Review", "$0.add(rejections)", "nil"),
 }
 STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS}

@@ -44,6 +44,16 @@ struct LimitTests {
         return (rules, warnings)
     }
 
+    @Test("a change that lets approvers bypass a ceiling gets a warning")
+    func lostCeiling() throws {
+        let file = try EditedRules(terms("ETH"))
+        let capped = Self.onBase + #","max_fee":"0.01 ETH","approvals":2,"budgets":["ceiling"]"#
+        try file.write([capped])
+        let before = try file.edit { _ in }.before
+        try file.write([capped, Self.onBase + #","allows":["unread"],"approvals":2"#])
+        #expect(try file.edit { _ in }.before.warnings(ofCeilingsLostSince: before).count == 1)
+    }
+
     @Test(
         "under a ceiling, budgets count all that approvers can sign",
         arguments: [
@@ -93,7 +103,9 @@ struct LimitTests {
         try add(terms(nil), to: file)
         try add(terms(), to: file, for: "agent")
         #expect(try add(terms(wallet: "cold"), to: file).rules.ceilings.count == 4)
-        #expect(try add(terms(ceiling: nil), to: file, for: "refunds").warnings == 1)
+        let before = try file.edit { _ in }.before
+        let after = try add(terms(ceiling: nil), to: file, for: "refunds").rules
+        #expect(after.rules.count == before.rules.count + 1 && after.warnings(ofCeilingsLostSince: before).isEmpty)
     }
 
     @Test("a removed rule takes only its own budgets with it")

@@ -68,6 +68,8 @@ struct ChainPart {
         var use = WalletUse(origin: payer.wallet.origin, walletID: walletID, .sign(try request.read().intent))
         use.isImported = payer.wallet.isImportedKey
         use.hasPassphrase = use.origin != nil && payer.wallet.passphrase != nil
+        // The signer asks for flexible approvals, without which no Solana payment can wait for people.
+        use.flexible = (identifier: "", maxFee: use.intent?.fee?.amount ?? .zero)
         return use
     }
 

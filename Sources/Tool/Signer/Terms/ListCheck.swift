@@ -154,8 +154,8 @@ struct ListCheck: Sendable {
                 .idConflict,
                 "The journal already has the same payment under the similar ID \(earlier.quoted). A "
                     + "spreadsheet may have changed the ID.",
-                hint: "restore the original ID and format its column as text; if this is a different payment, give "
-                    + "it a clearly different ID")
+                hint: "delete the row, or restore the original ID and format its column as text; if this is a "
+                    + "different payment, give it a clearly different ID")
         }
         do {
             let (payable, payer) = (try resolved.get(), try choice.choose(for: written, from: sender).payer)

@@ -80,6 +80,12 @@ struct InboxApproveCommand: ToolCommand {
             rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
         try review.requireApprovable()
         try await review.show(proposal)
+        let others = try await GatewayClient.withClient(of: exchange.address, in: session) { try await $0.proposals() }
+        for other in others where other.state == .waiting && other.identifier != proposal.identifier {
+            session.output.remark(
+                "Warning: Another proposal is pending. If these rules load first, its changes, including any removals, "
+                    + "must be proposed again. To see it: renclave inbox show \(Hex.encode(other.identifier))")
+        }
         try review.confirm(isGiven: decision.yes)
         let key = try decision.member.approver(under: manifest, in: session)
         try await review.approve(proposal, as: key)

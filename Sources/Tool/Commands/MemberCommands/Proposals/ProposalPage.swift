@@ -7,6 +7,7 @@ package import GatewayAPI
 import GatewayAccess
 package import Members
 package import Quorum
+import RuleAnalysis
 package import Rules
 import Session
 import TextFormats
@@ -47,7 +48,8 @@ package struct ProposalPage {
         if showsAllRules { ([""] + LabelledLines(whole ? rules.page : rules.briefPage).lines).forEach(say) }
         if showsAllRules, !whole { say("To see every condition of these rules, add --whole.") }
         let known = showsAllRules ? [] : proven.current?.remarks.all ?? []
-        for remark in rules.remarks.all where !known.contains(remark) { say(remark) }
+        let lookAlikes = rules.lookAlikeWarnings.filter { !known.contains($0) }
+        for remark in rules.remarks.all where !known.contains(remark) && !lookAlikes.contains(remark) { say(remark) }
         rules.remarkOnGrant(under: manifest, by: "renclave inbox approve", to: session.output)
         if !showsAllRules || !predecessors.isEmpty { ([""] + comparison.lines).forEach(say) }
         try await comparisons().forEach(say)
@@ -56,6 +58,8 @@ package struct ProposalPage {
             say("Warning: Can't verify which rules this proposal replaces. Read all the rules above.")
         }
         if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(say) }
+        if let current = proven.current { rules.warnings(ofCeilingsLostSince: current).forEach(say) }
+        lookAlikes.forEach(say)
         if comparison.permitsMore { say("Warning: These rules permit MORE than before.") }
         let bases = proven.current.map { [$0] } ?? predecessors.map(\.rules)
         try await UndoneRemovals(by: rules, since: bases, at: proven.address, in: session).lines.forEach(say)

@@ -105,7 +105,9 @@ struct RulesEditOptions: ParsableArguments {
         try session.output.lines(head + changes + created + ["Updated: \(file)"])
         let known = before.remarks.all
         let new = after.remarks.all.filter { $0.hasPrefix("Warning") && !known.contains($0) }
-        for remark in draft.remarks + new { session.output.remark(remark) }
+        for remark in draft.remarks + new + after.warnings(ofCeilingsLostSince: before) {
+            session.output.remark(remark)
+        }
         session.warnIfRulesEnd(at: after.validUntil)
         session.output.suggest("To ask the members for their approval: renclave rules propose \(file.shellWord)")
     }

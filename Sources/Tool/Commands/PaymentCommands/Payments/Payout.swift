@@ -230,7 +230,8 @@ struct Payout {
         for (item, each) in zip(plan.items, progress) {
             switch each {
             case .rejectedEarlier: names.append(item.entry.rejectedBy)
-            case .recorded(let payment) where payment.isRejectedByPerson: names.append(payment.json.text("rejected_by"))
+            case .recorded(let payment) where payment.isRejectedByPerson && payment.state == .rejected:
+                names.append(payment.json.text("rejected_by"))
             case .refused(let refusal) where refusal.reason == Reason.rejected.rawValue:
                 names.append(refusal.json.text("rejected_by"))
             case .notAsked, .recorded, .refused: continue

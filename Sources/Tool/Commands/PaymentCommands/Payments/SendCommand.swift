@@ -164,7 +164,8 @@ struct SendCommand: ToolCommand {
         let others = try await client.paymentsAtRest(from: plan.senders).filter { !own.contains($0.handle ?? "") }
         guard !others.isEmpty else { return }
         output.remark(
-            "These earlier payments are still open, and will resume too. To stop one, use renclave payments cancel.")
+            "These earlier payments are still open, and will resume too, unless they were rejected. "
+                + "To stop one, use renclave payments cancel.")
         for line in ([ReportedPayment.headings] + others.map(\.cells)).inColumns { output.remark("  \(line)") }
     }
 
