@@ -208,8 +208,8 @@ struct DepositSweep: Sendable {
                 plan.hasRequestedMove
                 ? cancelCommand : "cancel \(topUpID(topUpCount).quoted) from the wallet of --gas-from"
             return
-                "ask the approvers first, because the next sweep is a new payment that a budget can permit; to allow it, "
-                + "cancel this one with the same --caller and --state: \(step)"
+                "ask the approvers first, because the next sweep is a new payment that a budget can permit; "
+                + "to allow it, cancel this one with the same --caller and --state: \(step)"
         }
         let neverFits = refusal.reason == "over_budget" && refusal.json.integer("retry_after_ms") == nil
         return neverFits
