@@ -22,7 +22,7 @@ from tron_node import TronNode
 
 USDC, BASE_USDC = "0xA0b86991c6218b36c1d19D4a2e9Eb0cE3606eB48", "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
 ANN, BEN, SELLER = ("0x" + digit * 40 for digit in "245")
-SOLANA_SELLER, TRX = "LbUiWL3xVV8hTFYBVdbTNrpDo41NKS6o3LHHuDzjfcY", 10**6
+SOLANA_SELLER, TRX = "QWmroo4YnnMqYW3cnxWkFdaTxGD3P7vMSzwMHGbUzwF", 10**6
 
 
 @pytest.fixture(scope="module")

@@ -89,7 +89,7 @@ def test_an_address_is_taken_with_spaces_or_its_chains_prefix(author, pasted):
     assert author.read()["addresses"][1]["address"] == BEN
     author.says(f"remove receiver '{pasted}'")
     author.starts(f"{ON_BASE} --to 'Ben ={pasted}'")
-    assert author.read()["addresses"] == [{"name": "Ben", "chain": "ethereum", "address": BEN}]
+    assert author.read()["addresses"] == [{"name": "Ben", "chain": "ethereum", "chain_ids": [8453], "address": BEN}]
 
 
 def test_what_is_wrong_with_an_address_is_named(author):
