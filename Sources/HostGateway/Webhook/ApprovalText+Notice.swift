@@ -11,8 +11,9 @@ extension ApprovalText {
         var copy = self
         copy.summary = summary.compactMap { (line: Line) -> Line? in
             if let chain {
-                if line.label == "Chain" { return nil }
-                if line.label == "Chain id" { return Line(label: "Chain", text: chain) }
+                let label = SummaryLabel(rawValue: line.label)
+                if label == .chain { return nil }
+                if label == .chainID { return Line(label: SummaryLabel.chain.rawValue, text: chain) }
             }
             return line.withThousands
         }
@@ -21,7 +22,7 @@ extension ApprovalText {
 
     /// `Base` for the line `8453 (Base)`. A caller can't imitate it, because a chain ID has no spaces or parentheses.
     private var knownChain: String? {
-        guard let text = summary.first(where: { $0.label == "Chain id" })?.text else { return nil }
+        guard let text = texts(.chainID).first else { return nil }
         let rest = text.drop { $0 != " " }
         guard rest.hasPrefix(" ("), rest.hasSuffix(")") else { return nil }
         return String(rest.dropFirst(2).dropLast())

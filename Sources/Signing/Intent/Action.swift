@@ -58,7 +58,8 @@ package struct Transfer: Sendable {
 
     /// The same transfer, with the owner of the token account that gets it.
     package func naming(owner: Address) -> Transfer {
-        var named = Transfer(money, to: receiver, place: place, remark: "\(remark); the receiver is \(owner)")
+        var named = Transfer(
+            money, to: receiver, place: place, remark: "\(remark); \(ScreenPhrase.accountOwner) \(owner)")
         named.owner = owner
         return named
     }

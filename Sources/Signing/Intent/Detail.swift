@@ -22,8 +22,12 @@ package struct Detail: Sendable {
         content = .words(words)
     }
 
+    package init(_ label: DetailLabel, _ words: Wording) {
+        self.init(label.rawValue, words)
+    }
+
     /// A price or a limit that makes up the fee.
-    package init(ofFee label: String, _ words: Wording) {
+    package init(ofFee label: DetailLabel, _ words: Wording) {
         self.init(label, words)
         isOfFee = true
     }

@@ -48,7 +48,7 @@ package enum ForeignText {
         guard data.count > 36 else { return [(label, "0x" + Hex.encode(data))] }
         let end = isWhole ? data.count : min(data.count, perLine * (mostLines + 1))
         let lines = stride(from: 0, to: end, by: perLine).map { Hex.encode(Array(data[$0...].prefix(perLine))) }
-        return marked(lines, label, "\(data.count) bytes", isWhole: isWhole)
+        return marked(lines, label, "\(data.count) \(ScreenPhrase.bytes)", isWhole: isWhole)
     }
 
     private static func fits(_ text: String, after label: String) -> Bool {

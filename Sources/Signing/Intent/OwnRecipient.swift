@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 package import TextFormats
 
 /// One of the quorum's own wallets, which a request names in `to_wallet`. Only the enclave can make one, because it
@@ -45,9 +46,10 @@ package struct OwnRecipient: Sendable {
     }
 
     /// For screens.
-    func rows(names: Names) -> [Statement] {
-        if let name = name(in: names) { return [("Own wallet", "\(address) is your wallet \"\(name)\"")] }
-        return [("Own wallet", "\(address) is your wallet of type \(ForeignText.quoted(origin?.type ?? ""))")]
+    func rows(names: Names) -> [SummaryRow] {
+        let start = "\(address) \(ScreenPhrase.ownWallet)"
+        if let name = name(in: names) { return [SummaryRow(.ownWallet, "\(start) \"\(name)\"")] }
+        return [SummaryRow(.ownWallet, "\(start) of type \(ForeignText.quoted(origin?.type ?? ""))")]
     }
 
     /// For the audit log. With the type and the data, anyone can find the wallet again.

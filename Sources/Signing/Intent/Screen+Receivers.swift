@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Networks
 
 extension Screen {
@@ -8,7 +9,7 @@ extension Screen {
     private static let mostLookAlikes = 3
 
     /// Marks receivers that the rules do not name, and those that can be mistaken for a named one.
-    static func marks(ofReceiversIn intent: Intent, besides own: OwnRecipient?, names: Names) -> [Statement] {
+    static func marks(ofReceiversIn intent: Intent, besides own: OwnRecipient?, names: Names) -> [SummaryRow] {
         let ownRows = own?.rows(names: names) ?? []
         let speller = Speller(intent, names: names)
         var seen: Set<Address> = []
@@ -20,16 +21,16 @@ extension Screen {
         }
         let count = recipients.count { speller.name(of: $0) == nil }
         let who = count == 1 ? "a recipient has" : "\(count) recipients have"
-        let unnamed: [Statement] = count == 0 ? [] : [("Unnamed", "\(who) no name in the rules")]
+        let unnamed: [SummaryRow] = count == 0 ? [] : [SummaryRow(.unnamed, "\(who) no name in the rules")]
         return ownRows + unnamed + lookAlikes.prefix(mostLookAlikes)
     }
 
     /// For a stranger, the same ending is suspicious enough.
-    private static func lookAlike(_ address: Address, isNamed: Bool, on network: Network, _ names: Names) -> Statement?
+    private static func lookAlike(_ address: Address, isNamed: Bool, on network: Network, _ names: Names) -> SummaryRow?
     {
-        func row(_ likeness: String, _ other: Address) -> Statement? {
+        func row(_ likeness: String, _ other: Address) -> SummaryRow? {
             names.entries(of: other, on: network).first.map {
-                ("LOOK-ALIKE", "\(address) \(likeness) \"\($0.name)\", but is a DIFFERENT address")
+                SummaryRow(.lookAlike, "\(address) \(likeness) \"\($0.name)\", but is a DIFFERENT address")
             }
         }
         guard let known = names.lookAlikes[network.name] else { return nil }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 package import Networks
 import TextFormats
 
@@ -16,7 +17,7 @@ package struct Screen {
     package static let labelColumns = 14
 
     /// Marks a wallet that is a single key.
-    package static let importedKey: Statement = ("Imported", "anyone with the original key can bypass these limits")
+    package static let importedKey = DetailLabel.imported.row("anyone with the original key can bypass these limits")
 
     /// More movements than these are summed up by receiver, because they may not fit on a terminal.
     private static let fewMovements = 4
@@ -47,10 +48,11 @@ package struct Screen {
         case .sign(let intent):
             let screen = Screen(
                 intent: intent, path: use.path, speller: Speller(intent, names: names), isWhole: isWhole)
-            let act: Statement = ("Operation", "Sign \(intent.kind.inWords)")
-            return [act] + wallet + screen.all + (use.ownRecipient?.rows(names: names) ?? [])
+            let own = use.ownRecipient?.rows(names: names) ?? []
+            return [row(ofActIn: use).statement] + wallet + screen.all + own.map(\.statement)
         case .export(_, let fingerprint):
-            return [row(ofActIn: use)] + wallet + [("Recipient", Hex.encode(fingerprint))]
+            let recipient = SummaryRow(.exportRecipient, Hex.encode(fingerprint))
+            return [row(ofActIn: use).statement] + wallet + [recipient.statement]
         }
     }
 
@@ -60,39 +62,41 @@ package struct Screen {
     package static func parts(of use: WalletUse, names: Names) -> (details: [Statement], summary: [Statement]) {
         switch use.act {
         case .export(_, let fingerprint):
-            return (rows(ofWalletIn: use, names: names), [row(ofActIn: use), ("Recipient", Hex.encode(fingerprint))])
+            let summary = [row(ofActIn: use), SummaryRow(.exportRecipient, Hex.encode(fingerprint))]
+            return (rows(ofWalletIn: use, names: names), summary.map(\.statement))
         case .sign(let intent):
             var screen = Screen(intent: intent, path: use.path, speller: Speller(intent, names: names), isWhole: true)
             screen.maxFee = use.flexible?.maxFee
             screen.isPayerProven = true
             var details = rows(ofWalletIn: use, names: names)
-            var summary = [row(ofActIn: use), ("Chain", intent.network.shown)]
+            var summary = [row(ofActIn: use), SummaryRow(.chain, intent.network.shown)]
             if intent.path != nil, let payer = intent.payer {
-                if let path = use.path { details.append(("Path", path)) }
-                summary.append(("From", screen.speller.text(payer)))
+                if let path = use.path { details.append(DetailLabel.path.row(path)) }
+                summary.append(SummaryRow(.from, screen.speller.text(payer)))
             }
             let marks = marks(ofReceiversIn: intent, besides: use.ownRecipient, names: names)
-            return (details + screen.background, summary + screen.effects + marks)
+            return (details + screen.background, (summary + screen.effects + marks).map(\.statement))
         }
     }
 
-    private static func row(ofActIn use: WalletUse) -> Statement {
-        if let intent = use.intent { return ("Operation", "Sign \(intent.kind.inWords)") }
-        return ("Operation", "Export a wallet's \(use.isImported ? "private key" : "seed phrase") to the recipient")
+    private static func row(ofActIn use: WalletUse) -> SummaryRow {
+        if let intent = use.intent { return SummaryRow(.operation, intent.kind.title) }
+        return SummaryRow(
+            .operation, "Export a wallet's \(use.isImported ? "private key" : "seed phrase") to the recipient")
     }
 
     private static func rows(ofWalletIn use: WalletUse, names: Names) -> [Statement] {
         var wallet: [Statement] = []
-        if let known = names.wallet(of: use) { wallet.append(("Wallet", known.name)) }
+        if let known = names.wallet(of: use) { wallet.append(DetailLabel.wallet.row(known.name)) }
         if use.isImported { wallet.append(importedKey) }
         if let origin = use.origin {
-            wallet += ForeignText.rows("Seed type", text: Array(origin.type.utf8), isWhole: true)
-            wallet += ForeignText.rows("Seed data", text: Array(origin.data.utf8), isWhole: true)
-            wallet.append(("Strength", "\(origin.strength) bits"))
+            wallet += ForeignText.rows(DetailLabel.seedType.rawValue, text: Array(origin.type.utf8), isWhole: true)
+            wallet += ForeignText.rows(DetailLabel.seedData.rawValue, text: Array(origin.data.utf8), isWhole: true)
+            wallet.append(DetailLabel.strength.row("\(origin.strength) bits"))
         }
-        if let identifier = use.walletID { wallet.append(("Wallet id", Hex.encode(identifier))) }
+        if let identifier = use.walletID { wallet.append(DetailLabel.walletID.row(Hex.encode(identifier))) }
         if use.controlledAccount != nil, let key = use.keyAddress {
-            wallet.append(("Signed by", "\(key), on behalf of ANOTHER account"))
+            wallet.append(DetailLabel.signedBy.row("\(key), on behalf of ANOTHER account"))
         }
         return wallet
     }
@@ -130,15 +134,15 @@ package struct Screen {
         return intent.actions.filter { if case .call = $0 { false } else { true } }
     }
 
-    private var all: [Statement] { place + background + effects }
+    private var all: [Statement] { place + background + effects.map(\.statement) }
 
     private var place: [Statement] {
-        var rows: [Statement] = [("Chain", intent.network.shown)]
-        if let path { rows.append(("Path", path)) }
+        var rows: [Statement] = [SummaryRow(.chain, intent.network.shown).statement]
+        if let path { rows.append(DetailLabel.path.row(path)) }
         // Elsewhere, who pays is the key's own account, or the caller's claim until the wallet is open.
         let canBeOther = intent.kind == .transaction && intent.network.family.hasControlledAccounts
         if intent.kind == .typedData || canBeOther, let payer = intent.payer {
-            rows.append(("From", speller.text(payer)))
+            rows.append(SummaryRow(.from, speller.text(payer)).statement)
         }
         return rows
     }
@@ -149,7 +153,8 @@ package struct Screen {
             switch action {
             case .pay, .allow, .change, .stake, .unstake, .trust, .delegate: []
             case .call(let call) where call.method == nil: [Detail("Unknown data", data: call.data)]
-            case .call(let call): call.arguments.flatMap { NamedValue("argument \($0.name)", $0.value).details }
+            case .call(let call):
+                call.arguments.flatMap { NamedValue("\(ScreenPhrase.argument) \($0.name)", $0.value).details }
             case .deploy(let code, _): [Detail("Code", data: code)]
             case .memo(let memo): [Detail(memo.carrier == .tag ? "Tag" : "Memo", text: memo.bytes)]
             case .unread(let unread): [unread.detail]
@@ -159,19 +164,20 @@ package struct Screen {
         return (facts + contents).flatMap(rows)
     }
 
-    private var effects: [Statement] { movements + cancellation + warnings + totals + fee }
+    private var effects: [SummaryRow] { movements + cancellation + warnings + totals + fee }
 
     /// An approval does not cover `from`, so a screen must not rely on an unproven one.
-    private var cancellation: [Statement] {
+    private var cancellation: [SummaryRow] {
         guard intent.isCancellation, case .transaction(_, _, .nonce(let nonce)) = intent.subject else { return [] }
         let replaced =
             maxFee == nil
             ? "the wallet's pending transaction with nonce \(nonce)" : "ANY one of the wallet's pending transactions"
-        let words: Statement = ("Cancel", replaced)
-        return isPayerProven ? [words] : [words, ("", "only if the recipient is the wallet's own address")]
+        let words = SummaryRow(.cancel, replaced)
+        return isPayerProven
+            ? [words] : [words, SummaryRow(.continuation, "only if the recipient is the wallet's own address")]
     }
 
-    private var warnings: [Statement] {
+    private var warnings: [SummaryRow] {
         var reasons: [String] = []
         for action in intent.actions {
             if let why = action.warning, !reasons.contains(why) { reasons.append(why) }
@@ -186,52 +192,54 @@ package struct Screen {
         if intent.features.contains(.largeAccessLists) {
             reasons.append("rollups charge an extra fee for this LARGE access list, and no limit covers that fee")
         }
-        return reasons.map { ("WARNING", $0) }
+        return reasons.map { SummaryRow(.warning, $0) }
     }
 
-    private var movements: [Statement] {
+    private var movements: [SummaryRow] {
         let all = actions.compactMap(movement)
-        let chain: [Statement] = intent.chainID.map { [("Chain id", $0.shown(on: intent.network))] } ?? []
+        let chain: [SummaryRow] = intent.chainID.map { [SummaryRow(.chainID, $0.shown(on: intent.network))] } ?? []
         return chain + all + (all.count > Self.fewMovements ? sumsByReceiver : [])
     }
 
-    private func movement(_ action: Action) -> Statement? {
+    private func movement(_ action: Action) -> SummaryRow? {
         switch action {
         case .pay(let transfer) where transfer.isFee: nil
-        case .pay(let transfer): ("Pay", text(transfer))
-        case .allow(let transfer): ("Allow", text(transfer))
-        case .change(let transfer): ("Change", text(transfer))
-        case .stake(let transfer): ("Stake", text(transfer))
-        case .unstake(let unstaking): ("Unstake", text(unstaking.words))
-        case .trust(let limit, _): ("Trust", "the account may hold up to \(text(limit))")
+        case .pay(let transfer): SummaryRow(.pay, text(transfer))
+        case .allow(let transfer): SummaryRow(.allow, text(transfer))
+        case .change(let transfer): SummaryRow(.change, text(transfer))
+        case .stake(let transfer): SummaryRow(.stake, text(transfer))
+        case .unstake(let unstaking): SummaryRow(.unstake, text(unstaking.words))
+        case .trust(let limit, _): SummaryRow(.trust, "the account may hold up to \(text(limit))")
         case .call(let call):
-            ("Call", "\(call.method ?? "an UNKNOWN method") of \(speller.text(call.contract))\(attached(call.value))")
-        case .deploy(_, let value): ("Deploy", "a new contract\(attached(value))")
-        case .delegate(let delegation): ("DELEGATE", "It \(text(delegation.words))")
+            SummaryRow(.call, text(callOf: call.method, on: call.contract) + attached(call.value))
+        case .deploy(_, let value): SummaryRow(.deploy, "a new contract\(attached(value))")
+        case .delegate(let delegation): SummaryRow(.delegate, "It \(text(delegation.words))")
         case .memo, .unread: nil
         }
     }
 
     /// What each receiver gets in all, the largest number last. A long payroll has only the largest of each asset.
-    private var sumsByReceiver: [Statement] {
+    private var sumsByReceiver: [SummaryRow] {
         let payments = intent.transfers.filter { !$0.isFee }
         let byReceiver = Dictionary(grouping: payments, by: { speller.text($0.receiver.address) })
         let unsorted = byReceiver.flatMap { receiver, transfers in
             Self.sums(of: transfers.map(\.money)).map { (money: $0, line: "\(text($0)) to \(receiver)") }
         }
         let sums = unsorted.sorted { ($0.money.amount, $0.line) < ($1.money.amount, $1.line) }
-        let count: Statement = ("Receivers", "\(byReceiver.count)")
-        guard isPayroll, sums.count > Self.fewMovements else { return sums.map { ("In all", $0.line) } + [count] }
+        let count = SummaryRow(.receivers, "\(byReceiver.count)")
+        guard isPayroll, sums.count > Self.fewMovements else {
+            return sums.map { SummaryRow(.inAll, $0.line) } + [count]
+        }
         let assets = Self.sums(of: payments.map(\.money)).map(\.asset)
         let largest = assets.flatMap { asset in sums.filter { $0.money.asset == asset }.suffix(Self.fewMovements) }
-        return largest.map { ("Largest", $0.line) } + [count]
+        return largest.map { SummaryRow(.largest, $0.line) } + [count]
     }
 
     /// The sum of each asset, unless a single line tells it.
-    private var totals: [Statement] {
+    private var totals: [SummaryRow] {
         let spending = intent.spending.filter { $0.amount != .zero }
         guard spending.count > 1 || intent.transfers.count > Self.fewMovements else { return [] }
-        return Self.sums(of: spending).map { ("Total", text($0)) }
+        return Self.sums(of: spending).map { SummaryRow(.total, text($0)) }
     }
 
     /// Tokens in their order, then the coin.
@@ -245,12 +253,13 @@ package struct Screen {
         return (assets + [.coin]).compactMap { asset in sums[asset].map { Money($0, asset) } }
     }
 
-    private var fee: [Statement] {
+    private var fee: [SummaryRow] {
         let tokens = Self.sums(of: intent.transfers.filter(\.isFee).map(\.money))
-        let inTokens: [Statement] = tokens.map { ("Fee", text($0)) }
-        if let maxFee { return inTokens + [("Fee", "at most \(text(Money(maxFee, .coin)))")] }
+        let inTokens: [SummaryRow] = tokens.map { SummaryRow(.fee, text($0)) }
+        if let maxFee { return inTokens + [SummaryRow(.fee, "\(ScreenPhrase.atMost) \(text(Money(maxFee, .coin)))")] }
         guard let fee = intent.fee, inTokens.isEmpty || fee.amount != .zero else { return inTokens }
-        return inTokens + [("Fee", (fee.isExact ? "" : "at most ") + text(Money(fee.amount, .coin)) + text(fee.remark))]
+        let bound = fee.isExact ? "" : "\(ScreenPhrase.atMost) "
+        return inTokens + [SummaryRow(.fee, bound + text(Money(fee.amount, .coin)) + text(fee.remark))]
     }
 
     // MARK: Values as text
@@ -265,8 +274,13 @@ package struct Screen {
 
     private func attached(_ coins: Amount) -> String { coins == .zero ? "" : ", with \(text(Money(coins, .coin)))" }
 
+    private func text(callOf method: String?, on contract: Address) -> String {
+        "\(method ?? ScreenPhrase.unknownMethod.rawValue) \(ScreenPhrase.of) \(speller.text(contract))"
+    }
+
     private func text(_ transfer: Transfer) -> String {
-        "\(text(transfer.amountWords)) to \(speller.text(transfer.receiver.address))\(text(transfer.remark))"
+        let recipient = speller.text(transfer.receiver.address)
+        return "\(text(transfer.amountWords)) \(ScreenPhrase.to) \(recipient)\(text(transfer.remark))"
     }
 
     private func text(_ money: Money) -> String { speller.text(money) }
@@ -294,8 +308,8 @@ extension Action {
 }
 
 extension SigningKind {
-    /// For a screen.
-    fileprivate var inWords: String { self == .typedData ? "typed data" : withArticle }
+    /// The text of a screen's `Operation` line.
+    package var title: String { "Sign \(self == .typedData ? "typed data" : withArticle)" }
 
     /// Such as `a transaction`. It never changes, because it stands in the audit log.
     package var withArticle: String { "\(self == .authorization ? "an" : "a") \(rawValue)" }

@@ -48,8 +48,8 @@ package struct Speller {
         let unit = unit(of: money.asset)
         guard case .token(let contract, let decimals) = money.asset else {
             let number = amount.text(decimals: network.coin.decimals)
-            let wei = network.family.hasManyCoins ? " (\(amount) wei)" : ""
-            return "\(number) \(unit?.symbol ?? "of the chain's coin")\(wei)"
+            let wei = network.family.hasManyCoins ? " (\(amount) \(ScreenPhrase.wei))" : ""
+            return "\(number) \(unit?.symbol ?? ScreenPhrase.unnamedCoin.rawValue)\(wei)"
         }
         let mark = money.isUnlimited ? "UNLIMITED: " : ""
         if let unit { return "\(mark)\(amount.text(decimals: unit.decimals)) \(unit.symbol)" }

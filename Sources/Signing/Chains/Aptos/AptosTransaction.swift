@@ -47,11 +47,11 @@ struct AptosTransaction: AccountTransaction {
         (effects, content) = try reader.recording(Self.effects)
         let (gas, price) = (try reader.number(UInt64.self), try reader.number(UInt64.self))
         order = [
-            Detail("Sequence", "\(sequence)"), Detail("Expires", "\(try reader.number(UInt64.self)) s since 1970"),
+            Detail(.sequence, "\(sequence)"), Detail(.expires, "\(try reader.number(UInt64.self)) s since 1970"),
         ]
         let network = try reader.byte()
         chainID = .number(Amount(UInt64(network)))
-        effects.details.append(Detail(ofFee: "Gas", "\(gas) at \(price) octas"))
+        effects.details.append(Detail(ofFee: .gas, "\(gas) at \(price) octas"))
         fixedBytesOfRaw = bytes.prefix(32) + content + [network]
         mostFee = Amount(gas).times(price)
         raw = Array(bytes.dropLast(reader.rest.count))
@@ -106,7 +106,7 @@ struct AptosTransaction: AccountTransaction {
         guard version <= 1 else { throw RequestError.unknown("configuration version", version) }
         let multisig = try reader.option { try $0.moveAddress() }
         if let nonce = try reader.option({ try $0.number(UInt64.self) }) {
-            effects.details.append(Detail("Nonce", "\(nonce)"))
+            effects.details.append(Detail(.nonce, "\(nonce)"))
         }
         if version == 1, let request = try reader.option({ try $0.recording(skipHigherLimits).1 }) {
             effects.unread("a request for higher gas limits", request)

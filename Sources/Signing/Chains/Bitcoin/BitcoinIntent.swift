@@ -25,13 +25,13 @@ struct SignablePSBT: Signable {
         let transaction = original.transaction
         let lowest = transaction.inputs.map(\.outpoint).min { $0.lexicographicallyPrecedes($1) } ?? []
         let claim: Intent.Claim = spending.shared.map { .sharedCoin(lowest, $0) } ?? .coin(lowest)
-        let fee = Fee(Amount(spending.fee), isExact: true, remark: " (\(spending.fee) satoshis)")
+        let fee = Fee(Amount(spending.fee), isExact: true, remark: " (\(spending.fee) \(ScreenPhrase.satoshis))")
         intent = Intent(
             network: request.network, chainID: nil, path: nil, payer: format.neutral(spending.coins[0].output.script),
             subject: .transaction(fee, .untilUsed, claim),
             actions: spending.outputs.enumerated().flatMap { $1.actions(format, place: "outputs[\($0)]") },
             features: spending.foreignCoins.isEmpty ? [] : [.foreignInputs],
-            order: [Detail("Lock time", "\(transaction.lockTime); version \(transaction.version)")],
+            order: [Detail(.lockTime, "\(transaction.lockTime); version \(transaction.version)")],
             details: spending.details + spending.longScripts)
         self.original = original
         self.spending = spending
@@ -120,7 +120,7 @@ extension BitcoinSpending {
             return "from \(Hex.encode(input.previous.reversed())):\(input.index), sequence \(input.sequence)"
         }
         let own = coins.map {
-            Detail("Spend", "\(Money(Amount($0.output.amount), .coin)) at \($0.place), \(source($0.index))")
+            Detail(.spend, "\(Money(Amount($0.output.amount), .coin)) at \($0.place), \(source($0.index))")
         }
         return own
             + foreignCoins.map {

@@ -61,7 +61,7 @@ struct CosmosTransaction: AccountTransaction {
         owner = messages.owner
         publicKey = signer.key
         chainID = chain
-        order = [Detail("Sequence", "\(signer.sequence), account number \(document.account)")] + body.order
+        order = [Detail(.sequence, "\(signer.sequence), account number \(document.account)")] + body.order
         payload = bytes
         fixedBytes =
             body.messages.flatMap { $0.asField(1) } + body.memo.asField(2) + document.chain.asField(3)
@@ -81,13 +81,13 @@ struct CosmosTransaction: AccountTransaction {
                 messages = try body.list(1, "messages")
                 memo = try body.bytes(2, "memo")
                 let height = try body.number(3, "timeout_height")
-                if height != 0 { order.append(Detail("Last block", "\(height)")) }
+                if height != 0 { order.append(Detail(.lastBlock, "\(height)")) }
                 if try body.flag(4, "unordered") { order.append(Detail("Unordered", "yes")) }
                 guard let time = try body.message(5, "timeout_timestamp") else { return }
                 let (seconds, nanoseconds) = try ProtobufMessage.whole(time, name: "timeout_timestamp") {
                     (try $0.number(1, "seconds"), try $0.number(2, "nanos"))
                 }
-                order.append(Detail("Expires", "\(Int64(bitPattern: seconds)) s and \(nanoseconds) ns since 1970"))
+                order.append(Detail(.expires, "\(Int64(bitPattern: seconds)) s and \(nanoseconds) ns since 1970"))
             }
             guard !messages.isEmpty else { throw RequestError.malformed("must contain at least one message") }
         }
@@ -146,7 +146,7 @@ struct CosmosTransaction: AccountTransaction {
                     payment += written.asField(1)
                 }
             }
-            effects.details.append(Detail(ofFee: "Gas", "\(try fee.number(2, "gas_limit"))"))
+            effects.details.append(Detail(ofFee: .gas, "\(try fee.number(2, "gas_limit"))"))
             let (payer, granter) = (try fee.bytes(3, "payer"), try fee.bytes(4, "granter"))
             for (field, label, account) in [(3, "payer", payer), (4, "granter", granter)] as [(UInt64, String, [UInt8])]
             {

@@ -92,7 +92,7 @@ struct SignableAuthorization: Signable {
             network: request.network, chainID: .number(authorization.chainID), path: "\(path)", payer: nil,
             subject: .authorization,
             actions: [.delegate(Delegation(to: target, instruction: nil, words))], features: [],
-            order: [Detail("Nonce", "\(authorization.nonce)")], details: [])
+            order: [Detail(.nonce, "\(authorization.nonce)")], details: [])
         var bytes: [UInt8] = [0x05]
         bytes.append(rlpList: authorization.encodedFields)
         payload = bytes

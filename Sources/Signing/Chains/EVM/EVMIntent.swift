@@ -22,7 +22,7 @@ struct SignableEthereumTransaction: Signable {
             payer: transaction.sender?.neutral,
             subject: .transaction(transaction.fee, .untilUsed, .nonce(transaction.nonce)),
             actions: transaction.actions, features: transaction.features,
-            order: [Detail("Nonce", "\(transaction.nonce)")], details: transaction.details)
+            order: [Detail(.nonce, "\(transaction.nonce)")], details: transaction.details)
         payload = transaction.encoded()
         self.transaction = transaction
         path = request.path
@@ -92,7 +92,7 @@ extension EthereumTransaction {
             [Detail("Accesses", "\(access.address)")] + access.keys.map { Detail("  key", data: $0) }
         }
         let tip: Wording = type >= 2 ? ", including a tip of \(priorityFee)" : ""
-        return accesses + extra.details + [Detail(ofFee: "Gas", "\(gas) at \(price) wei\(tip); type \(type)")]
+        return accesses + extra.details + [Detail(ofFee: .gas, "\(gas) at \(price) wei\(tip); type \(type)")]
     }
 }
 
@@ -102,7 +102,7 @@ extension EthereumTransaction.Extra {
         case .none: []
         case .blobs(let price, let hashes):
             hashes.map { Detail("Blob", data: $0) } + [
-                Detail(ofFee: "Blobs", "\(hashes.count), at \(price) wei per blob gas")
+                Detail(ofFee: .blobs, "\(hashes.count), at \(price) wei per blob gas")
             ]
         case .authorizations(let list):
             list.flatMap { signed in

@@ -68,8 +68,8 @@ struct SolanaEffects {
         case .staking(let staking): read(staking, at: index, place)
         case .memo(let text): actions.append(.memo(Memo(text, in: .instruction)))
         case .advanceNonce(let account): details.append(Detail("Durable nonce", "\(account)"))
-        case .unitLimit(let units): details.append(Detail(ofFee: "Compute units", "\(units)"))
-        case .unitPrice(let price): details.append(Detail(ofFee: "Unit price", "\(price) micro-lamports"))
+        case .unitLimit(let units): details.append(Detail(ofFee: .computeUnits, "\(units)"))
+        case .unitPrice(let price): details.append(Detail(ofFee: .unitPrice, "\(price) micro-lamports"))
         case .memoryLimit(let bytes): details.append(Detail("Memory limit", "\(bytes) bytes"))
         case .unknown:
             let instruction = steps[index]
@@ -100,7 +100,7 @@ struct SolanaEffects {
         let asset = Asset.token(contract: transfer.mint?.neutral, decimals: transfer.decimals.map(Int.init))
         let receiver = Receiver(
             transfer.destination.neutral, among: transfer.mint.map { Self.accounts(of: $0, program) })
-        let remark: Wording = " (a token account), from \(transfer.source)"
+        let remark: Wording = " \(ScreenPhrase.tokenAccount) \(transfer.source)"
         actions.append(
             .pay(Transfer(Money(Amount(transfer.amount), asset), to: receiver, place: place.place, remark: remark)))
     }

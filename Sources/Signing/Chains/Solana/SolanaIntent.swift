@@ -25,7 +25,7 @@ struct SignableSolanaTransaction: Signable {
                 subject: .transaction(
                     message.fee(rent: effects.rent), message.hasDurableNonce ? .untilUsed : .aboutAMinute, .none),
                 actions: effects.actions, features: effects.features,
-                order: [Detail("Blockhash", "\(SolanaAccount.key(message.blockhash))")],
+                order: [Detail(.blockhash, "\(SolanaAccount.key(message.blockhash))")],
                 details: message.details + effects.details, withStakingUnread: withStakingUnread)
         }
         let effects = SolanaEffects(message)
@@ -126,11 +126,11 @@ extension SolanaMessage {
 
     fileprivate var details: [Detail] {
         let stated = [
-            budget.priorityFee.map { Detail(ofFee: "Priority fee", "\($0) lamports") },
-            budget.unitLimit.map { Detail(ofFee: "Compute units", "\($0)") },
+            budget.priorityFee.map { Detail(ofFee: .priorityFee, "\($0) lamports") },
+            budget.unitLimit.map { Detail(ofFee: .computeUnits, "\($0)") },
             budget.dataLimit.map { Detail("Data limit", "\($0) bytes") },
             budget.heapBytes.map { Detail("Heap", "\($0) bytes") },
         ]
-        return signers.map { Detail("Signer", "\($0)") } + stated.compactMap(\.self)
+        return signers.map { Detail(.signer, "\($0)") } + stated.compactMap(\.self)
     }
 }

@@ -26,7 +26,7 @@ struct StellarContent {
         let sequence = try reader.bigEndian(UInt64.self)
         let hasFurtherConditions = reader.rest.starts(with: [0, 0, 0, 2])
         let conditions = try Self.conditions(&reader)
-        order = [Detail("Sequence", "\(sequence)")] + conditions.details
+        order = [Detail(.sequence, "\(sequence)")] + conditions.details
         afterOrder = hasFurtherConditions ? nil : reader.rest
         if let lowest = conditions.lowestSequence { addJump(from: lowest, to: sequence) }
         let memo = try reader.part("the memo", Self.memo)

@@ -34,8 +34,8 @@ struct SuiTransaction: AccountTransaction {
             try reader.moveAddress(), try reader.number(UInt64.self), try reader.number(UInt64.self)
         )
         effects = try program.effects(bytes: written, sender: sender, isSponsored: payer != sender)
-        effects.details.append(Detail(ofFee: "Gas price", "\(price)"))
-        order = coins.map { Detail("Gas coin", "\($0)") } + (try Self.expiry(&reader))
+        effects.details.append(Detail(ofFee: .gasPrice, "\(price)"))
+        order = coins.map { Detail(.gasCoin, "\($0)") } + (try Self.expiry(&reader))
         try reader.requireEnd()
         owner = sender
         fee = Fee(Amount(budget), isExact: false, remark: payer == sender ? "" : ", paid by \(payer)")
@@ -48,7 +48,7 @@ struct SuiTransaction: AccountTransaction {
     private static func expiry(_ reader: inout TransactionReader) throws -> [Detail] {
         switch try reader.varint() {
         case 0: return []
-        case 1: return [Detail("Last epoch", "\(try reader.number(UInt64.self))")]
+        case 1: return [Detail(.lastEpoch, "\(try reader.number(UInt64.self))")]
         case 2: return [Detail("Valid during", data: try reader.recording(skipBounds).1)]
         case 3:
             let (_, bytes) = try reader.recording { try (skipBounds(&$0), $0.option(skipProposers)) }

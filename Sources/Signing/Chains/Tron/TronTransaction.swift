@@ -119,8 +119,8 @@ struct TronTransaction: AccountTransaction {
             remark: ", including an energy limit of \(Money(coins: raw.feeLimit))",
             withoutSideEffects: Amount(raw.feeLimit + burned - unreadPrice))
         order = [
-            Detail("Block", data: raw.block + raw.hash),
-            Detail("Expires", "\(raw.expiration) ms since 1970; created at \(raw.timestamp)"),
+            Detail(DetailLabel.block.rawValue, data: raw.block + raw.hash),
+            Detail(.expires, "\(raw.expiration) ms since 1970; created at \(raw.timestamp)"),
         ]
         payload = bytes
         fixedBytes = raw.note.asField(10) + written.asField(11)

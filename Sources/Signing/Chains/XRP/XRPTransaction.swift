@@ -49,7 +49,7 @@ struct XRPTransaction: AccountTransaction {
         owner = account
         fee = Fee(price.amount, isExact: true, remark: "")
         order =
-            [Detail("Sequence", "\(Amount(bytes: try object.required(2, 4, "Sequence").value))")]
+            [Detail(.sequence, "\(Amount(bytes: try object.required(2, 4, "Sequence").value))")]
             + object.details(ofNumbers: [41: "Ticket", 27: "Last ledger"])
             + [object.take(5, 9)].compactMap { $0.map { Detail("Follows", data: $0.value) } }
         let fixed = object.rest.flatMap(\.encoded)

@@ -111,6 +111,6 @@ extension InboxEntry {
 extension ApprovalText {
     /// The fingerprint of the key that gets a phrase; nil for a signature. No caller chooses a label of the summary.
     package var recipientFingerprint: [UInt8]? {
-        summary.first { $0.label == "Recipient" }.map { Hex.decode($0.text) ?? [] }
+        texts(.exportRecipient).first.map { Hex.decode($0) ?? [] }
     }
 }

@@ -14,11 +14,9 @@ extension ApprovalText {
 }
 
 extension ApprovalText.Line {
-    /// The summary lines that begin with an amount.
-    private static let amountLabels: Set<String> = ["Pay", "Allow", "Change", "Stake", "In all", "Largest", "Total"]
-
     /// A summary line for display. Don't use it for a detail, whose label a caller can choose.
     package var withThousands: ApprovalText.Line {
-        Self.amountLabels.contains(label) ? ApprovalText.Line(label: label, text: text.withThousands) : self
+        guard let known = SummaryLabel(rawValue: label), known.beginsWithAmount else { return self }
+        return ApprovalText.Line(label: label, text: text.withThousands)
     }
 }

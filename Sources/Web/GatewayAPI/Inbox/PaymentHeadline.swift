@@ -7,11 +7,6 @@ package import Contract
 /// whose labels a caller cannot choose.
 package struct PaymentHeadline: Sendable {
     private static let mostListed = 2
-    /// A call that does more than transfer a token comes with a warning.
-    private static let plainLabels: Set<String> = [
-        "Operation", "Chain", "Chain id", "From", "Call", "Pay", "Change", "In all", "Largest", "Receivers", "Total",
-        "Fee", "Own wallet", "Unnamed",
-    ]
 
     /// Such as `5 ETH to 0x…`, or the totals of many payments.
     package let words: String
@@ -20,20 +15,27 @@ package struct PaymentHeadline: Sendable {
 
     /// nil if the request pays nothing.
     package init?(of text: ApprovalText) {
-        func texts(_ label: String) -> [String] { text.summary.filter { $0.label == label }.map(\.text) }
-        let payments = texts("Pay")
-        guard !payments.isEmpty, texts("Cancel").isEmpty else { return nil }
-        isPlain = text.summary.allSatisfy { Self.plainLabels.contains($0.label) }
+        let payments = text.texts(.pay)
+        guard !payments.isEmpty, text.texts(.cancel).isEmpty else { return nil }
+        isPlain = text.summary.allSatisfy(Self.fitsPlainPayment)
         guard payments.count > Self.mostListed else {
             words = payments.joined(separator: ", and ")
             return
         }
-        let totals = texts("Total")
+        let totals = text.texts(.total)
         let amount = totals.isEmpty ? "" : "\(totals.joined(separator: " and ")) in total, in "
-        let recipients = texts("Receivers").first.map { " to \($0) \($0 == "1" ? "recipient" : "recipients")" }
+        let recipients = text.texts(.receivers).first.map { " to \($0) \($0 == "1" ? "recipient" : "recipients")" }
         words = "\(amount)\(payments.count) payments\(recipients ?? "")"
     }
 
     /// What stands before ``words``, so that no cut can drop the caution.
     package var title: String { isPlain ? "Payment" : "Payment with WARNINGS or other actions" }
+
+    /// An unknown label comes from a newer enclave, and could mean anything.
+    private static func fitsPlainPayment(_ line: ApprovalText.Line) -> Bool {
+        switch SummaryLabel(rawValue: line.label)?.role {
+        case .circumstance, .sum, .recipientNote, .payment: true
+        case .recipientAlarm, .otherEffect, .alarm, nil: false
+        }
+    }
 }

@@ -28,10 +28,11 @@ package struct ScreenOptions: ParsableArguments {
         var rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
         let use = WalletUse(origin: nil, walletID: nil, .sign(read))
         rows = Screen.withThousands(rows, of: use, names: rules?.names ?? .none)
-        if wallet?.isImportedKey == true, let place = rows.firstIndex(where: { $0.label == "Path" }) {
+        if wallet?.isImportedKey == true, let place = rows.firstIndex(where: { $0.label == DetailLabel.path.rawValue })
+        {
             rows[place] = Screen.importedKey
         }
-        if let name = wallet?.name { rows.insert(("Wallet", name.text), at: 0) }
+        if let name = wallet?.name { rows.insert(DetailLabel.wallet.row(name.text), at: 0) }
         let unchecked = Screen.rows(ofNote: note, paymentID: paymentID)
         for line in LabelledLines(screen: unchecked + rows).lines { output.remark(line) }
     }

@@ -16,13 +16,6 @@ import TextFormats
 package struct InboxPage {
     private static let indent = "  "
     private static let stateHeading = "State, reported by the gateway"
-    private static let walletLabels = ["Wallet", Screen.importedKey.label]
-    /// Details of a transaction that `From` and `Fee` in its summary make redundant. The nonce stays: it tells a
-    /// replacement from a second payment.
-    private static let routineLabels: Set<String> = [
-        "Wallet id", "Strength", "Path", "Blockhash", "Gas", "Gas price", "Compute units",
-        "Unit price", "Priority fee",
-    ]
 
     package private(set) var lines: [String] = []
     private let width: Int
@@ -36,7 +29,7 @@ package struct InboxPage {
         let text = entry.text
         var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
         // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
-        rows += text.details.prefix { Self.walletLabels.contains($0.label) }.map { ($0.label, $0.text) }
+        rows += text.details.prefix { DetailLabel(rawValue: $0.label)?.role == .walletName }.map { ($0.label, $0.text) }
         rows += text.withThousands.summary.map { ($0.label, $0.text) }
         if !text.details.isEmpty { rows.append(("Details", "not shown here; see renclave inbox show ID")) }
         if let identifier = text.paymentID { rows.append(("Payment id", ForeignText.quoted(identifier))) }
@@ -61,15 +54,17 @@ package struct InboxPage {
     /// neither a long detail nor one with the label `Pay` stands between the real amount and the question.
     package mutating func addBrief(_ entry: InboxEntry) {
         let (text, headline) = (entry.text, PaymentHeadline(of: entry.text.withThousands))
-        let lead: [Statement] = headline.map { [("Pay", $0.words)] } ?? []
+        let lead: [Statement] = headline.map { [(SummaryLabel.pay.rawValue, $0.words)] } ?? []
         let more: Statement = ("Not shown", "hashes and other technical details; add --whole to see them")
         add(
             headline?.title ?? "Request",
             lead + Self.terms(of: text, isWhole: false) + Self.progress(of: entry) + [more])
         // In typed data, a caller can give any field a routine label.
-        let isTransaction = text.summary.first?.text == "Sign \(SigningKind.transaction.withArticle)"
-        let isRoutine = headline?.isPlain == true && isTransaction && text.summary.contains { $0.label == "From" }
-        addContent(of: entry, details: text.details.filter { !isRoutine || !Self.routineLabels.contains($0.label) })
+        let isTransaction = text.texts(.operation) == [SigningKind.transaction.title]
+        let isRoutine = headline?.isPlain == true && isTransaction && !text.texts(.from).isEmpty
+        var details = text.details
+        if isRoutine { details.removeAll { DetailLabel(rawValue: $0.label)?.isRedundant == true } }
+        addContent(of: entry, details: details)
     }
 
     private mutating func addContent(of entry: InboxEntry, details: [ApprovalText.Line]) {
