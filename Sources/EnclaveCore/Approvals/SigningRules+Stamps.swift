@@ -8,7 +8,7 @@ import Rules
 
 extension SigningRules {
     /// These lines of a rule can change without changing any text that approvers sign.
-    private static let labelsOutsideTexts = ["callers", "budget", "approvers"]
+    private static let labelsOutsideTexts: Set<RuleLine.Label> = [.callers, .budget, .approvers]
 
     /// For each caller that a rule with approvals names: the stamp of its key, its rules, and all symbols, names and
     /// owners of token accounts.
@@ -20,7 +20,8 @@ extension SigningRules {
         guard !asking.isEmpty else { return [:] }
         let vocabulary = Self.digest(of: vocabularyStatements + ownerStatements)
         let digests = rules.map { rule in
-            Self.digest(of: [("", rule.name)] + rule.statements.filter { !Self.labelsOutsideTexts.contains($0.label) })
+            let lines = rule.lines.filter { !Self.labelsOutsideTexts.contains($0.label) }
+            return Self.digest(of: [("", rule.name)] + lines.map(\.statement))
         }
         var stamps: [String: RulesStamp] = [:]
         for caller in asking {

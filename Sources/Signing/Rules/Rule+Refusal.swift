@@ -45,7 +45,7 @@ extension SigningRules {
     /// Why a rule doesn't permit an operation. The first sentence names the rule, and its limit or list.
     package func explanation(of failure: Rule.Failure, in rule: Rule, for use: WalletUse) -> String {
         let cause = text(failure.cause.naming(rule), to: use)
-        let pointer = failure.name.fieldWords.map { "See the rule's \($0)" }
+        let pointer = failure.name.fieldWords.map { "\(RulePhrase.fieldPointer) \($0)" }
         let sentences: [String?] = [cause, pointer, failure.advice]
         return sentences.compactMap(\.self).joined(separator: ". ") + "."
     }

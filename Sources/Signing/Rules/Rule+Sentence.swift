@@ -55,7 +55,7 @@ extension Rule {
         let isOpenSafe = subject == .sign(.typedData) && kind.isForSafe && kind.typedData == .anyContent
         let handOver =
             kind.handOver == subject || isOpenSafe
-            ? ["HAND OVER control of the \(kind.isForSafe ? "Safe" : "account")"] : []
+            ? ["\(RuleMark.handOver) control of the \(kind.isForSafe ? "Safe" : "account")"] : []
         guard kind.allowed.contains(subject) else {
             // Payments can come along with a hand-over.
             return handOver + (subject == .sign(.authorization) ? [] : ["make payments in the same request"])
@@ -64,17 +64,17 @@ extension Rule {
         case .sign(.transaction): return transactionDeeds + handOver
         case .sign(.typedData):
             return [typedDataDeed + (features.permitsBatches ? ", including in batches" : "")] + handOver
-        case .sign(.message): return ["sign ANY message"]
-        case .sign(.digest): return ["sign ANY digest, which could authorize any payment"]
-        case .deploy: return ["deploy ANY code\(withCoins)"]
-        case .export: return ["export the PHRASE"]
+        case .sign(.message): return ["sign \(RuleMark.any) message"]
+        case .sign(.digest): return ["sign \(RuleMark.any) digest, which could authorize any payment"]
+        case .deploy: return ["deploy \(RuleMark.any) code\(withCoins)"]
+        case .export: return ["export the \(RuleMark.phrase)"]
         case .sign(.authorization), .delegate, .unread: return handOver
         }
     }
 
     private var transactionDeeds: [String] {
-        guard !kind.permitsUnread else { return ["sign ANY transaction"] }
-        let contract = contract.address.map(names.shortText) ?? "ANY contract"
+        guard !kind.permitsUnread else { return ["sign \(RuleMark.any) transaction"] }
+        let contract = contract.address.map(names.shortText) ?? "\(RuleMark.any) contract"
         var deeds =
             switch kind.transactions {
             case .coins where coins.limit == .nothing: ["send transactions without coins to \(payees)"]
@@ -83,14 +83,13 @@ extension Rule {
             case .tokenMethod: [tokenCall(of: tokenAmount(for: .sign(.transaction)))]
             case .method, .anyCall: [call(of: contract)]
             }
-        if programs.permitted != [] { deeds.append("run programs UNREAD") }
-        if features.permitted.contains(.staking) { deeds.append("stake ANY amount, UNCOUNTED") }
+        if programs.permitted != [] { deeds.append("run programs \(RuleMark.unread)") }
+        if features.permitted.contains(.staking) { deeds.append("stake \(RuleMark.anyAmount), \(RuleMark.uncounted)") }
         if let channels = channels.permitted, !channels.isEmpty {
-            deeds.append(
-                "make these payments to OTHER CHAINS, through \(Self.list(channels.map(\.description), or: "channels"))"
-            )
+            let listed = Self.list(channels.map(\.description), or: "channels")
+            deeds.append("make these payments to \(RuleMark.otherChains), through \(listed)")
         }
-        if features.permitted.contains(.trades) { deeds.append("trade with ANYONE") }
+        if features.permitted.contains(.trades) { deeds.append("trade with \(RuleMark.anyone)") }
         if features.permitsCancelling { deeds.append("cancel transactions") }
         return deeds
     }
@@ -99,16 +98,19 @@ extension Rule {
         let signing = "sign \(ForeignText.quoted(String((kind.primaryType ?? "").prefix(64))))"
         let tokens = tokenAmount(for: .sign(.typedData))
         switch kind.typedData {
-        case .notAllowed, .anyContent: return "\(signing) with ANY content"
+        case .notAllowed, .anyContent: return "\(signing) with \(RuleMark.any) content"
         case .withoutLimits:
-            return arguments.subject == .nothing ? "\(signing) with ANY content" : "\(signing), WHATEVER that pays"
+            return arguments.subject == .nothing
+                ? "\(signing) with \(RuleMark.any) content" : "\(signing), \(RuleMark.whatever) that pays"
         case .ofToken: return "\(signing) to give \(tokens) to \(payees)"
         case .namingTokens:
             return "\(signing) to give \(tokens) to \(payees)"
-                + (permitsUnreadWitness ? ", or to anyone named in its UNREAD witness" : "")
+                + (permitsUnreadWitness ? ", or to anyone named in its \(RuleMark.unread) witness" : "")
         case .safePayments:
             return "have the Safe \(kind.transactions.isCall ? tokenCall(of: tokens) : payment(of: tokens))"
-        case .safeCalls: return "have the Safe \(call(of: receivers.payees == nil ? "ANY contract" : payees))"
+        case .safeCalls:
+            let contracts = receivers.payees == nil ? "\(RuleMark.any) contract" : payees
+            return "have the Safe \(call(of: contracts))"
         }
     }
 
@@ -130,14 +132,17 @@ extension Rule {
     private func tokenCall(of amount: String) -> String {
         switch kind.transactions.signature.flatMap({ TokenMethod(rawValue: $0.canonical) }) {
         case .approve: "allow \(payees) to spend \(amount)\(withCoins)"
-        case .transferFrom: "pay \(amount) to \(payees)\(withCoins), out of OTHERS' allowances"
+        case .transferFrom: "pay \(amount) to \(payees)\(withCoins), out of \(RuleMark.others)' allowances"
         case .transfer, nil: "pay \(amount) to \(payees)\(withCoins)"
         }
     }
 
     private func call(of contract: String) -> String {
-        guard let signature = kind.transactions.signature else { return "make ANY call to \(contract)\(withCoins)" }
-        return "call \(signature.canonical.prefix { $0 != "(" }) on \(contract)\(withCoins), WHATEVER that does"
+        guard let signature = kind.transactions.signature else {
+            return "make \(RuleMark.any) call to \(contract)\(withCoins)"
+        }
+        let method = signature.canonical.prefix { $0 != "(" }
+        return "call \(method) on \(contract)\(withCoins), \(RuleMark.whatever) that does"
     }
 
     // MARK: Amounts and receivers
@@ -145,7 +150,7 @@ extension Rule {
     private var withCoins: String { coins.limit == .nothing ? "" : " with \(coinAmount)" }
 
     /// What stands before the name of an asset without a limit.
-    private var anyAmount: String { budgets.isEmpty ? "ANY amount of " : "" }
+    private var anyAmount: String { budgets.isEmpty ? "\(RuleMark.anyAmount) of " : "" }
 
     private var coinAmount: String {
         guard let network = kind.network else { return "coins" }
@@ -154,14 +159,14 @@ extension Rule {
         case nil: return anyAmount + (isPlain ? coin.symbol : "coins")
         case .units(let amount):
             let number = amount.text(decimals: coin.decimals).withThousands
-            return "up to \(number) \(isPlain ? coin.symbol : "of the chain's coin")"
+            return "up to \(number) \(isPlain ? coin.symbol : ScreenPhrase.unnamedCoin.rawValue)"
         case let quantity?: return "up to \(quantity.words)"
         }
     }
 
     private func tokenAmount(for subject: OperationKind) -> String {
         let named = kind.isContractTheToken(of: subject) ? contract.address ?? domain.verifyingContract : nil
-        let token = named.map(names.shortText) ?? (budgets.isEmpty ? "ANY token" : "tokens")
+        let token = named.map(names.shortText) ?? (budgets.isEmpty ? "\(RuleMark.any) token" : "tokens")
         switch tokens.limit.quantity {
         case nil: return anyAmount + token
         case .units(let amount): return "up to \(amount.description.withThousands) of the smallest unit of \(token)"
@@ -170,7 +175,7 @@ extension Rule {
     }
 
     private var payees: String {
-        guard let payees = receivers.payees else { return "ANYONE" }
+        guard let payees = receivers.payees else { return RuleMark.anyone.rawValue }
         let listed =
             payees.count > Self.mostNames
             ? "\(payees.count) addresses" : Self.list(payees.map(names.shortText), or: "addresses")

@@ -208,10 +208,13 @@ package final class Rule: Sendable {
     package var receiversInWords: Set<String> { Set(receivers.payees?.map(names.text) ?? []) }
 
     /// The conditions for people.
-    package var statements: [Statement] {
-        conditions.flatMap { $0.statements(in: names) }
-            + [("approvals", approvals == 0 ? "none" : "\(approvals) for each operation")] + approvalTerms.statements
+    package var lines: [RuleLine] {
+        let count = RuleLine(.approvals, approvals == 0 ? "none" : "\(approvals) for each operation")
+        return conditions.flatMap { $0.lines(in: names) } + [count] + approvalTerms.lines
     }
+
+    /// ``lines`` for a screen.
+    package var statements: [Statement] { lines.map(\.statement) }
 }
 
 // MARK: Reading

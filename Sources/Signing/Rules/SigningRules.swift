@@ -268,16 +268,24 @@ package final class SigningRules: Sendable {
 
     /// What members must know before they approve.
     package var words: [Statement] {
-        let head: [Statement] = [
+        let limits: [Statement] = budgets.map { ("Budget", "\"\($0.name)\": at most \($0.words)") }
+        return headWords + callers.map(\.words) + approvers.map(\.words) + vocabularyStatements + limits + ruleWords
+    }
+
+    /// The start of ``words``, which identifies the document.
+    package var headWords: [Statement] {
+        [
             ("Rules", "version \(version), valid until \(Moment(milliseconds: validUntil).text)"),
             ("Quorum key", Hex.encode(quorumKey)), ("SHA-256", Hex.encode(hash)),
         ]
-        return head + callers.map(\.words) + approvers.map(\.words) + vocabularyStatements
-            + budgets.map { ("Budget", "\"\($0.name)\": at most \($0.words)") }
-            + rules.enumerated().flatMap { index, rule in
-                [("Rule \(index + 1)", rule.name), ("  in short", rule.sentence)]
-                    + rule.statements.map { ("  \($0.label)", $0.text) }
-            }
+    }
+
+    /// The end of ``words``, which describes each rule.
+    package var ruleWords: [Statement] {
+        rules.enumerated().flatMap { index, rule -> [Statement] in
+            [("\(RulePhrase.heading) \(index + 1)", rule.name), ("  \(RulePhrase.inShort)", rule.sentence)]
+                + rule.statements.map { ("  \($0.label)", $0.text) }
+        }
     }
 }
 

@@ -8,6 +8,14 @@ import TextFormats
 
 /// One difference between two versions of the rules.
 package struct RuleChange: Sendable {
+    /// The words by which the console groups the lines of a stored proposal.
+    package enum Phrase: String, CaseIterable, Sendable {
+        case added = "+"
+        case removed = "-"
+        /// After a number, it ends a list that is cut.
+        case moreLines = "more lines"
+    }
+
     /// A sentence without a full stop.
     package let text: String
     /// The lines of a rule that go (`-`) and that come (`+`).
@@ -266,8 +274,8 @@ extension SigningRules {
     private static func difference(_ before: [Statement], _ after: [Statement]) -> [Statement] {
         let (old, new) = (before.map { "\($0.label): \($0.text)" }, after.map { "\($0.label): \($0.text)" })
         let (inOld, inNew) = (Set(old), Set(new))
-        return old.filter { !inNew.contains($0) }.map { ("-", $0) }
-            + new.filter { !inOld.contains($0) }.map { ("+", $0) }
+        return old.filter { !inNew.contains($0) }.map { (RuleChange.Phrase.removed.rawValue, $0) }
+            + new.filter { !inOld.contains($0) }.map { (RuleChange.Phrase.added.rawValue, $0) }
     }
 }
 

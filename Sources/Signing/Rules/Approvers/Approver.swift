@@ -111,9 +111,9 @@ package struct ApprovalTerms: Equatable, Sendable {
     }
 
     /// What members see of it.
-    var statements: [Statement] {
-        let people: [Statement] = names.map { [("approvers", $0.listed)] } ?? []
-        return people + (mostPasskeys == 0 ? [] : [("passkeys", "at most \(mostPasskeys) of the approvals")])
+    var lines: [RuleLine] {
+        let people = names.map { [RuleLine(.approvers, $0.listed)] } ?? []
+        return people + (mostPasskeys == 0 ? [] : [RuleLine(.passkeys, "at most \(mostPasskeys) of the approvals")])
     }
 }
 

@@ -141,8 +141,8 @@ package struct Arguments: ContentCondition {
         return firstWithoutEntry(in: .tuple(signature.parameters) as ABIType, at: []) != nil
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
-        return bounds.map { ("argument", "\($0.path.text): \($0.text(in: names))") }
-            + (leavesOthersOpen ? [("argument", "all others: ANY")] : [])
+    func lines(in names: RuleNames) -> [RuleLine] {
+        return bounds.map { RuleLine(.argument, "\($0.path.text): \($0.text(in: names))") }
+            + (leavesOthersOpen ? [RuleLine(.argument, "all others: ANY")] : [])
     }
 }

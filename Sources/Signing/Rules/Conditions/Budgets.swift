@@ -98,7 +98,7 @@ struct Budgets: ContentCondition {
         return budgets.cover(.coin, on: intent.network, chainID: nil)
     }
 
-    func statements(in names: RuleNames) -> [Statement] { budgets.map { ("budget", "\"\($0.name)\": \($0.words)") } }
+    func lines(in names: RuleNames) -> [RuleLine] { budgets.map { RuleLine(.budget, "\"\($0.name)\": \($0.words)") } }
 }
 
 extension Budgets {

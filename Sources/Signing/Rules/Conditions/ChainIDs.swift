@@ -56,9 +56,9 @@ package struct ChainIDs: ContentCondition {
         identifiers != nil && objection(to: use, by: caller) != nil
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
-        if let identifiers { return [("chain ids", identifiers.map(\.description).listed)] }
-        return isChainNamed ? [("chain ids", "ANY")] : []
+    func lines(in names: RuleNames) -> [RuleLine] {
+        if let identifiers { return [RuleLine(.chainIDs, identifiers.map(\.description).listed)] }
+        return isChainNamed ? [RuleLine(.chainIDs, "ANY")] : []
     }
 }
 

@@ -39,8 +39,8 @@ package struct Channels: ContentCondition {
         return nil
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         guard let permitted, !permitted.isEmpty else { return [] }
-        return [("channels", permitted.map(\.description).listed)]
+        return [RuleLine(.channels, permitted.map(\.description).listed)]
     }
 }

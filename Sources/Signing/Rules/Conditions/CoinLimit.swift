@@ -54,7 +54,7 @@ package struct CoinLimit: ContentCondition {
         !isZero(on: use.intent?.chainID) && objection(to: use, by: caller) != nil
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
-        kind.allowsTransactions || kind.typedData.judgesCallOfSafe ? [("value", kind.text(ofCoins: limit))] : []
+    func lines(in names: RuleNames) -> [RuleLine] {
+        kind.allowsTransactions || kind.typedData.judgesCallOfSafe ? [RuleLine(.value, kind.text(ofCoins: limit))] : []
     }
 }

@@ -54,7 +54,7 @@ protocol Condition: Sendable {
     func excludes(_ use: WalletUse, by caller: String) -> Bool
 
     /// What members see of it.
-    func statements(in names: RuleNames) -> [Statement]
+    func lines(in names: RuleNames) -> [RuleLine]
 }
 
 extension Condition {

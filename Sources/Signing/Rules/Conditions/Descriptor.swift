@@ -72,8 +72,8 @@ package struct Descriptor: ContentCondition, ShownCondition {
         return wallet.keyCount * (spending.inputs.count + spending.change.count)
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         guard let wallet else { return [] }
-        return [("multisig", "\(wallet.threshold) of \(wallet.keyCount): \(wallet.text)")]
+        return [RuleLine(.multisig, "\(wallet.threshold) of \(wallet.keyCount): \(wallet.text)")]
     }
 }

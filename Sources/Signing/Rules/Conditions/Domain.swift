@@ -57,7 +57,7 @@ package struct Domain: ContentCondition, ShownCondition {
         return domain.count == fields.count ? nil : "The domain has more fields than the domain in \(TheRule.inline)"
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
-        fields?.map { ("domain", "\($0.name) is \(names.text($0.value))") } ?? []
+    func lines(in names: RuleNames) -> [RuleLine] {
+        fields?.map { RuleLine(.domain, "\($0.name) is \(names.text($0.value))") } ?? []
     }
 }

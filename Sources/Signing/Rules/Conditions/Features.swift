@@ -102,7 +102,7 @@ package struct Features: ContentCondition {
         assets.assets(on: intent.network).contains { $0.matches(token, chainID: intent.chainID) }
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         var words: [String] = permitted.subtracting(withoutWord).map { feature in
             switch feature {
             case .staking: "staking (ANY amount)"
@@ -115,6 +115,6 @@ package struct Features: ContentCondition {
             words.append("batches (up to \(SafeBatch.mostCalls) calls; \"arguments\" limit EACH call)")
         }
         if permitsCancelling { words.append("cancel (ANY of the wallet's pending transactions)") }
-        return words.isEmpty ? [] : [("also", words.listed)]
+        return words.isEmpty ? [] : [RuleLine(.also, words.listed)]
     }
 }

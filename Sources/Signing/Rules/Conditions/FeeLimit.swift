@@ -85,8 +85,8 @@ package struct FeeLimit: ContentCondition, ShownCondition {
         return nil
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
-        if let inToken { return [("fee", "at most \(inToken.text), counted toward the token amount")] }
-        return kind.allowsTransactions ? [("fee", kind.text(ofCoins: limit))] : []
+    func lines(in names: RuleNames) -> [RuleLine] {
+        if let inToken { return [RuleLine(.fee, "at most \(inToken.text), counted toward the token amount")] }
+        return kind.allowsTransactions ? [RuleLine(.fee, kind.text(ofCoins: limit))] : []
     }
 }

@@ -64,5 +64,7 @@ package struct LifetimeLimit: ContentCondition, ShownCondition {
             """
     }
 
-    func statements(in names: RuleNames) -> [Statement] { milliseconds == nil ? [] : [("lifetime", "at most \(text)")] }
+    func lines(in names: RuleNames) -> [RuleLine] {
+        milliseconds == nil ? [] : [RuleLine(.lifetime, "at most \(text)")]
+    }
 }

@@ -74,5 +74,5 @@ package struct Memos: ContentCondition {
             && receivers.allSatisfy { demanding.contains(Payee($0, memo: memo.bytes)) }
     }
 
-    func statements(in names: RuleNames) -> [Statement] { arePermitted ? [("memo", "any")] : [] }
+    func lines(in names: RuleNames) -> [RuleLine] { arePermitted ? [RuleLine(.memo, "any")] : [] }
 }

@@ -58,9 +58,11 @@ struct Method: ContentCondition {
             || intent.kind == .typedData && kind.typedData.judgesCallOfSafe
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         guard kind.transactions.isCall else { return [] }
-        return [("method", kind.transactions.signature?.named ?? "ANY call data, which the enclave does not read")]
+        return [
+            RuleLine(.method, kind.transactions.signature?.named ?? "ANY call data, which the enclave does not read")
+        ]
     }
 }
 

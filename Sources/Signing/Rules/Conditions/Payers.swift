@@ -36,8 +36,8 @@ package struct Payers: ContentCondition, ShownCondition {
             ? nil : "This source account isn't on the allowlist of \(TheRule.inline). This request spends from \(payer)"
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         guard let accounts else { return [] }
-        return [("from", accounts.map { names.text($0) }.listed)]
+        return [RuleLine(.from, accounts.map { names.text($0) }.listed)]
     }
 }

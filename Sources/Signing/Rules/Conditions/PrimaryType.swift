@@ -27,8 +27,8 @@ struct PrimaryType: ContentCondition, ShownCondition {
         return "\(TheRule.opening) only permits typed data of the type \(ForeignText.quoted(type ?? ""))"
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         guard let type else { return [] }
-        return [("typed data", ForeignText.quoted(type) + (isBound ? "" : ", with ANY content"))]
+        return [RuleLine(.typedData, ForeignText.quoted(type) + (isBound ? "" : ", with ANY content"))]
     }
 }

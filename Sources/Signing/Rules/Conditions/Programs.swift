@@ -60,10 +60,9 @@ package struct Programs: ContentCondition {
         return permitted.contains(instruction.program)
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         guard permitted?.isEmpty != true else { return [] }
-        return [
-            ("programs", "\(permitted?.map(names.text).listed ?? "ANY"); UNREAD, so no limits apply to what they do")
-        ]
+        let programs = permitted?.map(names.text).listed ?? "ANY"
+        return [RuleLine(.programs, "\(programs); UNREAD, so no limits apply to what they do")]
     }
 }

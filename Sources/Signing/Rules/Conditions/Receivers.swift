@@ -175,13 +175,13 @@ package struct Receivers: ContentCondition {
         return addresses.count * names.count { !derived.has($0) }
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
-        let label = role == .calledContracts ? "may call" : "to"
+    func lines(in names: RuleNames) -> [RuleLine] {
+        let label: RuleLine.Label = role == .calledContracts ? .mayCall : .to
         if let payees {
-            let listed: [Statement] = payees.isEmpty ? [] : [(label, payees.map(names.text).listed)]
-            return listed + (ownWallets.map { [("to own wallets", $0.words(in: names))] } ?? [])
+            let listed: [RuleLine] = payees.isEmpty ? [] : [RuleLine(label, payees.map(names.text).listed)]
+            return listed + (ownWallets.map { [RuleLine(.toOwnWallets, $0.words(in: names))] } ?? [])
         }
         let pays = kind.subjects.contains(.sign(.transaction)) && kind.transactions.isPayment
-        return pays || kind.typedData.hasLimits ? [(label, "ANYONE")] : []
+        return pays || kind.typedData.hasLimits ? [RuleLine(label, "ANYONE")] : []
     }
 }

@@ -31,8 +31,8 @@ package struct Recipients: ContentCondition, ShownCondition {
         return "The export key \(Hex.encode(fingerprint)) isn't on the allowlist of \(TheRule.inline)"
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         let fingerprints = keys.compactMap { try? QuorumPublicKey($0).fingerprint }
-        return keys.isEmpty ? [] : [("recipients", fingerprints.map(Hex.encode).listed)]
+        return keys.isEmpty ? [] : [RuleLine(.recipients, fingerprints.map(Hex.encode).listed)]
     }
 }

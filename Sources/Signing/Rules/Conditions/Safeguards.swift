@@ -9,7 +9,7 @@ package import Networks
 protocol Safeguard: Condition {}
 
 extension Safeguard {
-    func statements(in names: RuleNames) -> [Statement] { [] }
+    func lines(in names: RuleNames) -> [RuleLine] { [] }
 }
 
 /// Handing over an account passes every limit, so a rule must allow it by name.

@@ -25,7 +25,7 @@ package struct Callers: ShownCondition {
         names.contains(caller) ? nil : "This caller isn't on the allowlist of \(TheRule.inline)"
     }
 
-    func statements(in _: RuleNames) -> [Statement] { [("callers", names.listed)] }
+    func lines(in _: RuleNames) -> [RuleLine] { [RuleLine(.callers, names.listed)] }
 }
 
 /// The wallets: by their names, derived ones also by their type, all others also by their ids. A rule that names none
@@ -84,7 +84,7 @@ package struct NamedWallets: ShownCondition {
         return walletID.map(identifiers.contains) ?? false
     }
 
-    func statements(in names: RuleNames) -> [Statement] { [("wallets", words(in: names))] }
+    func lines(in names: RuleNames) -> [RuleLine] { [RuleLine(.wallets, words(in: names))] }
 
     func words(in names: RuleNames) -> String {
         var all = seedTypes.map { "every wallet of type \(ForeignText.quoted(String(decoding: $0, as: UTF8.self)))" }
@@ -127,7 +127,7 @@ struct Allowed: Condition {
         return !kind.allowed.contains(subject) && !(subject == kind.handOver && handsOver)
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         let words = kind.allowed.map { allowed in
             switch allowed {
             case .sign(.digest): "digest (ANY payment)"
@@ -138,7 +138,7 @@ struct Allowed: Condition {
             case .sign(.transaction), .sign(.message), .sign(.typedData): allowed.word
             }
         }
-        return [("allows", words.listed)]
+        return [RuleLine(.allows, words.listed)]
     }
 }
 
@@ -163,5 +163,5 @@ struct OnNetwork: ShownCondition {
         return "\(TheRule.opening) is for a different chain"
     }
 
-    func statements(in names: RuleNames) -> [Statement] { network.map { [("chain", $0.shown)] } ?? [] }
+    func lines(in names: RuleNames) -> [RuleLine] { network.map { [RuleLine(.chain, $0.shown)] } ?? [] }
 }

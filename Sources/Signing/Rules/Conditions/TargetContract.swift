@@ -97,13 +97,13 @@ package struct TargetContract: ContentCondition {
             """
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
-        if let address { return [("contract", names.text(address))] }
+    func lines(in names: RuleNames) -> [RuleLine] {
+        if let address { return [RuleLine(.contract, names.text(address))] }
         guard kind.subjects.contains(.sign(.transaction)) else { return [] }
         switch kind.transactions {
         case .coins: return []
-        case .tokens, .coinsAndTokens: return [("contract", symbol.map { "\($0) only" } ?? "ANY token")]
-        case .tokenMethod, .method, .anyCall: return [("contract", "ANY")]
+        case .tokens, .coinsAndTokens: return [RuleLine(.contract, symbol.map { "\($0) only" } ?? "ANY token")]
+        case .tokenMethod, .method, .anyCall: return [RuleLine(.contract, "ANY")]
         }
     }
 }

@@ -90,12 +90,12 @@ package struct TokenLimit: ContentCondition, ShownCondition {
         return kind.typedData == .safeCalls || token.contract == message.contract
     }
 
-    func statements(in names: RuleNames) -> [Statement] {
+    func lines(in names: RuleNames) -> [RuleLine] {
         guard let limit = limit.quantity else {
             let byTypedData = kind.typedData.hasLimits && kind.typedData != .safeCalls
             let byTransactions = kind.allowsTransactions && kind.isContractTheToken(of: .sign(.transaction))
-            return byTypedData || byTransactions ? [("tokens", kind.withoutLimit)] : []
+            return byTypedData || byTransactions ? [RuleLine(.tokens, kind.withoutLimit)] : []
         }
-        return [("tokens", "at most \(limit.text)\(limit.entries.isEmpty ? " of the smallest unit" : "")")]
+        return [RuleLine(.tokens, "at most \(limit.text)\(limit.entries.isEmpty ? " of the smallest unit" : "")")]
     }
 }

@@ -66,8 +66,8 @@ extension RuleKind {
     /// A limit of coins, for members.
     func text(ofCoins limit: Limit) -> String {
         guard let quantity = limit.quantity, let network else { return withoutLimit }
-        guard case .units(let amount) = quantity else { return "at most \(quantity.text)" }
-        let text = "at most \(amount.text(decimals: network.coin.decimals)) \(network.coin.symbol)"
+        guard case .units(let amount) = quantity else { return "\(RulePhrase.atMost) \(quantity.text)" }
+        let text = "\(RulePhrase.atMost) \(amount.text(decimals: network.coin.decimals)) \(network.coin.symbol)"
         return network.family.hasManyCoins ? "\(text), or the chain's coin" : text
     }
 }

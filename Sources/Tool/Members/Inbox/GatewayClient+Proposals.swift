@@ -89,7 +89,8 @@ extension GatewayClient {
         }
         guard all.count > RulesProposal.mostChanges else { return all }
         let rest = all.dropFirst(RulesProposal.mostChanges - 1)
-        let end = line("\(rest.count) more lines", permitsMore: rest.contains(where: \.permitsMore))
+        let end = line(
+            "\(rest.count) \(RuleChange.Phrase.moreLines.rawValue)", permitsMore: rest.contains(where: \.permitsMore))
         return all.prefix(RulesProposal.mostChanges - 1) + [end]
     }
 }
