@@ -386,6 +386,10 @@ let tests: [Target] = [
             "Intent", "Members", "Networks", "ProcessKit", "Quorum", "RuleAnalysis", "RuleEditing", "Rules",
             "SecretMemory", "Session", "TextFormats", "VectorKit",
         ]),
+    .tests(
+        "Tool/PhraseTests",
+        ["CommandKit", "Contract", "GatewayAPI", "Intent", "Members", "Networks", "RuleAnalysis", "Rules", "VectorKit"]
+    ),
     .tests("Tool/BooksTests", ["Books", "Intent", "RuleAnalysis", "Rules"]),
     .tests(
         "Tool/SignerTests",

@@ -20,6 +20,7 @@ static const unsigned char style[] = {
 
 // They share one scope, and the last one starts the page.
 static const unsigned char script[] = {
+#embed "Page/phrases.js" suffix(,)
 #embed "Page/text.js" suffix(,)
 #embed "Page/parts.js" suffix(,)
 #embed "Page/gateway.js" suffix(,)

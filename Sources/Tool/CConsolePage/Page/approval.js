@@ -41,25 +41,27 @@ const rejectionMessage = (approval, reason) => `renclave/rejection/v1\0${approva
 // Only the enclave writes a summary. Its symbols and names are the members', and it quotes no caller. The patterns
 // match whole lines, so a line that has more than they know is shown as it is.
 
-const ALARMS = ["WARNING", "DELEGATE", "LOOK-ALIKE"];
-const OF_RECEIVERS = ["Unnamed", "LOOK-ALIKE"];
-// These tell where it happens and what it costs. Any other line of a summary is an effect.
-const CIRCUMSTANCES = ["Operation", "Chain", "Chain id", "From", "Fee"];
-const SUMS = ["Change", "Total", "In all", "Largest", "Receivers"];
-const NAMED = String.raw`(?<address>\w+)(?: \("(?<name>[^"]*)"\))?`;
-const TRANSFER = new RegExp(String.raw`^(?<amount>[\d.]+ (?:[\w.-]+|of the chain's coin)) to ${NAMED}(?<rest>\W.*)?$`);
-const TOKEN_ACCOUNT = new RegExp(String.raw`^ \(a token account\), from \w+; the receiver is ${NAMED}$`);
-const TOKEN_CALL = /^(transfer|approve)\(address,uint256\) of \w+ \(([\w.-]+|"[^"]*")\)$/;
-const CALL = new RegExp(String.raw`^(?<method>\w+|an UNKNOWN method)(?:\(.*?\))? of ${NAMED}(?<rest>\W.*)?$`);
-
+const UNIT = pattern`[\w.-]+|${SCREEN_PHRASE.unnamedCoin}`;
+const NAMED = /(?<address>\w+)(?: \("(?<name>[^"]*)"\))?/;
+const TRANSFER = pattern`^(?<amount>[\d.]+ ${UNIT}) ${SCREEN_PHRASE.to} ${NAMED}(?<rest>\W.*)?$`;
+const TOKEN_ACCOUNT = pattern`^ ${SCREEN_PHRASE.tokenAccount} \w+; ${SCREEN_PHRASE.accountOwner} ${NAMED}$`;
+const OWN_WALLET = pattern`^(?<address>\w+) ${SCREEN_PHRASE.ownWallet} "(?<name>[^"]*)"$`;
+const TOKEN_CALL =
+  pattern`^${[TOKEN_METHOD.transfer, TOKEN_METHOD.approve]} ${SCREEN_PHRASE.of} \w+ \(([\w.-]+|"[^"]*")\)$`;
+const CALL =
+  pattern`^(?<method>\w+|${SCREEN_PHRASE.unknownMethod})(?:\(.*?\))? ${SCREEN_PHRASE.of} ${NAMED}(?<rest>\W.*)?$`;
+const ARGUMENT = pattern`^${SCREEN_PHRASE.argument} \w+$`;
 // The same amount again, in the smallest unit.
-const withoutRepeats = (text) => text.replace(/(?<=\d (?:[\w.-]+|of the chain's coin)) \(\d+ (?:wei|satoshis)\)/g, "");
+const REPEATED_AMOUNT =
+  new RegExp(pattern`(?<=\d ${UNIT}) \(\d+ ${[SCREEN_PHRASE.wei, SCREEN_PHRASE.satoshis]}\)`, "g");
+
+const withoutRepeats = (text) => text.replace(REPEATED_AMOUNT, "");
 const textOf = (lines, label) => lines.find((line) => line.label === label)?.text ?? "";
 const shortAddress = (address) => (address.length > 16 ? `${address.slice(0, 6)}…${address.slice(-4)}` : address);
 
 // A caller chooses a chain id, so one that is not known must not read like a name.
 function chainOf(summary) {
-  const [network, id] = [textOf(summary, "Chain").split(";")[0], textOf(summary, "Chain id")];
+  const [network, id] = [textOf(summary, SUMMARY.chain).split(";")[0], textOf(summary, SUMMARY.chainID)];
   if (!id) return network === "ethereum" ? "any EVM chain" : chainTitle(network);
   const known = /^\d+ \((.+)\)$/.exec(id)?.[1] ?? chainEntry(network, id)[0];
   return known ?? (network === "ethereum" ? chainTitle(network, id) : `${chainTitle(network)}, chain ID ${id}`);
@@ -74,25 +76,32 @@ function readTransfer(text) {
   return { amount: grouped(transfer.amount), address, name, rest: owner ? "" : transfer.rest ?? "" };
 }
 
-// The call of a token says nothing more than the one line after it.
+// A line with an unknown label counts as an effect. The call of a token says nothing more than the one line after it.
 function effectsOf(summary) {
-  const effects = summary.filter(({ label }) => ![...CIRCUMSTANCES, ...SUMS, ...OF_RECEIVERS].includes(label));
-  const isOfToken = effects[0]?.label === "Call" && TOKEN_CALL.test(effects[0].text)
-    && ["Pay", "Allow"].includes(effects[1]?.label);
+  const effects = summary.filter(({ label }) => !NON_EFFECTS.includes(label));
+  const isOfToken = effects[0]?.label === SUMMARY.call && TOKEN_CALL.test(effects[0].text)
+    && [SUMMARY.pay, SUMMARY.allow].includes(effects[1]?.label);
   return isOfToken ? effects.slice(1) : effects;
+}
+
+// Empty unless the rules name the wallet. Its type is not a name, because a caller chooses it.
+function ownWalletName(summary, address) {
+  const own = OWN_WALLET.exec(textOf(summary, SUMMARY.ownWallet))?.groups;
+  return own?.address === address ? own.name : "";
 }
 
 // null unless one payment is all that it does. A small one must not be the face of something else, such as a fee in a
 // token, which the total has too.
 function paymentOf({ summary }) {
   const effects = effectsOf(summary);
-  if (textOf(summary, "Total")) return null;
-  return effects.length === 1 && effects[0].label === "Pay" ? readTransfer(effects[0].text) : null;
+  if (textOf(summary, SUMMARY.total)) return null;
+  const transfer = effects.length === 1 && effects[0].label === SUMMARY.pay && readTransfer(effects[0].text);
+  return transfer ? { ...transfer, name: transfer.name || ownWalletName(summary, transfer.address) } : null;
 }
 
-const isTransaction = ({ summary }) => textOf(summary, "Operation") === "Sign a transaction";
+const isTransaction = ({ summary }) => textOf(summary, SUMMARY.operation) === OPERATION.transaction;
 const hasAlarm = ({ summary }) => summary.some(({ label }) => ALARMS.includes(label));
-const hasUnnamedReceiver = ({ summary }) => summary.some(({ label }) => label === "Unnamed");
+const hasUnnamedReceiver = ({ summary }) => summary.some(({ label }) => label === SUMMARY.unnamed);
 
 function deedOf(approval) {
   const { summary } = approval;
@@ -101,22 +110,24 @@ function deedOf(approval) {
   if (payment) return `${payment.amount} to ${receiver(payment)}`;
   const effects = effectsOf(summary);
   const has = (label) => effects.some((effect) => effect.label === label);
-  if (has("DELEGATE")) return "Change control of an account";
-  if (has("Cancel") && !hasAlarm(approval)) return "Cancel a pending transaction";
-  const totals = summary.filter(({ label }) => label === "Total").map(({ text }) => grouped(withoutRepeats(text)));
-  if (effects.length > 0 && [1, 2].includes(totals.length) && effects.every(({ label }) => label === "Pay")) {
+  const hasOnly = (label) => has(label) && effects.every((effect) => effect.label === label);
+  if (has(SUMMARY.delegate)) return "Change control of an account";
+  if (has(SUMMARY.cancel) && !hasAlarm(approval)) return "Cancel a pending transaction";
+  const totals = summary.filter(({ label }) => label === SUMMARY.total)
+    .map(({ text }) => grouped(withoutRepeats(text)));
+  if (hasOnly(SUMMARY.pay) && [1, 2].includes(totals.length)) {
     return `${totals.join(" and ")} in ${counted(effects.length, "payment")}`;
   }
-  if (effects.length > 1 && effects.every(({ label }) => label === "Pay")) return counted(effects.length, "payment");
-  if (effects.length > 0 && effects.every(({ label }) => label === "Stake")) return "Stake coins";
-  const allowance = effects.length === 1 && has("Allow") && readTransfer(effects[0].text);
+  if (effects.length > 1 && hasOnly(SUMMARY.pay)) return counted(effects.length, "payment");
+  if (hasOnly(SUMMARY.stake)) return "Stake coins";
+  const allowance = effects.length === 1 && has(SUMMARY.allow) && readTransfer(effects[0].text);
   if (allowance) return `Allow ${receiver(allowance)} to spend ${allowance.amount}`;
-  const deeds = effects.filter(({ label }) => label !== "WARNING");
-  if (deeds.length === 1 && has("Allow")) return "Allow another account to spend tokens";
-  if (effects.length === 1 && has("Pay")) return "Make a payment";
-  if (deeds.length === 1 && has("Deploy")) return "Deploy a contract";
-  const call = deeds.length === 1 && has("Call") && CALL.exec(deeds[0].text)?.groups;
-  return call ? `Call ${call.method} on ${receiver(call)}` : textOf(summary, "Operation");
+  const deeds = effects.filter(({ label }) => label !== SUMMARY.warning);
+  if (deeds.length === 1 && has(SUMMARY.allow)) return "Allow another account to spend tokens";
+  if (effects.length === 1 && has(SUMMARY.pay)) return "Make a payment";
+  if (deeds.length === 1 && has(SUMMARY.deploy)) return "Deploy a contract";
+  const call = deeds.length === 1 && has(SUMMARY.call) && CALL.exec(deeds[0].text)?.groups;
+  return call ? `Call ${call.method} on ${receiver(call)}` : textOf(summary, SUMMARY.operation);
 }
 
 // Such as "125,000 USDC to Northwind, on Base".
@@ -125,26 +136,20 @@ function headline(approval) {
   return chain ? `${deedOf(approval)}, on ${chain}` : deedOf(approval);
 }
 
-const OF_WALLET = ["Wallet", "Imported", "Seed type", "Seed data", "Strength", "Wallet id", "Path"];
-// What every transaction has. Any other line, such as a memo, can decide who gets the money.
-const ROUTINE = [
-  "Nonce", "Sequence", "Gas", "Gas price", "Gas coin", "Blockhash", "Block", "Expires", "Last block", "Last epoch",
-  "Lock time", "Spend", "Signer", "Compute units", "Unit price", "Priority fee",
-];
-
-// The lines about the wallet come first. Outside a transaction, a caller can choose the labels of later ones.
+// The lines about the wallet come first. Outside a transaction, a caller can choose the labels of later ones. Any
+// line that isn't routine, such as a memo, can decide who gets the money.
 function splitDetails(approval) {
   const all = paragraphs(approval.details);
-  const firstOther = all.findIndex(({ label }) => !OF_WALLET.includes(label));
+  const firstOther = all.findIndex(({ label }) => !WALLET_DETAILS.includes(label));
   // The arguments of a token's transfer are the receiver and the amount again.
-  const isTransfer = paymentOf(approval) !== null && TOKEN_CALL.test(textOf(approval.summary, "Call"));
+  const isTransfer = paymentOf(approval) !== null && TOKEN_CALL.test(textOf(approval.summary, SUMMARY.call));
   const isRoutine = ({ label }, place) => firstOther < 0 || place < firstOther
-    || (isTransaction(approval) && (ROUTINE.includes(label) || (isTransfer && /^argument \w+$/.test(label))));
+    || (isTransaction(approval) && (ROUTINE_DETAILS.includes(label) || (isTransfer && ARGUMENT.test(label))));
   return { routine: all.filter(isRoutine), unusual: all.filter((line, place) => !isRoutine(line, place)) };
 }
 
 // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
 function walletOf({ details }) {
-  const name = details[0]?.label === "Wallet" ? details[0].text : "";
-  return { name, isImported: details[name ? 1 : 0]?.label === "Imported" };
+  const name = details[0]?.label === DETAIL.wallet ? details[0].text : "";
+  return { name, isImported: details[name ? 1 : 0]?.label === DETAIL.imported };
 }

@@ -6,7 +6,6 @@
 const NITRO_ROOT = document.querySelector("meta[name=renclave-nitro-root]").content;
 const RULES_WARNING_MS = 14 * 86_400_000;
 const LOCKED_PHASES = ["WaitingForBootInstruction", "WaitingForQuorumShards"];
-const ALL_FROZEN = "Signing is frozen";
 
 const isAllFrozen = (instances) => instances.length > 0 && instances.every(({ frozen }) => frozen === true);
 
@@ -32,7 +31,7 @@ function whoFroze(instances) {
 function freezeBanner(instances) {
   const frozen = instances.filter((instance) => instance.frozen === true).length;
   if (frozen === 0) return null;
-  const words = isAllFrozen(instances) ? ALL_FROZEN : `${frozen} of ${instances.length} instances `
+  const words = isAllFrozen(instances) ? "Signing is frozen" : `${frozen} of ${instances.length} instances `
     + `${frozen === 1 ? "is" : "are"} frozen`;
   return ["bad", `${words}${whoFroze(instances)}.`, LIFTING];
 }

@@ -19,7 +19,8 @@ function roundedDown(amount) {
 function paysOnlyFees({ name, limit }, rules, assets) {
   const isToken = assets.some(({ symbol, contract }) => contract && limit.endsWith(` ${asText(symbol)}`));
   const users = rules.filter((rule) => asList(rule.written.budgets).includes(name));
-  return !isToken && users.length > 0 && users.every((rule) => conditionOf(rule, "value").startsWith("at most 0 "));
+  const paysNoCoins = (rule) => conditionOf(rule, RULE_LABEL.value).startsWith(`${RULE_PHRASE.atMost} 0 `);
+  return !isToken && users.length > 0 && users.every(paysNoCoins);
 }
 
 function readBudget(budget, rules, assets) {

@@ -19,6 +19,7 @@ let turn = 0;
 let isAsking = false;
 // Those of the last answer. They appear together with its view, because they move it.
 let banners = [];
+let isSigningFrozen = false;
 
 const contentOf = (answer) => (view.content ?? JSON.stringify)(answer) + JSON.stringify(banners);
 
@@ -42,7 +43,7 @@ function showTitle() {
 
 // It stays for as long as one instance can sign.
 function offerFreeze() {
-  freezeLink.hidden = !view.load || view === VIEWS.freeze || banners.some(([, words]) => words.startsWith(ALL_FROZEN));
+  freezeLink.hidden = !view.load || view === VIEWS.freeze || isSigningFrozen;
 }
 
 function presentBanners() {
@@ -111,8 +112,10 @@ async function update(cause) {
       remember(HAS_CONNECTED, "yes", true);
       lastSeen.isTrial = isTrial(answer);
     }, () => {});
-    const noted = overview.then(bannersOf, () => []).then((found) => {
-      if (own === turn) banners = found;
+    const noted = overview.catch(() => ({})).then((found) => {
+      if (own !== turn) return;
+      banners = bannersOf(found);
+      isSigningFrozen = isAllFrozen(asObjects(found.instances, 256));
     });
     const answer = await view.load(overview, subject, cause).finally(() => noted);
     if (own !== turn) return;

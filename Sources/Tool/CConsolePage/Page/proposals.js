@@ -7,6 +7,8 @@ const PROPOSAL_STATES = {
   waiting: ["wait", "Waiting"], loaded: ["good", "Loaded"], dropped: ["plain", "Dropped"],
   outdated: ["plain", "Outdated"],
 };
+const CHANGED_LINE = pattern`^${[CHANGE_PHRASE.added, CHANGE_PHRASE.removed]} `;
+const MORE_LINES = pattern`^\d+ ${CHANGE_PHRASE.moreLines}$`;
 
 // The proposer's tool sends a heading for each change, then its lines that come (+) or go (-). If they are too many,
 // the last one counts the rest.
@@ -14,11 +16,11 @@ function readChanges(lines) {
   const changes = [];
   for (const line of asObjects(lines, 1024)) {
     const [text, permitsMore, above] = [asText(line.text), line.permits_more === true, changes.at(-1)];
-    if (above && /^[-+] /.test(text)) {
+    if (above && CHANGED_LINE.test(text)) {
       above.lines.push(text);
       above.permitsMore ||= permitsMore;
     } else {
-      changes.push({ text, permitsMore, lines: [], isRest: /^\d+ more lines$/.test(text) });
+      changes.push({ text, permitsMore, lines: [], isRest: MORE_LINES.test(text) });
     }
   }
   return changes;
@@ -68,8 +70,8 @@ async function loadProposal(comingOverview, id) {
 
 function changeRow({ text, permitsMore, lines }) {
   const words = (line) => foreign(addresses(withGroupedAmounts(line)));
-  const lineRow = (line) => el(line[0] === "+" ? "li.comes" : "li.goes",
-    el("span.sign", line[0] === "+" ? "+" : "−"), el("span", words(line.slice(2))));
+  const lineRow = (line) => el(line[0] === CHANGE_PHRASE.added ? "li.comes" : "li.goes",
+    el("span.sign", line[0] === CHANGE_PHRASE.added ? "+" : "−"), el("span", words(line.slice(2))));
   return el("li.change", el("div.head", el("h3", words(text)), permitsMore && badge("bad", "Permits more")),
     lines.length > 0 && el("ul", lines.map(lineRow)));
 }

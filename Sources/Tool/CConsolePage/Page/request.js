@@ -23,7 +23,7 @@ const withShortAddresses = (text) => text.replace(/(\w{25,})(?: \("?([^")]+)"?\)
 
 // The first sentence names the limit or the list. The rule's field is of use only to those who edit the rules.
 const FIRST_SENTENCE = /^((?:"[^"]*"|[^"])*?\.(?= |$))(.*)$/s;
-const FIELD_POINTER = / See the rule's "\w+"(?: and "\w+")? fields?\./;
+const FIELD_POINTER = pattern` ${RULE_PHRASE.fieldPointer} "\w+"(?: and "\w+")? fields?\.`;
 const EARLIER_FORMAT = /^The nearest rule "([^"]*)" fails: [\w ]+\. (.*)$/;
 
 function causeOf({ approval, because }) {

@@ -4,8 +4,9 @@
 // The view Rules: budgets, a row for each rule, and proposals.
 
 const MOST_PAST_PROPOSALS = 5;
-// The enclave writes in capitals what a rule leaves open.
-const WIDE_OPEN = /\b(ANY(?! amount)|UNREAD|WHATEVER|PHRASE|HAND OVER|UNCOUNTED|OTHER CHAINS)\b/;
+const RULE_HEADING = pattern`^${RULE_PHRASE.heading} \d+$`;
+// The enclave writes in capitals what a rule leaves open. The longest mark comes first, as one can begin with another.
+const MARKS = new RegExp(pattern`\b${Object.values(RULE_MARK).sort((one, other) => other.length - one.length)}\b`, "g");
 
 // `words` are the enclave's description of the rules, and `fields` their document.
 async function loadRulesInForce(comingOverview) {
@@ -35,8 +36,8 @@ function readRules({ words, fields }) {
   const [rules, head] = [[], []];
   for (const { label, texts } of lines) {
     const text = texts.join(" ");
-    if (/^Rule \d+$/.test(label)) rules.push({ name: text, sentence: "", lines: [], written: written.get(text) ?? {} });
-    else if (rules.length && label.trim() === "in short") rules.at(-1).sentence = text;
+    if (RULE_HEADING.test(label)) rules.push({ name: text, sentence: "", lines: [], written: written.get(text) ?? {} });
+    else if (rules.length && label.trim() === RULE_PHRASE.inShort) rules.at(-1).sentence = text;
     else (rules.at(-1)?.lines ?? head).push({ label: label.trim(), texts });
   }
   return { rules, head };
@@ -44,9 +45,10 @@ function readRules({ words, fields }) {
 
 const conditionOf = (rule, label) => rule.lines.find((line) => line.label === label)?.texts.join(" ") ?? "";
 const isAutomatic = (rule) => !(asNumber(rule.written.approvals) > 0);
-const withoutNames = (sentence) => sentence.replace(/"[^"]*"/g, "");
-const paysAnyone = (rule) => /\bANYONE\b/.test(withoutNames(rule.sentence));
-const isWideOpen = (rule) => WIDE_OPEN.test(withoutNames(rule.sentence));
+// A name in quotation marks is not a mark.
+const marksOf = ({ sentence }) => sentence.replace(/"[^"]*"/g, "").match(MARKS) ?? [];
+const paysAnyone = (rule) => marksOf(rule).includes(RULE_MARK.anyone);
+const isWideOpen = (rule) => marksOf(rule).some((mark) => BROAD_MARKS.includes(mark));
 
 // The enclave names the EVM chains that it knows, and writes the ids of others. Earlier releases wrote only ids.
 function sentenceOf({ sentence }) {

@@ -6,6 +6,8 @@
 // More of a caller's characters than these could push the amount away from the button, so they stand above it.
 const MOST_NEAR_CHARACTERS = 160;
 const MOST_NEAR_LINES = 3;
+const LEADING_AMOUNT = pattern`^(${SCREEN_PHRASE.atMost} )?([\d.]+ (?!${SCREEN_PHRASE.of} )[\w.-]+)([^]*)$`;
+const DATA_SIZE = pattern`^\d+ ${SCREEN_PHRASE.bytes}:$`;
 
 const addresses = (text) =>
   text.split(/(\w{25,})/).map((piece, place) => (place % 2 && /\D/.test(piece) ? el("code", piece) : piece));
@@ -16,8 +18,8 @@ const headlineOf = (approval) =>
 
 function summaryRow({ label, texts }) {
   const [first, ...more] = texts.map(withoutRepeats);
-  const amount = /^(at most )?([\d.]+ (?!of )[\w.-]+)(.*)$/s.exec(first);
-  const isMovement = ["Pay", "Allow", "Stake", "Total"].includes(label);
+  const amount = LEADING_AMOUNT.exec(first);
+  const isMovement = [SUMMARY.pay, SUMMARY.allow, SUMMARY.stake, SUMMARY.total].includes(label);
   const words = amount ? [amount[1], el(isMovement ? "strong" : "span", grouped(amount[2])), addresses(amount[3])]
     : addresses(first);
   return row(label, el("p", words), more.map((text) => el("p", addresses(text))));
@@ -26,7 +28,7 @@ function summaryRow({ label, texts }) {
 // The enclave breaks data into lines for a terminal. As one line, its digits fill a screen of any width.
 function withJoinedDigits(texts) {
   const [size, ...lines] = texts;
-  const isData = /^\d+ bytes:$/.test(size) && lines.length > 0 && lines.every((line) => /^\| [0-9a-f]+$/.test(line));
+  const isData = DATA_SIZE.test(size) && lines.length > 0 && lines.every((line) => /^\| [0-9a-f]+$/.test(line));
   return isData ? [size, lines.map((line) => line.slice(2)).join("")] : texts;
 }
 
@@ -42,8 +44,8 @@ function paymentHead({ amount, name, address, rest }, chain) {
 
 // Typed data can pay from another account than the wallet's, such as a Safe. So can a key on Tron and XRP.
 function payerRow(approval) {
-  const [{ name, isImported }, address] = [walletOf(approval), textOf(approval.summary, "From")];
-  const isOther = isTransaction(approval) && textOf(approval.details, "Signed by") !== "";
+  const [{ name, isImported }, address] = [walletOf(approval), textOf(approval.summary, SUMMARY.from)];
+  const isOther = isTransaction(approval) && textOf(approval.details, DETAIL.signedBy) !== "";
   const needsAddress = address && (!name || !isTransaction(approval) || isOther);
   return (name || address || isImported) && row("From", name && !isOther && el("p.wallet", foreign(name)),
     needsAddress && el("p", addresses(address)),
@@ -61,18 +63,20 @@ function warningsOf(approval) {
   const alarms = paragraphs(approval.summary).filter(({ label }) => ALARMS.includes(label));
   const warning = (tone, ...words) => el(`p.notice.${tone}.alarm`, icon("warning"), el("span", words));
   return [
-    hasUnnamedReceiver(approval) && !textOf(approval.summary, "LOOK-ALIKE")
+    hasUnnamedReceiver(approval) && !textOf(approval.summary, SUMMARY.lookAlike)
       && warning("wait", "Unnamed recipient. Check the address."),
     alarms.map(({ label, texts }) =>
-      warning("bad", el("strong", label === "DELEGATE" ? "Delegate: " : "Warning: "), addresses(texts.join(" ")))),
+      warning("bad", el("strong", label === SUMMARY.delegate ? "Delegate: " : "Warning: "),
+        addresses(texts.join(" ")))),
   ];
 }
 
 // The lines of the summary that have no place of their own in the decision.
 function furtherLines({ summary }, isPayment) {
-  const isPlaced = ({ label, text }) => ["Chain", "Chain id", "From", "Unnamed", ...ALARMS].includes(label)
-    || (isPayment && (label === "Pay" || label === "Call"))
-    || (label === "Operation" && text === "Sign a transaction");
+  const isPlaced = ({ label, text }) =>
+    [SUMMARY.chain, SUMMARY.chainID, SUMMARY.from, SUMMARY.unnamed, ...ALARMS].includes(label)
+    || (isPayment && (label === SUMMARY.pay || label === SUMMARY.call))
+    || (label === SUMMARY.operation && text === OPERATION.transaction);
   return paragraphs(summary).filter(({ label, texts }) => !isPlaced({ label, text: texts[0] }));
 }
 
@@ -84,7 +88,7 @@ function showSigned(approval) {
   const extras = [el("dl.facts.words", callersWords(approval)), rawLines(unusual)].filter((part) => part.firstChild);
   const long = extras.filter((part) => !isShort(part));
   const further = furtherLines(approval, Boolean(payment))
-    .filter(({ label, texts }) => label !== "Operation" || texts[0] !== deedOf(approval));
+    .filter(({ label, texts }) => label !== SUMMARY.operation || texts[0] !== deedOf(approval));
   const head = payment ? paymentHead(payment, chainOf(approval.summary)) : el("h2.deed", headlineOf(approval));
   return {
     context: long.length > 0 && el("div.card.context",

@@ -48,6 +48,14 @@ const asList = (value, most = 4096) => (Array.isArray(value) ? value.slice(0, mo
 const asObjects = (value, most) => asList(value, most).map(asObject);
 const lookUp = (table, key) => (typeof key === "string" && Object.hasOwn(table, key) ? table[key] : null);
 
+// A template tag for a regular expression. An inserted string matches only itself, a list matches any of its strings,
+// and a regular expression is inserted as it is.
+function pattern(template, ...values) {
+  const escaped = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  const source = (value) => (value instanceof RegExp ? value.source : [value].flat().map(escaped).join("|"));
+  return new RegExp(String.raw(template, ...values.map((value) => `(?:${source(value)})`)));
+}
+
 // Joins each line without a label to the one above.
 function paragraphs(lines) {
   const all = [];
