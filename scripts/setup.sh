@@ -70,6 +70,7 @@ postgresql|-|stores the signer journal in the tests
 libpq5|-|connects the signer to that database
 chromium|chromium|shows the console in its tests
 chromium-driver|chromedriver|controls that browser
+nodejs|node|runs the tests of the console and of the TypeScript client
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_other_checks='
@@ -84,8 +85,7 @@ python3-seccomp|-|runs the processes under the system call filters of their unit
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
 litecoind|litecoind|validates Litecoin transactions in a test
-nodejs|node|runs the TypeScript client in its tests
-node-typescript|tsc|checks and compiles that client
+node-typescript|tsc|checks and compiles the TypeScript client
 npm|npm|packs it, and installs the package without a registry
 zbar-tools|zbarimg|reads invitation QR codes in a test
 '

@@ -211,17 +211,6 @@ def test_other_peoples_texts_stay_text(browser, office, console, gateway):
     assert browser.text(".sentence", "payouts may pay up to")
 
 
-def test_a_text_with_a_part_that_would_stay_unseen_cannot_be_approved(browser, office, console, gateway):
-    entry = office.inbox[office.ask(office.payment())]
-    fields = json.loads(entry["text"])
-    texts = [json.dumps(fields | {"also": "pay more"}), json.dumps(fields | {"summary": [{"text": 1}]}), "null", "{",
-             json.dumps(fields | {"note": "\ud800"}, ensure_ascii=False)]
-    gateway.changes["/inbox"] = lambda _: {"requests": [
-        entry | {"text": text, "request": identifier(text.replace("\ud800", "\ufffd"))} for text in texts]}
-    browser.open(console.url)
-    assert browser.text("#view", "5 requests that this page can’t read") and not browser.texts(".headline")
-
-
 @pytest.mark.parametrize("junk", ["__proto__", 1e300, {"constructor": [], "toString": 1}])
 def test_bad_answers_do_not_break_the_page(browser, office, console, gateway, junk):
     def spoil(value, name=""):

@@ -71,19 +71,10 @@ def test_budgets_for_fees_are_folded_until_they_run_low_and_one_that_pays_coins_
     show(browser, company, "rules")
     assert [text.split()[1] for text in browser.texts(".inner .left")] == ["ETH", "SOL"]
     assert "2 ETH left" in browser.find("#view").text and "0.02 ETH left" not in browser.find("#view").text
-    report_left(gateway, "0.02 ETH", "0.001 ETH")
+    report_left(gateway, "0.02 ETH", "0.00100009 ETH")
     show(browser, company, "rules")
     assert "Nearly spent\n0.001 ETH left" in browser.find("#view").text
-
-
-@pytest.mark.parametrize(("left", "shown"), [
-    ("0.019998034608", "0.01999"), ("1.999999", "1.999"), ("19999.999", "19,999.99"), ("100.001", "100"),
-    ("0.000000000000000001", "0.000000000000000001"), ("0", "0")])
-def test_what_is_left_is_rounded_down_and_exact_when_opened(browser, company, gateway, left, shown):
-    report_left(gateway, "2 ETH", f"{left} ETH")
-    show(browser, company, "rules")
-    assert f"{shown} ETH" in browser.texts(".left")
-    assert f"{left} ETH" in [text.replace(",", "") for text in browser.texts("dd")]
+    assert "0.00100009 ETH" in browser.texts("dd")
 
 
 def test_recipients_have_their_whole_address_and_their_rules(browser, company):

@@ -10,8 +10,6 @@ import pytest
 from approvers import Office
 from browser import running_console
 from calls import payment
-from cosmos_account import CosmosAccount
-from cosmpy.crypto.address import Address
 from instances import ROOT
 from json_servers import HostileGateway
 from solders.hash import Hash
@@ -21,7 +19,7 @@ from solders.pubkey import Pubkey
 from solders.system_program import transfer
 
 USDC, NORTHWIND, STRANGER = "0x" + "22" * 20, "0x" + "33" * 20, "0x" + "44" * 20
-SAFE, COLD = "0x" + "5a" * 20, "TB8JBJdVX7FSU9WsGPyvQ1i6gGWAhut65r"
+COLD = "TB8JBJdVX7FSU9WsGPyvQ1i6gGWAhut65r"
 CONTOSO = Pubkey(bytes([5] * 32))
 ON_BASE = {"callers": ["payouts"], "wallets": ["Treasury"], "chain": "ethereum", "chain_ids": [8453]}
 TOKENS = ON_BASE | {"contract": "USDC", "method": "transfer(address,uint256)"}
@@ -29,17 +27,12 @@ PANEL = {"approvals": 2, "approvers": ["dora", "fay", "gus"], "passkeys": 2}
 RULES = [
     TOKENS | {"name": "suppliers", "max_amount": "10000 USDC", "to": ["Northwind"], "max_fee": "0.001 ETH"},
     TOKENS | PANEL | {"name": "large"}, ON_BASE | PANEL | {"name": "other", "method": "*"},
-    ON_BASE | PANEL | {"name": "safe", "allows": ["typed_data"], "contract": SAFE, "primary_type": "SafeTx",
-                       "also": ["batches"], "max_amount": "100 USDC"},
     PANEL | {"name": "cold", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "tron", "from": [COLD],
              "contract": "TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t", "method": "transfer(address,uint256)"},
-    PANEL | {"name": "noble", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "cosmos",
-             "chain_ids": ["noble-1"], "max_amount": "2000 USDC"},
     PANEL | {"name": "solana", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "solana", "programs": ["*"]}]
 NAMES = {
     "wallets": [{"name": "Treasury", "seed_type": "hot", "seed_data": "1"}],
     "assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 8453},
-               {"symbol": "USDC", "chain": "cosmos", "chain_id": "noble-1", "contract": "uusdc", "decimals": 6},
                {"symbol": "USDC", "chain": "ethereum", "chain_id": 8453, "contract": USDC, "decimals": 6}],
     "addresses": [{"name": "Northwind", "chain": "ethereum", "address": NORTHWIND},
                   {"name": "Contoso", "chain": "solana", "address": str(CONTOSO)}]}
@@ -116,30 +109,9 @@ def real_request(name):
     return json.loads((ROOT / f"Tests/Fixtures/requests/{name}.json").read_text())["request"]
 
 
-def test_a_safes_payroll_is_called_by_its_sum(browser, desk):
-    request = json.dumps(real_request("safe-batch-141")).replace("833589fcd6edb6e08f4c7c32d4f71b54bda02913", USDC[2:])
-    assert shown(browser, desk, json.loads(request)) == "25 USDC in 2 payments, on Base"
-
-
-def test_a_large_fee_in_a_token_is_in_the_headline(browser, desk):
-    noble = CosmosAccount(other=("noble", "noble-1"))
-    stranger, own = noble.address, desk.office.wallet.call("/derive-address", chain="cosmos")["address"]
-    noble.address = str(Address(Address(own), "noble"))
-    parts = noble.parts(noble.send(stranger, 10**6, "uusdc"), fee=f"{1000 * 10**6}uusdc")
-    parts.auth_info.signer_infos[0].ClearField("public_key")
-    headline = shown(browser, desk, {"chain": "cosmos", "transaction": noble.document(parts)})
-    assert headline.startswith("1,001 USDC in 1 payment")
-
-
 def test_an_account_that_the_key_controls_is_named_as_the_payer(browser, desk):
     shown(browser, desk, real_request("tron-usdt-active-permission"))
     assert COLD in browser.text("#summary") and "Treasury signs for this account" in browser.text("#summary")
-
-
-@pytest.mark.parametrize(("units", "words"), [(7_140_500_000, "7,140.50 USDC"), (7_140_509_000, "7,140.509 USDC")])
-def test_one_decimal_is_padded_and_none_is_rounded(browser, desk, units, words):
-    request = payment(0, chainId=8453, to=USDC, data=f"0xa9059cbb{int(STRANGER, 16):064x}{units:064x}")
-    assert shown(browser, desk, request).startswith(words) and browser.text(".sum") == words
 
 
 def test_an_unknown_call_shows_all_its_data_and_the_button_on_one_screen(browser, desk):
