@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditLog
 import Contract
 import Rules
 import Quorum
@@ -149,7 +150,9 @@ package final class Enclave: Sendable {
                 state = next
                 return next
             }
-            if after.summary != before.summary { note("\(operation.name): \(after.summary)") }
+            if after.summary != before.summary {
+                note(EntryPhrase.changed(byOperation: operation.name).text + after.summary)
+            }
             if before.holdings.key == nil, after.holdings.key != nil {
                 noteChanges(from: FreezeLog(), to: after.holdings.freezes, cause: "before it got the key")
             }

@@ -57,8 +57,8 @@ extension SigningPipeline {
         func add(_ kind: AuditEvent.Kind, _ text: String, _ facts: AuditFacts = .none) {
             entries.append(AuditEvent(kind, at: now, text, decision, facts: facts).fields)
         }
-        for name in permission.approvers { add(.approval, "\(name) approved") }
-        for name in permission.byPasskey { add(.approval, "\(name) approved with a passkey") }
+        for name in permission.approvers { add(.approval, name + EntryPhrase.approved(withPasskey: false).text) }
+        for name in permission.byPasskey { add(.approval, name + EntryPhrase.approved(withPasskey: true).text) }
         // A line of the log is short, so each has only some actions.
         var start = 0
         while start + AuditFacts.mostActions < findings.use.intent?.actions.count ?? 0 {
@@ -154,12 +154,13 @@ extension SigningPipeline {
     }
 
     private static func deed(_ use: WalletUse, walletID: [UInt8], transaction: String?) -> String {
-        let wallet = "the wallet \(Hex.encode(Array(walletID.prefix(8))))"
+        let digits = Hex.encode(Array(walletID.prefix(8)))
         switch use.act {
-        case .export(_, let fingerprint): return "exported \(wallet) to the key \(Hex.encode(fingerprint))"
+        case .export(_, let fingerprint):
+            return "exported \(EntryPhrase.wallet(digits: digits).text) to the key \(Hex.encode(fingerprint))"
         case .sign(let intent):
             let what = transaction.map { "the transaction \($0)" } ?? intent.kind.withArticle
-            return "signed \(what) on \(intent.network.name) with \(wallet)"
+            return "signed \(what)\(EntryPhrase.signed(onChain: intent.network.name, walletDigits: digits).text)"
         }
     }
 }

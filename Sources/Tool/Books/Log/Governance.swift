@@ -28,6 +28,9 @@ struct Governance: Sendable {
         var isForwarded = false
     }
 
+    private static let keyForwarded = EntryPhrase.changed(
+        byOperation: EnclaveOperation<InjectKeyRequest, InjectKeyResult>.injectKey.name)
+
     private var spending: [Budget.Identity: [Spending]] = [:]
     /// Runs that got their key from a peer. The rules come with it, and have no entry of their own.
     private var forwardedRuns: Set<[UInt8]> = []
@@ -60,7 +63,7 @@ struct Governance: Sendable {
                 loads[hash] = Event(time: event.time, text: event.text, rules: hash)
             }
         }
-        if event.kind == .state, event.text.hasPrefix("injectKey:") { forwardedRuns.insert(run) }
+        if event.kind == .state, event.text.hasPrefix(Self.keyForwarded.text) { forwardedRuns.insert(run) }
         if event.kind == .freeze, event.time < freezesByText[event.text]?.time ?? .max {
             freezesByText[event.text] = Event(time: event.time, text: event.text)
         }
