@@ -120,7 +120,7 @@ let enclaves: [Target] = [
 
 // MARK: - Below the line: what no enclave links
 
-/// HTTP, metrics and networks, for the gateway and the tool.
+/// HTTP, metrics, networks and the audit log's reader, for the gateway and the tool.
 let web: [Target] = [
     .module("Web/GatewayAPI", ["Contract", "Protocol", "TextFormats"]),
     .module("Web/HTTPClient", [.nioCore, .nioHTTP1, .nioPosix, .nioSSL]),
@@ -130,6 +130,8 @@ let web: [Target] = [
     .module("Web/TAPNetwork", ["CNetwork", "URLText"]),
     .module("Web/CNetwork"),
     .module("Web/CTokenHash"),
+    // The hash function of CTokenHash is in swift-nio-ssl.
+    .module("Web/SignedOperations", ["CTokenHash", "Networks", "TextFormats", .nioSSL]),
     .module("Web/WebhookSigning", ["CTokenHash", "TextFormats"]),
 ]
 
@@ -139,8 +141,8 @@ let gateway: [Target] = [
         "HostGateway",
         [
             "CLinux", "CTokenHash", "Contract", "GatewayAPI", "HTTPClient", "Networks", "ProcessStart", "Prometheus",
-            "Protocol", "Settings", "StructuredLog", "TAPNetwork", "TextFormats", "URLText", "WebhookSigning",
-            .httpTypes, .logging,
+            "Protocol", "Settings", "SignedOperations", "StructuredLog", "TAPNetwork", "TextFormats", "URLText",
+            "WebhookSigning", .httpTypes, .logging,
             .metrics, .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
         ]),
     .program(

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import SignedOperations
 import TextFormats
 
 /// Recent signatures and their totals by day, for `GET /activity`. `renclave audit` has the exact figures.
@@ -45,8 +46,7 @@ struct Activity: Sendable {
     /// The last transactions, the oldest first.
     private var counted: ArraySlice<Counted> = []
     private var countedIdentifiers: Set<String> = []
-    /// The first actions of a signature, which wait for the entry that names its transaction.
-    private var earlierActions: [JSONValue] = []
+    private var reader = SignatureReader()
 
     init(gateway: String) {
         self.gateway = gateway
@@ -57,21 +57,17 @@ struct Activity: Sendable {
     /// - Returns: its time; nil if it is no entry.
     @discardableResult
     mutating func add(line: [UInt8]) -> Int64? {
-        guard let entry = try? JSONValue(parsing: line), let time = entry.time else { return nil }
-        switch entry.text("kind") {
-        case "actions": earlierActions += entry.loggedActions
-        case "signature": add(signature: entry, line: line, at: time)
-        default: earlierActions = []
-        }
-        return time
+        guard let entry = LoggedEntry(line: line) else { return nil }
+        if let signature = reader.add(entry) { add(signature, line: line) }
+        return entry.time
     }
 
-    private mutating func add(signature entry: JSONValue, line: [UInt8], at time: Int64) {
-        let earlier = exchange(&earlierActions, with: [])
+    private mutating func add(_ signature: SignedOperation, line: [UInt8]) {
+        let time = signature.entry.time
         let day = String(Moment(milliseconds: time).rfc3339.prefix(10))
         var sums = Day(count: 1)
-        for (amount, symbol) in (earlier + entry.loggedActions).compactMap(\.payment) { sums.add(amount, of: symbol) }
-        let identifier = entry.transactionIdentity
+        for (amount, symbol) in signature.actions.compactMap(\.payment) { sums.add(amount, of: symbol) }
+        let identifier = TransactionKey(of: signature.entry)?.text
         if let identifier {
             guard countedIdentifiers.insert(identifier).inserted else { return }
             counted.append((identifier, day, sums))
@@ -79,6 +75,7 @@ struct Activity: Sendable {
         }
         days[day, default: Day()].add(sums)
         var line = line
+        let earlier = signature.earlierEntries.flatMap(\.movements)
         if !earlier.isEmpty, let end = line.lastIndex(of: UInt8(ascii: "}")) {
             line.insert(contentsOf: ",\"earlier_actions\":\(earlier.count)".utf8, at: end)
         }
@@ -118,8 +115,8 @@ extension Activity {
                 (one[ConsoleCalls.Counted.identifier], one[ConsoleCalls.Day.keys.day], Self.sums(in: one)))
         }
         signatures = try body[keys.signatures].reversed().map { line in
-            let entry = try JSONValue(parsing: line)
-            return (entry.time ?? 0, entry.transactionIdentity, line)
+            let entry = try LoggedEntry(line: line) ?? LoggedEntry(JSONValue(parsing: line), time: 0)
+            return (entry.time, TransactionKey(of: entry)?.text, line)
         }
     }
 
@@ -157,34 +154,10 @@ extension Activity {
     }
 }
 
-extension JSONValue {
-    private func number(_ name: String) -> UInt64? {
-        if case .integer(let number) = member(name) { number.uint64 } else { nil }
-    }
-
-    fileprivate var time: Int64? { number("time_ms").flatMap { $0 < 1 << 47 ? Int64($0) : nil } }
-
-    /// The same for each signature of one transaction. `FirstSignatures` of the tool compares the same facts.
-    var transactionIdentity: String? {
-        guard let transaction = member("transaction_id") ?? member("operation") else { return nil }
-        let intent = member("intent")
-        var facts = [transaction, member("wallet_id"), intent?.member("chain"), intent?.member("chain_id")]
-        for movement in loggedActions + [intent?.member("fee") ?? .null] {
-            facts += ["action", "to", "asset", "amount"].map { movement.member($0) }
-        }
-        return Hex.encode(Array(JSONValue.array(facts.map { $0 ?? .null }).compact().sha256.prefix(16)))
-    }
-
-    /// The actions in an entry's intent.
-    var loggedActions: [JSONValue] {
-        if case .array(let actions) = member("intent")?.member("actions") { actions } else { [] }
-    }
-
+extension Movement {
     /// What an action pays, in whole units; nil if it pays nothing, or an asset without a symbol.
     fileprivate var payment: (amount: Double, symbol: String)? {
-        guard ["pay", "call", "deploy"].contains(text("action")), let digits = text("amount"),
-            let decimals = number("decimals"), let symbol = text("symbol"),
-            let amount = Double("\(digits)e-\(decimals)")
+        guard action.total == .signed, let units, let decimals, let symbol, let amount = Double("\(units)e-\(decimals)")
         else { return nil }
         return (amount, symbol)
     }

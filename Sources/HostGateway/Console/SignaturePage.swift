@@ -3,6 +3,7 @@
 
 import Contract
 import GatewayAPI
+import SignedOperations
 import TextFormats
 
 /// What is left to read of a period in one file. It names its gateway, so that any instance can take it.
@@ -39,12 +40,12 @@ struct SignaturePage {
         let line: [UInt8]
         /// The offset after its line.
         let end: Int
-        var earlierActions: [JSONValue] = []
+        let earlierActions: [JSONValue]
     }
 
+    /// The oldest first.
     private var signatures: [Signature] = []
-    /// Whether the line before those that were read may belong to the last of ``signatures``.
-    private var isOpen = false
+    private var reader = SignatureReader()
     private var hasGaps = false
     private var next: PeriodCursor?
 
@@ -59,13 +60,15 @@ struct SignaturePage {
         // The window can begin within a line.
         var lines = window.split(separator: Self.lineFeed)[...]
         let cutLine = isLastPage ? nil : lines.popFirst()
-        for line in lines.reversed() { add(line, endingAt: start + line.endIndex + 1, within: cursor.period) }
+        for line in lines { add(line, endingAt: start + line.endIndex + 1, within: cursor.period) }
         guard !isLastPage else { return }
 
         var unread = start + (cutLine?.endIndex ?? 0) + 1
-        if isOpen, let last = signatures.last {
+        // If only actions precede the first signature, it may have more of them before the window.
+        let firstOther = lines.first { EntryHead($0)?.part != .actions }
+        if let first = signatures.first, let firstOther, first.end == start + firstOther.endIndex + 1 {
             // The next page begins with it, unless no page has room for all its actions.
-            if last.end < end { unread = signatures.removeLast().end } else { hasGaps = true }
+            if first.end < end { unread = signatures.removeFirst().end } else { hasGaps = true }
         }
         if unread >= end {
             // No entry is as long as a window.
@@ -76,24 +79,28 @@ struct SignaturePage {
         next?.bytes = cursor.bytes.lowerBound..<unread
     }
 
-    /// Takes the line before the last one.
     private mutating func add(_ line: ArraySlice<UInt8>, endingAt end: Int, within period: Range<Int64>) {
-        let wasOpen = exchange(&isOpen, with: false)
-        guard let head = EntryHead(line) else { return hasGaps = true }
-        let continuesLast = head.kind == "actions" && wasOpen
-        guard continuesLast || head.kind == "signature" && period.contains(head.time) else { return }
-        guard let entry = try? JSONValue(parsing: Array(line)) else { return hasGaps = true }
-        if continuesLast {
-            signatures[signatures.count - 1].earlierActions.insert(contentsOf: entry.loggedActions, at: 0)
-        } else {
-            signatures.append(Signature(identifier: entry.transactionIdentity, line: Array(line), end: end))
+        guard let head = EntryHead(line) else { return skipDamagedLine() }
+        guard head.part == .actions || head.part == .signature && period.contains(head.time) else {
+            return reader.skip()
         }
-        isOpen = true
+        let bytes = Array(line)
+        guard let entry = LoggedEntry(line: bytes) else { return skipDamagedLine() }
+        guard let signature = reader.add(entry) else { return }
+        signatures.append(
+            Signature(
+                identifier: TransactionKey(of: entry)?.text, line: bytes, end: end,
+                earlierActions: signature.earlierEntries.flatMap(\.actionsJSON)))
+    }
+
+    private mutating func skipDamagedLine() {
+        hasGaps = true
+        reader.skip()
     }
 
     var json: [UInt8] {
         var object = JSONObject(capacity: 16_384)
-        object.write(PeriodCalls.Page.keys.signatures, signatures) { object, signature in
+        object.write(PeriodCalls.Page.keys.signatures, Array(signatures.reversed())) { object, signature in
             let keys = PeriodCalls.Signature.keys
             object.write(keys.identifier, signature.identifier)
             object.write(keys.entry, signature.line)
@@ -103,4 +110,8 @@ struct SignaturePage {
         object.write(PeriodCalls.Page.keys.next, next?.text)
         return object.finished()
     }
+}
+
+extension EntryHead {
+    fileprivate var part: LoggedEntry.Part? { LoggedEntry.Part(rawValue: kind) }
 }
