@@ -160,6 +160,7 @@ let tool: [Target] = [
         "Tool/MachineCreation",
         ["Attestation", "CSodium", "EmulatedAttestation", "MachineIdentity", "Primitives", "SecretMemory"]),
     .module("Tool/AuditReader", ["AuditLog", "Contract", "GatewayAPI", "Protocol", "Quorum"]),
+    .module("Tool/AuditReports", ["AuditLog", "Intent", "Networks", "SignedOperations", "TextFormats"]),
     .module(
         "Tool/RuleAnalysis",
         ["ABI", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Rules", "TextFormats"],
@@ -198,10 +199,10 @@ let tool: [Target] = [
     .module(
         "Tool/Operations",
         [
-            "Attestation", "AuditLog", "AuditReader", "CClock", "Contract", "GatewayAPI", "GatewayAccess", "Intent",
-            "MachineCreation",
+            "Attestation", "AuditLog", "AuditReader", "AuditReports", "CClock", "Contract", "GatewayAPI",
+            "GatewayAccess", "Intent", "MachineCreation",
             "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
-            "SecretMemory", "Session", "TAPNetwork", "TextFormats", .crypto, .nioSSL, .asn1, .x509,
+            "SecretMemory", "Session", "SignedOperations", "TAPNetwork", "TextFormats", .crypto, .nioSSL, .asn1, .x509,
         ], optimized: .never),
     .module("Tool/CPKCS11"),
     .module("Tool/CClock"),
@@ -216,8 +217,8 @@ let tool: [Target] = [
     .module(
         "Tool/Books",
         [
-            "AuditLog", "Chains", "Contract", "GatewayAccess", "Intent", "Networks", "Operations", "Protocol", "Quorum",
-            "RuleAnalysis", "Rules", "Session", "Signer", "TextFormats",
+            "AuditLog", "AuditReports", "Chains", "Contract", "GatewayAccess", "Intent", "Networks", "Protocol",
+            "Quorum", "RuleAnalysis", "Rules", "Session", "SignedOperations", "Signer", "TextFormats",
         ], optimized: .never),
     .module("Tool/CPostgres"),
     .module("Tool/CRecovery", libraries: ["secp256k1"]),
@@ -265,9 +266,10 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/OperatorCommands",
         [
-            "Attestation", "AuditLog", "AuditReader", "Books", "CommandKit", "Console", "Contract", "GatewayAPI",
-            "GatewayAccess", "Intent", "Members", "Networks", "Operations", "PaymentCommands", "Primitives", "Protocol",
-            "Quorum", "Rules", "SecretMemory", "Session", "Signer", "TextFormats", .argumentParser,
+            "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "CommandKit", "Console", "Contract",
+            "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks", "Operations", "PaymentCommands",
+            "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "Session", "SignedOperations", "Signer",
+            "TextFormats", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/ExpertCommands",
@@ -392,7 +394,12 @@ let tests: [Target] = [
         "Tool/PhraseTests",
         ["CommandKit", "Contract", "GatewayAPI", "Intent", "Members", "Networks", "RuleAnalysis", "Rules", "VectorKit"]
     ),
-    .tests("Tool/BooksTests", ["Books", "Intent", "RuleAnalysis", "Rules"]),
+    .tests(
+        "Tool/BooksTests",
+        [
+            "AuditLog", "AuditReports", "Books", "Intent", "Networks", "Operations", "Protocol", "RuleAnalysis",
+            "Rules", "SignedOperations", "TextFormats", "VectorKit",
+        ]),
     .tests(
         "Tool/SignerTests",
         [
@@ -431,7 +438,10 @@ let fuzzers: [Target] = [
     .fuzz("Signing/FuzzPath", ["FuzzKit", "Networks", "Wallets"]),
     .fuzz(
         "Signing/FuzzRules",
-        ["AuditLog", "Chains", "Contract", "FuzzKit", "GatewayAPI", "Intent", "RuleAnalysis", "Rules"]),
+        [
+            "AuditLog", "Chains", "Contract", "FuzzKit", "GatewayAPI", "Intent", "RuleAnalysis", "Rules",
+            "SignedOperations",
+        ]),
     .fuzz("Signing/FuzzSealedWallet", ["FuzzKit", "Quorum", "SecretMemory", "Wallets"]),
     .fuzz("Signing/FuzzSolana", ["Chains", "FuzzKit", "Intent"]),
     .fuzz("Signing/FuzzStellar", ["FuzzAccountKit", "FuzzKit"]),

@@ -8,6 +8,7 @@ import FuzzKit
 import GatewayAPI
 import Intent
 import RuleAnalysis
+import SignedOperations
 
 @testable import Rules
 
@@ -42,7 +43,17 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     if let signIn = try? SignIn(json: bytes) { precondition(signIn.tokenHash.count == 32) }
     if let signed = try? SignedText(json: bytes) { precondition((try? SignedText(json: signed.json)) == signed) }
     if let entry = AuditEntry(line: bytes) { precondition(!entry.words.isEmpty) }
+    if let entry = LoggedEntry(line: bytes) { signTwice(entry) }
     if let head = EntryHead(bytes[...]) { precondition(head.time >= 0) }
     if let claim = CallSignature(String(decoding: bytes, as: UTF8.self)) { precondition(claim.signature.count == 64) }
     return 0
+}
+
+/// The gateway reads lines that nothing has verified. Whatever one contains, its repeat adds no payment.
+private func signTwice(_ entry: LoggedEntry) {
+    var (reader, book) = (SignatureReader(), PaymentBook())
+    precondition(entry.nonce ?? 0 < 1 << 61)
+    guard let signature = reader.add(entry) else { return }
+    for _ in 1...2 { book.add(signature, isWanted: true) }
+    precondition(book.payments.allSatisfy { $0.signatures.count == 2 && $0.doubts.isEmpty })
 }

@@ -102,6 +102,8 @@ package struct AuditEntry: Sendable {
     package let receipt: Receipt
     /// Without its line feed.
     package let line: [UInt8]
+    /// The parsed line, so that a report doesn't parse it again.
+    package let json: JSONValue
 
     /// False for an entry of a batch that only a later entry's signature covers. Its receipt has an empty signature.
     package var hasSignature: Bool { !receipt.signature.isEmpty }
@@ -144,6 +146,7 @@ package struct AuditEntry: Sendable {
         self.previous = previous
         self.receipt = receipt
         self.line = line
+        json = value
     }
 
     /// The entry in one line for people.

@@ -2,17 +2,17 @@
 // Copyright (c) the renclave authors
 
 package import AuditLog
+import AuditReports
 import Intent
 import Networks
-import Operations
-import Protocol
+import SignedOperations
 import Signer
 import TextFormats
 
 /// An amount that moves. Addresses and contracts are in their usual form.
 struct Flow: Hashable, Sendable {
     /// The ``asset`` of a chain's own coin.
-    static let coin = "coin"
+    static let coin = Movement.coin
 
     let asset: String
     /// nil if it is unknown, or minted.
@@ -75,9 +75,10 @@ package struct LoggedBooks: Sendable {
     /// The times of the first and the last entry.
     package private(set) var span: ClosedRange<Int64>?
 
-    private var seen: Set<String> = []
-    private var earlierMovements: [Movement] = []
-    private var earlierApprovers: [String] = []
+    private var reader = SignatureReader()
+    private var transactionIDs: Set<String> = []
+    private var transactionsWithoutID = SeenTransactions()
+    private var permissions: Set<String> = []
     /// Lets equal texts share their memory.
     private var texts: Set<String> = []
 
@@ -96,32 +97,27 @@ package struct LoggedBooks: Sendable {
         let event = entry.event
         span = min(span?.lowerBound ?? .max, event.time)...max(span?.upperBound ?? 0, event.time)
         governance.add(entry)
-        if event.kind == .actions { return earlierMovements += entry.movements }
-        if event.kind == .approval { return earlierApprovers.append(PaymentBook.approver(in: event.text)) }
-        defer {
-            earlierMovements = []
-            earlierApprovers = []
-        }
-        guard event.kind == .signature else { return }
-        guard let intent = event.facts.intent, let network = intent.text("chain") else {
-            return lastSignatures["a release that logged no amounts"] = event.time
-        }
-        let kind = intent.text("kind").flatMap(SigningKind.init)
+        if let signature = reader.add(LoggedEntry(entry)) { add(signature, event.facts) }
+    }
+
+    private mutating func add(_ signature: SignedOperation, _ facts: AuditFacts) {
+        let (entry, movements) = (signature.entry, signature.actions)
+        guard let account = entry.payer else { return lastSignatures["a release that logged no amounts"] = entry.time }
+        let (network, kind) = (account.chain, entry.signingKind)
         guard kind != .message else { return }
-        let movements = (earlierMovements + entry.movements).filter { $0.action != "fee" }
-        let chain = shared(network == Network.ethereum.name ? entry.chainID ?? "0" : network)
+        let chain = shared(network == Network.ethereum.name ? account.chainID ?? "0" : network)
         if kind == .transaction || !movements.isEmpty && chain != "0" {
-            lastSignatures[chain] = max(lastSignatures[chain] ?? 0, event.time)
+            lastSignatures[chain] = max(lastSignatures[chain] ?? 0, entry.time)
         }
-        guard Network(named: network)?.family.paysOwnWallets == true, let from = intent.text("from") else { return }
+        guard Network(named: network)?.family.paysOwnWallets == true, let from = account.address else { return }
         let payer = shared(from)
         // A Safe has its own owners, and its own books.
-        guard intent.text("primary_type") != TypedMessage.safeType else { return }
-        addWallets(of: event.facts, payer: payer, on: network)
+        guard entry.primaryType != TypedMessage.safeType else { return }
+        addWallets(of: facts, payer: payer, on: network)
         addNames(in: movements, on: chain)
         addPermissions(in: movements, of: entry, payer: payer, on: chain, isTransaction: kind == .transaction)
         if kind == .authorization { chains[chain, default: ChainLog()].delegators.insert(payer) }
-        if kind == .transaction { addTransaction(entry, movements, payer: payer, on: chain) }
+        if kind == .transaction { addTransaction(signature, payer: payer, on: chain) }
     }
 
     private mutating func shared(_ text: String) -> String { texts.insert(text).memberAfterInsert }
@@ -135,43 +131,48 @@ package struct LoggedBooks: Sendable {
 
     private mutating func addNames(in movements: [Movement], on chain: String) {
         for movement in movements {
-            if let name = movement.name, let address = movement.owner ?? movement.receiver {
+            if let name = movement.name, let address = movement.owner ?? movement.recipient {
                 chains[chain, default: ChainLog()].recipients[address] = name
             }
             if let asset = movement.asset, let symbol = movement.symbol, let decimals = movement.decimals {
-                chains[chain, default: ChainLog()].units[asset] = Coin(symbol, decimals: decimals)
+                chains[chain, default: ChainLog()].units[asset] = Coin(symbol, decimals: Int(decimals))
             }
         }
     }
 
     private mutating func flow(of movement: Movement, from payer: String) -> Flow? {
         guard let asset = movement.asset, let amount = movement.amount, amount != .zero else { return nil }
-        return Flow(asset: shared(asset), from: payer, to: movement.owner ?? movement.receiver, amount: amount)
+        return Flow(asset: shared(asset), from: payer, to: movement.owner ?? movement.recipient, amount: amount)
     }
 
     private mutating func addPermissions(
-        in movements: [Movement], of entry: AuditEntry, payer: String, on chain: String, isTransaction: Bool
+        in movements: [Movement], of entry: LoggedEntry, payer: String, on chain: String, isTransaction: Bool
     ) {
-        for movement in movements where movement.action == "allow" || movement.action == "pay" && !isTransaction {
+        for movement in movements where movement.action == .allow || movement.action == .pay && !isTransaction {
             guard let flow = flow(of: movement, from: payer) else { continue }
-            let operation = Hex.encode(entry.event.decision.operation ?? [])
+            let operation = entry.operation ?? ""
             // The same bytes can be signed again, but used only once.
-            guard seen.insert("\(operation) \(flow.asset) \(flow.to ?? "")").inserted else { continue }
+            guard permissions.insert("\(operation) \(flow.asset) \(flow.to ?? "")").inserted else { continue }
             chains[chain, default: ChainLog()].permissions.append(
-                LoggedPermission(entry: entry.receipt.name, flow: flow, isExact: movement.action == "pay"))
+                LoggedPermission(entry: entry.name, flow: flow, isExact: movement.action == .pay))
         }
     }
 
-    private mutating func addTransaction(_ entry: AuditEntry, _ movements: [Movement], payer: String, on chain: String)
-    {
-        let (event, facts) = (entry.event, entry.event.facts)
-        if let id = facts.transaction, !seen.insert(id).inserted { return }
-        let moving = movements.filter { ["pay", "call", "deploy", "stake"].contains($0.action) }
+    /// A node reports one execution for each transaction ID, even if two of the quorum's wallets have signed it.
+    private mutating func isFirst(_ signature: SignedOperation) -> Bool {
+        guard let id = signature.entry.transactionID else { return transactionsWithoutID.insert(signature) }
+        return transactionIDs.insert(id).inserted
+    }
+
+    private mutating func addTransaction(_ signature: SignedOperation, payer: String, on chain: String) {
+        guard isFirst(signature) else { return }
+        let entry = signature.entry
+        let moving = signature.actions.filter { $0.action.total == .signed || $0.action.total == .staked }
         let transaction = LoggedTransaction(
-            time: event.time, entry: entry.receipt.name, payer: payer, id: facts.transaction,
-            nonce: facts.replacementKey.flatMap(LoggedPayments.nonce).map { Int64($0) },
-            flows: Array(moving.compactMap { flow(of: $0, from: payer) }), paymentID: facts.paymentID, note: facts.note,
-            caller: event.decision.caller.map { shared($0) }, approvers: facts.approvedBy ?? earlierApprovers)
+            time: entry.time, entry: entry.name, payer: payer, id: entry.transactionID,
+            nonce: entry.nonce.map { Int64($0) }, flows: Array(moving.compactMap { flow(of: $0, from: payer) }),
+            paymentID: entry.paymentID, note: entry.note, caller: entry.caller.map { shared($0) },
+            approvers: signature.approvers)
         chains[chain, default: ChainLog()].transactions.append(transaction)
     }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import AuditReports
 import Contract
 import Intent
 import Networks
-package import Operations
 import Rules
 import Session
 import Signer
@@ -95,7 +95,7 @@ extension Reconciliation {
                     + "approved_by,transaction_id,block,entry,token") + "\n")
         for books in chains {
             func write(_ cells: [CSVForm.Cell]) throws {
-                try file.write(TerminalText.printable(form.line(cells)) + "\n")
+                try file.write(form.line(cells) + "\n")
             }
             for cells in books.balanceCells(isOpening: true) { try write(cells) }
             try books.forEachRow(signedIn: period) { try write(books.cells(of: $0)) }

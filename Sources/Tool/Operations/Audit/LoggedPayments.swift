@@ -2,9 +2,10 @@
 // Copyright (c) the renclave authors
 
 package import AuditLog
-import Intent
+import AuditReports
 package import Networks
 import Protocol
+import SignedOperations
 package import TextFormats
 
 /// Collects from an audit log the transactions that a signer's addresses have signed, in the form that its
@@ -24,8 +25,8 @@ package struct LoggedPayments: Sendable {
             self.address = address
         }
 
-        fileprivate func pays(_ movement: Movement) -> Bool {
-            movement.chain == network.name && movement.payer == address && movement.chainID ?? chainID == chainID
+        fileprivate func matches(_ payer: PayingAccount) -> Bool {
+            payer.chain == network.name && payer.address == address && payer.chainID ?? chainID == chainID
         }
     }
 
@@ -37,8 +38,7 @@ package struct LoggedPayments: Sendable {
     /// Without a nonce, each has a number of its own.
     private var signatures: [(nonce: UInt64, time: Int64, json: JSONValue)] = []
     private var requests: [(isRejected: Bool, time: Int64, json: JSONValue)] = []
-    /// Whether earlier entries have the first actions of the next signature.
-    private var hasMoreActions = false
+    private var reader = SignatureReader()
 
     package init(accounts: [Account]) {
         self.accounts = accounts
@@ -49,38 +49,40 @@ package struct LoggedPayments: Sendable {
 
     /// Takes the next verified entry.
     package mutating func add(_ entry: AuditEntry) {
-        let (event, facts) = (entry.event, entry.event.facts)
+        let event = entry.event
         lastTime = max(lastTime ?? 0, event.time)
         if event.kind == .rejection || event.kind == .wait { addRequest(event) }
-        let isLong = hasMoreActions
-        if event.kind != .approval { hasMoreActions = event.kind == .actions }
-        let movements = entry.movements
-        guard event.kind == .signature, let first = movements.first, let hash = facts.transaction else { return }
-        guard let account = accounts.first(where: { $0.pays(first) }) else {
-            let expires = ["solana", "tron"].contains(first.chain)
-            hasOtherPayers = hasOtherPayers || expires && facts.paymentID != nil
+        if let signature = reader.add(LoggedEntry(entry)) { add(signature) }
+    }
+
+    /// Keeps repeats and replacements too, because the chain can execute any attempt.
+    private mutating func add(_ signature: SignedOperation) {
+        let entry = signature.entry
+        guard let payer = entry.payer, let hash = entry.transactionID else { return }
+        guard let account = accounts.first(where: { $0.matches(payer) }) else {
+            let expires = ["solana", "tron"].contains(payer.chain)
+            hasOtherPayers = hasOtherPayers || expires && entry.paymentID != nil
             return
         }
-        let nonce = account.network == .ethereum ? facts.replacementKey.flatMap(Self.nonce) : nil
+        let nonce = account.network == .ethereum ? entry.nonce : nil
         // Without a nonce, a transaction matters only for its id.
-        guard account.network == .ethereum ? nonce != nil : facts.paymentID != nil else { return }
-        let actions = movements.filter { $0.action != "fee" }
-        let payment = isLong ? nil : Self.plainPayment(in: actions, on: account.network)
-        let cancels = actions.count == 1 && actions[0].paysNothingToItself
-        let shown = payment ?? actions.first
+        guard account.network == .ethereum ? nonce != nil : entry.paymentID != nil else { return }
+        let payment = Self.plainPayment(in: signature.actions, on: account.network)
+        let cancels = signature.purpose == .cancellation
+        let shown = payment ?? entry.movements.first { $0.action != .fee }
         let plain = cancels ? nil : payment
         let json = JSONValue.fields([
             "chain_id": .string(account.chainID), "from": .string(account.address),
-            "id": facts.paymentID.map(JSONValue.string),
-            "note": facts.note.map(JSONValue.string),
-            "time_ms": .number(event.time), "nonce": nonce.map { .string("\($0)") }, "transaction_id": .string(hash),
-            "cancels": .bool(cancels), "to": (shown?.owner ?? shown?.receiver).map(JSONValue.string),
-            "credited": plain?.receiver.map(JSONValue.string),
+            "id": entry.paymentID.map(JSONValue.string),
+            "note": entry.note.map(JSONValue.string),
+            "time_ms": .number(entry.time), "nonce": nonce.map { .string("\($0)") }, "transaction_id": .string(hash),
+            "cancels": .bool(cancels), "to": (shown?.owner ?? shown?.recipient).map(JSONValue.string),
+            "credited": plain?.recipient.map(JSONValue.string),
             "name": shown?.name.map(JSONValue.string),
-            "amount": shown?.money.map(JSONValue.string), "units": plain?.amount.map { .string($0.description) },
-            "token": plain?.asset.flatMap { $0 == "coin" ? nil : .string($0) },
+            "amount": shown?.money.map(JSONValue.string), "units": plain?.units.map(JSONValue.string),
+            "token": plain?.asset.flatMap { $0 == Movement.coin ? nil : .string($0) },
         ])
-        signatures.append((nonce ?? UInt64(count), event.time, json))
+        signatures.append((nonce ?? UInt64(count), entry.time, json))
     }
 
     private mutating func addRequest(_ event: AuditEvent) {
@@ -114,19 +116,11 @@ package struct LoggedPayments: Sendable {
 
     /// nil unless the transaction only pays the coin, or only calls a token's `transfer`.
     private static func plainPayment(in actions: [Movement], on network: Network) -> Movement? {
-        guard let last = actions.last, last.action == "pay" else { return nil }
-        let movesTokenItself = network.family.tokens == .byInstruction && last.asset != "token"
-        if actions.count == 1 { return last.asset == "coin" || movesTokenItself ? last : nil }
+        guard let last = actions.last, last.action == .pay else { return nil }
+        let movesTokenItself = network.family.tokens == .byInstruction && last.asset != Movement.unnamedToken
+        if actions.count == 1 { return last.asset == Movement.coin || movesTokenItself ? last : nil }
         let call = actions[0]
-        let isTransfer = call.action == "call" && call.method == TokenMethod.transfer.rawValue && call.amount == nil
-        return actions.count == 2 && isTransfer && call.receiver == last.asset ? last : nil
-    }
-
-    /// A replacement key has the network's name, a zero, the chain id after its length, the address and the nonce.
-    package static func nonce(in key: [UInt8]) -> UInt64? {
-        let rest = key.drop { $0 != 0 }.dropFirst()
-        guard let length = rest.first, rest.count > Int(length) + 20 else { return nil }
-        let nonce = Amount(bytes: Array(rest.dropFirst(1 + Int(length) + 20)))
-        return nonce.bitCount <= 61 ? nonce.low : nil
+        let isTransfer = call.tokenMethod == .transfer && call.units == nil
+        return actions.count == 2 && isTransfer && call.recipient == last.asset ? last : nil
     }
 }

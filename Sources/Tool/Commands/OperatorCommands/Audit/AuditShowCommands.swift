@@ -4,11 +4,13 @@
 import ArgumentParser
 import AuditLog
 import AuditReader
+import AuditReports
 import CommandKit
 import Intent
 import Operations
 import Protocol
 import Session
+import SignedOperations
 package import TextFormats
 
 /// `renclave audit show`
@@ -65,9 +67,11 @@ struct AuditShowCommand: ToolCommand {
     fileprivate func tell(follows: Bool, in session: CommandSession) async throws -> CommandStatus {
         var first: CommandFailure?
         var totals = MovementTotals()
-        var signatures = FirstSignatures()
-        var book = PaymentBook()
-        if csv { try session.output.page(spreadsheet.form.head(payments ? PaymentReport.head : AuditTable.head)) }
+        var reader = SignatureReader()
+        var transactions = SeenTransactions()
+        let selection = filter.selection
+        var listing = PaymentListing(selection)
+        if csv { try session.output.page(spreadsheet.form.head(payments ? PaymentListing.head : AuditTable.head)) }
         if periodOnly {
             try json || csv ? session.output.remark(Self.periodNotice) : session.output.lines([Self.periodNotice])
         }
@@ -80,46 +84,75 @@ struct AuditShowCommand: ToolCommand {
                 // The error at the end has the hint too, but follow never ends.
                 if let hint = line.hint { session.output.remark("  hint: \(hint)") }
             }
-            guard let entry = line.entry else { return }
-            guard !payments else { return book.add(entry, isWanted: filter.isOfCallerAndWallet(entry)) }
-            let movements = filter.movements(of: entry)
-            // Also outside the period, so that the reports of two periods never count one transaction twice.
-            let outcome = signatures.add(entry, movements)
-            guard filter.isInPeriod(entry.event.time) else { return }
-            if case .first(let parts) = outcome {
-                guard !csv else {
-                    let rows = AuditTable.rows(of: parts, signature: entry.event.facts)
-                    return try session.output.lines(rows.map(spreadsheet.form.line))
-                }
-                for movement in parts.flatMap({ $0.movements }) { totals.add(movement) }
+            guard let verified = line.entry else { return }
+            let entry = LoggedEntry(verified)
+            guard !payments else { return listing.add(entry) }
+            let isInPeriod = selection.isInPeriod(entry.time)
+            var isRepeat = false
+            if let signature = reader.add(entry), let selected = selection.entries(of: signature) {
+                // Also outside the period, so that the reports of two periods never count one transaction twice.
+                isRepeat = !transactions.insert(signature)
+                if isInPeriod, !isRepeat { try count(selected, of: signature, in: &totals, on: session.output) }
             }
-            guard !csv, let movements else { return }
+            guard isInPeriod, !csv, let movements = selection.movements(of: entry) else { return }
             try json
-                ? session.output.json(String(decoding: entry.line, as: UTF8.self))
-                : session.output.lines(Self.lines(of: entry, movements, outcome))
+                ? session.output.json(String(decoding: verified.line, as: UTF8.self))
+                : session.output.lines(Self.lines(of: verified, entry, movements, isRepeat: isRepeat))
         }
-        if payments { try book.show(filter, asCSV: csv ? spreadsheet.form : nil, on: session.output) }
-        if !json, !totals.rows.isEmpty { try session.output.lines(["", "Totals"] + LabelledLines(totals.rows).lines) }
+        if payments { try show(listing, on: session.output) }
+        if !json { try Self.show(totals, headed: "Totals", on: session.output) }
         for mark in gaps.marks { try json || csv ? session.output.remark(mark) : session.output.lines([mark]) }
         if let first { throw first }
         try gaps.requireAllInstances()
         return .done
     }
 
+    /// A transaction's first signature adds rows to the CSV, and otherwise counts toward the totals.
+    private func count(
+        _ entries: [ReportFilter.Selected], of signature: SignedOperation, in totals: inout MovementTotals,
+        on output: CommandOutput
+    ) throws {
+        guard !csv else {
+            return try output.lines(AuditTable.rows(of: entries, in: signature).map(spreadsheet.form.line))
+        }
+        for movement in entries.flatMap({ $0.movements }) { totals.add(movement) }
+    }
+
+    private func show(_ listing: PaymentListing, on output: CommandOutput) throws {
+        let warnings: Int
+        if csv {
+            warnings = try listing.writeCSV(as: spreadsheet.form) { try output.page($0) }
+        } else {
+            let summary = try listing.writeLines { try output.lines($0) }
+            try Self.show(summary.once, headed: "Totals, counting each payment once", on: output)
+            if let atMost = summary.atMost {
+                try Self.show(atMost, headed: "Totals, if every nonce was paid", on: output)
+            }
+            warnings = summary.warnings
+        }
+        guard warnings > 0 else { return }
+        let count = warnings == 1 ? "1 payment has" : "\(warnings) payments have"
+        output.remark("Warning: \(count) a warning. Check on-chain which transactions were mined.")
+    }
+
+    private static func show(_ totals: MovementTotals, headed heading: String, on output: CommandOutput) throws {
+        if !totals.rows.isEmpty { try output.lines(["", heading] + LabelledLines(totals.rows).lines) }
+    }
+
     private static func lines(
-        of entry: AuditEntry, _ movements: [Movement], _ outcome: FirstSignatures.Outcome
+        of verified: AuditEntry, _ entry: LoggedEntry, _ movements: [Movement], isRepeat: Bool
     ) -> [String] {
-        let source = movements.first?.source
-        let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
-        let identifier = entry.event.facts.paymentID.map { "payment ID: \(ForeignText.quoted($0))" }
-        var details = [entry.event.facts.walletWords, source].compactMap(\.self) + movements.map(\.words)
+        let payer = movements.first?.payer
+        let note = entry.note.map { "note: \(ForeignText.quoted($0))" }
+        let identifier = entry.paymentID.map { "payment ID: \(ForeignText.quoted($0))" }
+        var details = [entry.walletWords, payer?.words].compactMap(\.self) + movements.map(\.words)
         details += [identifier, note].compactMap(\.self)
-        details += approvalLines(of: entry.event.facts)
+        details += approvalLines(of: verified.event.facts)
         if entry.omitsContent {
             details.append("CUT: the log omits this entry's text and data; see the caller's request")
         }
-        if case .repeated = outcome { details.append("already signed earlier, so not counted again in the totals") }
-        return [entry.headline] + details.map { "    \($0)" }
+        if isRepeat { details.append("already signed earlier, so not counted again in the totals") }
+        return [verified.headline(payer: payer)] + details.map { "    \($0)" }
     }
 
     /// The start of the key is enough to find the entries of one request.
@@ -172,25 +205,9 @@ struct AuditFilter: ParsableArguments {
     @Option(help: ArgumentHelp(#"Show only one asset: a symbol, a contract address, or "coin"."#, valueName: "asset"))
     var asset: String?
 
-    func isInPeriod(_ time: Int64) -> Bool {
-        time >= since?.milliseconds ?? .min && time < until?.milliseconds ?? .max
-    }
-
-    func isOfCallerAndWallet(_ entry: AuditEntry) -> Bool {
-        guard caller == nil || caller == entry.event.decision.caller else { return false }
-        return wallet.map(entry.isOf(wallet:)) ?? true
-    }
-
-    /// The movements to show, whatever their time; nil if the entry is left out.
-    func movements(of entry: AuditEntry) -> [Movement]? {
-        isOfCallerAndWallet(entry) ? ofAsset(entry.movements) : nil
-    }
-
-    /// nil if an asset is asked for, and no movement is of it.
-    func ofAsset(_ all: [Movement]) -> [Movement]? {
-        guard let asset else { return all }
-        let movements = all.filter { $0.isOf(asset: asset) }
-        return movements.isEmpty ? nil : movements
+    var selection: ReportFilter {
+        ReportFilter(
+            since: since?.milliseconds, until: until?.milliseconds, caller: caller, wallet: wallet, asset: asset)
     }
 }
 

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Operations
+import AuditReports
 
 /// The form of a CSV file.
 struct SpreadsheetOptions: ParsableArguments {

@@ -34,8 +34,12 @@ package enum CSVForm: Sendable {
         (self == .plain ? "" : "\u{FEFF}") + names.split(separator: ",").joined(separator: separator)
     }
 
-    /// One line, without its end.
-    package func line(_ cells: [Cell]) -> String { cells.map(written).joined(separator: separator) }
+    /// One line, without its end. U+FFFD replaces every character that could end the line or control a terminal.
+    package func line(_ cells: [Cell]) -> String {
+        let line = cells.map(written).joined(separator: separator)
+        if line.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) { return line }
+        return String(String.UnicodeScalarView(line.unicodeScalars.map { $0.isVisible ? $0 : "\u{FFFD}" }))
+    }
 
     private func written(_ cell: Cell) -> String {
         switch cell {
@@ -52,8 +56,9 @@ package enum CSVForm: Sendable {
     /// A spreadsheet makes a number or a date of `0041` and `Jan-27`, and a truth of `true`. A formula that is only a
     /// text in quotation marks stays as it is. nil if the text doesn't need that, or can't have it.
     private func protected(_ text: String) -> String? {
+        guard self != .plain else { return nil }
         let isSimple = text.utf8.allSatisfy { Self.isAlphanumeric($0) || " ._:/-".utf8.contains($0) }
-        guard self != .plain, isSimple, text.utf8.count <= Self.longestProtected, !text.hasPrefix("0x") else {
+        guard isSimple, text.utf8.count <= Self.longestProtected, !text.hasPrefix("0x") else {
             return nil
         }
         let isTruth = ["true", "false", "wahr", "falsch"].contains(text.lowercased())
@@ -70,9 +75,17 @@ package enum CSVForm: Sendable {
         text.unicodeScalars.first?.properties.isAlphabetic ?? true ? text : "'" + text
     }
 
-    /// Some spreadsheets also divide cells at semicolons and spaces.
     private static func quoted(_ cell: String) -> String {
-        guard cell.utf8.contains(where: ",;\" ".utf8.contains) else { return cell }
-        return "\"" + cell.unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined() + "\""
+        guard cell.utf8.contains(where: needsQuotes) else { return cell }
+        let pieces = cell.unicodeScalars.split(separator: "\"", omittingEmptySubsequences: false)
+        return "\"" + pieces.map { String($0) }.joined(separator: "\"\"") + "\""
+    }
+
+    /// Some spreadsheets also divide cells at semicolons and spaces.
+    private static func needsQuotes(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case ",", ";", "\"", " ": true
+        default: false
+        }
     }
 }
