@@ -64,10 +64,11 @@ function csvCells({ payment, movement: given }, form) {
   const isCounted = movement.amount !== null;
   return {
     time: `${new Date(payment.time).toISOString().slice(0, 19).replace("T", " ")}${form === "plain" ? " UTC" : ""}`,
-    payment_id: text(payment.id), note: text(payment.note), caller: text(payment.caller),
+    payment_id: text(payment.id), note: text(distinctValues(payment, "note").join("; ")),
+    caller: text(distinctValues(payment, "caller").join(", ")),
     wallet_id: plain(payment.walletID), chain: plain(payment.chain), chain_id: plain(payment.chainID),
     from: plain(payment.from),
-    action: plain(payment.isCancellation ? "cancel" : movement.action || payment.kind),
+    action: plain(movement.action),
     to: plain(movement.to), owner: plain(movement.owner), name: text(movement.name),
     asset: plain(movement.asset), symbol: text(movement.symbol),
     amount: isCounted && movement.symbol ? wholeUnitsOf(movement).replace(".", form === "comma" ? "," : ".") : "",
@@ -75,12 +76,17 @@ function csvCells({ payment, movement: given }, form) {
     transaction_ids: plain(payment.transactions.join(" ")), warning: payment.warning,
     entry: plain(payment.entry), wallet_name: text(payment.walletName),
     imported: payment.isImported ? "yes" : "", payable_times: String(payment.payableTimes),
+    cancellation_ids: plain(payment.cancellations.join(" ")),
   };
 }
 
-// The oldest first. Without the byte order mark, Excel does not read UTF-8.
+// The oldest first. Cancellations and messages aren't payments, so they have no rows.
+const csvRows = (lines, form) => [...groupsBy(lines, ({ payment }) => payment.mayPay && payment).values()]
+  .reverse().flat().map((line) => csvCells(line, form));
+
+// Without the byte order mark, Excel does not read UTF-8.
 function saveCSV(lines, name, form) {
-  const rows = lines.map((line) => csvCells(line, form)).reverse();
+  const rows = csvRows(lines, form);
   const table = [Object.keys(rows[0]), ...rows.map(Object.values)];
   const text = table.map((cells) => `${cells.map(quotedCell).join(form === "comma" ? ";" : ",")}\r\n`).join("");
   const href = URL.createObjectURL(new Blob(["\uFEFF", text], { type: "text/csv" }));

@@ -29,7 +29,8 @@ function readMovement(action) {
   const isNamed = asText(action.symbol) !== "" && isCount(action.decimals) && action.decimals <= 255;
   return {
     action: asText(action.action), to: asText(action.to), owner: asText(action.owner), name: asText(action.name),
-    method: asText(action.method ?? action.selector), asset: asText(action.asset), channel: asText(action.channel),
+    method: asText(action.method ?? action.selector), selector: asText(action.selector),
+    asset: asText(action.asset), channel: asText(action.channel),
     amount: /^\d{1,100}$/.test(digits) ? BigInt(digits) : null,
     symbol: isNamed ? asText(action.symbol) : "", decimals: isNamed ? action.decimals : 0,
   };
@@ -44,21 +45,24 @@ function readSignature(signature) {
   const [entry, intent] = [asObject(signature.entry), asObject(signature.entry?.intent)];
   const actions = [...asObjects(signature.earlier_actions, 1 << 16), ...asObjects(intent.actions)].map(readMovement);
   const movements = actions.filter((movement) => !accompaniesPayment(movement));
-  const [chain, from, only] = [asText(intent.chain), asText(intent.from), movements.length === 1 && movements[0]];
+  const [chain, from, only] = [asText(intent.chain), asText(intent.from), actions.length === 1 && actions[0]];
   const place = `${asText(entry.run).slice(0, 8)}/${asNumber(entry.number)}`;
+  const identity = asText(signature.id) || place;
+  const isCancellation = NETWORKS_WITH_CANCELLATIONS.includes(chain) && only.action === "pay" && only.asset === "coin"
+    && only.amount === 0n && only.to === from;
+  // The earliest releases logged no intent, so any of their signatures might pay.
+  const mayPay = !entry.intent || (intent.kind !== "message" && movements.length > 0 && !isCancellation);
   return {
-    identity: asText(signature.id) || place, entry: place, time: isCount(entry.time_ms) ? entry.time_ms : 0,
+    identity, entry: place, time: isCount(entry.time_ms) ? entry.time_ms : 0,
     kind: asText(intent.kind), type: asText(intent.primary_type), text: asText(entry.text),
     chain, chainID: chainIDText(intent.chain_id), from, movements,
     hasMemo: actions.some(({ action }) => action === "memo"),
-    isCancellation: NETWORKS_WITH_CANCELLATIONS.includes(chain) && only.action === "pay" && only.asset === "coin"
-      && only.amount === 0n && only.to === from,
-    fee: readMovement(asObject(intent.fee)), nonce: asText(entry.replacement_key),
+    isCancellation, mayPay, fee: readMovement(asObject(intent.fee)),
+    statedNonce: asText(entry.replacement_key) || asText(entry.transaction_id) || asText(entry.operation) || identity,
     caller: asText(entry.caller), rule: asText(entry.rule), note: asText(entry.note), id: asText(entry.payment_id),
     walletID: asText(entry.wallet_id), walletName: asText(entry.wallet_name), isImported: entry.imported === true,
     toWallet: { address: asText(entry.to_wallet?.address), name: asText(entry.to_wallet?.wallet_name) },
-    approvers: asList(entry.approved_by, 255).map(asText), transactions: [asText(entry.transaction_id)].filter(Boolean),
-    warning: "",
+    approvers: asList(entry.approved_by, 255).map(asText), transaction: asText(entry.transaction_id),
   };
 }
 
@@ -110,47 +114,51 @@ function gapsOfLog(log, { hasFailed, hasGaps, reached }) {
   ].filter(Boolean);
 }
 
-// Signatures are one payment if they move the same from the same wallet, and have either the same id of the same caller
-// or the same nonce. That is how `renclave audit show --payments` counts. `times` has the first time of each nonce.
+// Signatures are one payment if they move the same from the same wallet, and have either the same ID from the same
+// caller or the same nonce. This follows `PaymentBook`, and Tests/Fixtures/signed-operations.json tests both. The page
+// also shows signatures that pay nothing. `payable` has the first signature for each nonce.
 function joinSignatures(signatures) {
-  const [seen, byID, byNonce, payments] = [new Set(), new Map(), new Map(), []];
+  const [nonceOfTransaction, byID, byNonce, payments] = [new Map(), new Map(), new Map(), []];
   for (const signature of signatures.sort((a, b) => a.time - b.time)) {
-    if (seen.has(signature.identity)) continue;
-    seen.add(signature.identity);
-    const moved = signature.movements.map((each) => [each.action, each.method, each.to, each.asset, `${each.amount}`]);
+    const moved = signature.movements.map((one) => [one.action, one.selector, one.to, one.asset, `${one.amount}`]);
     const keyOf = (name) => JSON.stringify(
       [name, signature.walletID, signature.chain, signature.chainID, signature.from, moved]);
-    const nonce = signature.nonce || signature.identity;
-    const id = signature.id && !signature.isCancellation && keyOf([signature.caller, signature.id]);
+    // Earlier releases logged no nonce, and one of their transactions can be signed again.
+    const nonce = nonceOfTransaction.get(signature.identity) ?? signature.statedNonce;
+    nonceOfTransaction.set(signature.identity, nonce);
+    const callersID = signature.id && signature.mayPay && JSON.stringify([signature.caller, signature.id]);
     const withNonce = byNonce.get(keyOf(nonce));
-    // Two ids are two payments, also if only one of them can be mined.
-    const first = byID.get(id) ?? (id && withNonce?.id ? undefined : withNonce);
-    const payment = first ?? { ...signature, times: new Map(), signatures: [] };
-    if (first) addRepeat(first, signature);
-    else payments.push(payment);
+    // Two IDs are two payments, even if only one of them can be mined.
+    const known = byID.get(keyOf(callersID)) ?? (callersID && withNonce?.id ? undefined : withNonce);
+    const payment = known ?? { ...signature, payable: [], nonces: new Set(), signatures: [] };
+    if (!known) payments.push(payment);
     payment.signatures.push(signature);
-    if (!payment.times.has(nonce)) payment.times.set(nonce, signature.time);
-    if (!withNonce) byNonce.set(keyOf(nonce), payment);
-    if (id) byID.set(id, payment);
+    payment.id ||= signature.id;
+    payment.callersID ||= callersID;
+    if (signature.fee.amount > payment.fee.amount) payment.fee = signature.fee;
+    if (!payment.nonces.has(nonce)) payment.payable.push(signature);
+    for (const each of [nonce, signature.statedNonce]) {
+      payment.nonces.add(each);
+      if (!byNonce.has(keyOf(each))) byNonce.set(keyOf(each), payment);
+    }
+    if (callersID) byID.set(keyOf(callersID), payment);
   }
-  return payments;
-}
-
-function addRepeat(payment, signature) {
-  payment.id ||= signature.id;
-  payment.transactions.push(...signature.transactions);
-  payment.approvers = [...new Set([...payment.approvers, ...signature.approvers])];
-  if (signature.fee.amount > payment.fee.amount) payment.fee = signature.fee;
+  return payments.map((payment) => ({
+    ...payment, transactions: distinctValues(payment, "transaction"), approvers: distinctValues(payment, "approvers"),
+  }));
 }
 
 // A replacement can have its own caller, rule and note. The oldest comes first.
-const distinctValues = (payment, field) => [...new Set(payment.signatures.map((each) => each[field]))].filter(Boolean);
+const distinctValues = (payment, field) =>
+  [...new Set(payment.signatures.flatMap((each) => each[field]))].filter(Boolean);
 
 // A payment belongs to each month in which it gets a nonce. Otherwise an old id could hide it in an old month.
 function paymentsIn(month, payments) {
   return payments.flatMap((payment) => {
-    const times = [...payment.times.values()].filter((time) => time >= month.since && time < month.until);
-    return times.length ? [{ ...payment, time: times[0], payableTimes: times.length }] : [];
+    const payable = payment.payable.filter(({ time }) => time >= month.since && time < month.until);
+    if (!payable.length) return [];
+    const [{ time, entry, walletName }] = payable;
+    return [{ ...payment, time, entry, walletName, payableTimes: payable.length }];
   }).sort((a, b) => a.time - b.time).reverse();
 }
 
@@ -165,25 +173,28 @@ function groupsBy(members, keyOf) {
   return groups;
 }
 
-// What only the chain can settle.
-function markDoubts(payments) {
-  const idOf = (payment) => payment.id && !payment.isCancellation && JSON.stringify([payment.caller, payment.id]);
-  const claims = payments.flatMap((payment) => [...payment.times.keys()].map((nonce) => ({ payment, nonce })));
-  for (const group of groupsBy(claims, ({ nonce }) => nonce).values()) {
-    const rivals = group.map(({ payment }) => payment);
-    if (rivals.length < 2) continue;
-    const warning = rivals.some((payment) => payment.isCancellation)
-      ? "May be cancelled: a cancellation was signed for its nonce."
-      : "Same nonce as another payment: the chain executes at most one.";
-    for (const payment of rivals) payment.warning = payment.isCancellation ? "" : warning;
-  }
-  for (const namesakes of groupsBy(payments, idOf).values()) {
-    if (new Set(namesakes.map((payment) => payment.nonce || payment.identity)).size < 2) continue;
-    for (const payment of namesakes) payment.warning = "Same ID as another payment: the chain can execute both.";
-  }
-  for (const payment of payments.filter(({ times }) => times.size > 1)) {
-    payment.warning = `May be paid ${payment.times.size} times: it was signed for as many nonces, and counts once.`;
-  }
+// Adds what only the chain can settle. `doubts` has the names of `SignedPayment.Doubt`, each with its label.
+function withDoubts(payments) {
+  const byNonce = (all) => groupsBy(
+    all.flatMap((payment) => [...payment.nonces].map((nonce) => ({ payment, nonce }))), ({ nonce }) => nonce);
+  const rivals = byNonce(payments.filter((payment) => payment.mayPay));
+  const cancelling = byNonce(payments.filter((payment) => payment.isCancellation));
+  const namesakes = groupsBy(payments, (payment) => payment.callersID);
+  return payments.map((payment) => {
+    const [nonces, count] = [payment.mayPay ? [...payment.nonces] : [], payment.payable.length];
+    const signatures = nonces.flatMap((nonce) => cancelling.get(nonce) ?? [])
+      .flatMap((each) => each.payment.signatures).sort((a, b) => a.time - b.time);
+    const doubts = [
+      count > 1 && ["severalNonces", `May be paid ${count} times`, "it was signed for as many nonces, and counts once"],
+      namesakes.get(payment.callersID)?.length > 1
+        && ["sharedID", "Same ID as another payment", "it has a different wallet, recipient or amount"],
+      nonces.some((nonce) => rivals.get(nonce).length > 1)
+        && ["sharedNonce", "Same nonce as another payment", "the chain executes at most one"],
+      signatures.length > 0 && ["cancellation", "May be cancelled", "a cancellation was signed for its nonce"],
+    ].filter(Boolean).map(([kind, label, reason]) => ({ kind, label, reason }));
+    const warning = doubts.map(({ label, reason }) => `${label}: ${reason}.`).join(" ");
+    return { ...payment, doubts, warning, cancellations: distinctValues({ signatures }, "transaction") };
+  });
 }
 
 let lastMonth = null;
@@ -199,8 +210,7 @@ async function loadMonth(name, isAsked) {
 
   const copies = copiesIn(logs);
   const read = await Promise.all([...logs, ...copies].map((log) => readLog(log, month)));
-  const all = joinSignatures(read.flatMap((each) => each.signatures));
-  markDoubts(all);
+  const all = withDoubts(joinSignatures(read.flatMap((each) => each.signatures)));
   lastMonth = {
     month, source, pages: Math.max(0, ...read.map((each) => each.pages)),
     payments: paymentsIn(month, all),
@@ -213,4 +223,4 @@ async function loadMonth(name, isAsked) {
 
 // Entries of the logs never change, so their number tells whether a month has.
 const monthContent = ({ month, payments, gaps, own }) => JSON.stringify([month.name, gaps, own?.size,
-  payments.map((payment) => payment.transactions.length + payment.warning.length)]);
+  payments.map((payment) => payment.signatures.length + payment.warning.length)]);

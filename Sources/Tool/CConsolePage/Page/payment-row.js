@@ -64,7 +64,8 @@ function paymentFacts(line) {
     row("Signed", moment(payment.time)),
     fee && row("Fee", "at most ", foreign(fee), payment.movements.length > 1 && ", for the whole transaction"),
     transactions.length > 0 && row(transactions.length > 1 ? "Transactions" : "Transaction", transactions,
-      transactions.length > 1 && el("p.muted", "They share a nonce, so at most one can be executed.")));
+      transactions.length > 1 && payment.payable.length === 1
+        && el("p.muted", "They share a nonce, so at most one can be executed.")));
 }
 
 // The whole units, the fraction with its point, and the asset.
@@ -74,7 +75,7 @@ const moneyParts = (line) =>
 function paymentRow(line) {
   const { payment } = line;
   const [whole, fraction, asset] = moneyParts(line);
-  const references = [payment.warning && el("strong", payment.warning.split(":")[0]),
+  const references = [...payment.doubts.map(({ label }) => el("strong", label)),
     ...[payment.note, payment.id].map((text) => text && foreign(text))].filter(Boolean);
   const isWhole = payment.kind === "transaction" && !payment.hasMemo && (isPayment(line) || payment.isCancellation);
   return el("li", el("details",

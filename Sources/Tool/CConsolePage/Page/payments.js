@@ -113,7 +113,7 @@ function showPayments({ month, payments, gaps, begins, own }) {
   const menu = exportMenu((form) => saveCSV(found, fileName(), form));
   const draw = () => {
     found = matchingLines(all);
-    menu.inert = !found.length;
+    menu.inert = !found.some(({ payment }) => payment.mayPay);
     results.style.setProperty("--fraction", fractionWidth(found));
     fill(status, isNarrowed() && `${found.length} found`);
     fill(results, paymentResults(found, gaps.length > 0),
