@@ -67,6 +67,8 @@ GOALS = (
     ("CPU of a signature with the index of rules, over the plain loop", "≤ 0.9", "index_ratio"),
     ("audit verify, over its signature checks on one core", "≤ 1", "audit_verify_ratio"),
     ("audit show --period-only of the last hundredth, over the whole", "≤ 0.1", "audit_period_ratio"),
+    ("CPU of audit show --payments --csv over audit verify, batches", "≤ 2.5", "audit_payments_batches_ratio"),
+    ("the same for single calls", "≤ 2.5", "audit_payments_singles_ratio"),
     ("audit reconcile with ten times the entries", "≤ 12", "tenfold_reconcile_ratio"),
     ("its memory for 100,000 entries, MB", "< 200", "reconcile_memory_mb"),
     ("resident memory of both processes with a full cache, MB", "< 50", "memory_mb"),

@@ -6,12 +6,13 @@ import argparse
 import datetime
 import json
 import pathlib
+import resource
 import shutil
 import subprocess
 import time
 from statistics import median
 
-from bench_production import production
+from bench_production import Payouts, production
 from bench_ratios import Ratio
 from company import Company
 from instances import Failure
@@ -28,6 +29,32 @@ def wall_seconds(trial: Company, arguments: str) -> float:
     began = time.perf_counter()
     trial.run("", f"renclave audit {arguments} >shown")
     return time.perf_counter() - began
+
+
+def cpu_seconds(trial: Company, arguments: str) -> float:
+    """User and system time, on all cores."""
+    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    trial.run("", f"renclave audit {arguments} >shown")
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return after.ru_utime - before.ru_utime + after.ru_stime - before.ru_stime
+
+
+def payments(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    """A batch has one signature to verify for all its entries, so the report's share is larger there."""
+    figures = {}
+    for name, load in ("batches", Payouts.batches), ("singles", Payouts.singles):
+        with production(folder / name) as payouts:
+            load(payouts).fill(ENTRIES)
+            trial = payouts.trial
+            shutil.copy(payouts.instance.settings["AUDIT_FILE"], trial.folder / "log")
+        runs = [(cpu_seconds(trial, "verify log"), cpu_seconds(trial, "show log --payments --csv"))
+                for _ in range(min(chosen.rounds, 5))]
+        if len((trial.folder / "shown").read_text().splitlines()) != 1 + payouts.transfers:
+            raise Failure("audit show --payments --csv doesn't have one row for each payment")
+        print(f"\nCPU seconds for {payouts.transfers} payments in {name}:",
+              f"verify {median(run[0] for run in runs):.2f}, report {median(run[1] for run in runs):.2f}")
+        figures[f"audit_payments_{name}_ratio"] = Ratio(report / verify for verify, report in runs)
+    return figures
 
 
 def reading(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:

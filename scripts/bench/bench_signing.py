@@ -172,6 +172,7 @@ def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
 
 FIGURES = {"vault": beside_vault, "baseline": beside_baseline, "batch": batches, "wallets": wallets, "server": server,
            "latency": latency, "addresses": tenfold_addresses, "log": tenfold_log, "audit": bench_audit.reading,
+           "report": bench_audit.payments,
            "index": rule_index, "memory": memory, "payments": bench_payments.measure, "lists": bench_lists.measure,
            "copying": bench_copies.copying, "postgres": bench_copies.postgres, "inbox": bench_copies.inbox,
            "books": bench_books.measure}
