@@ -135,10 +135,8 @@ extension Enclave {
             store?.applyLostCounts(to: &custody.grant, now)
         }
         let (end, members) = (approved.validUntil.text, approved.members.joined(separator: ", "))
-        let (verb, name) = (approved.isRenewal ? "renewed" : "took", Hex.encode(approved.identifier).prefix(8))
-        note(
-            "\(verb) the grant \(name) until \(end), approved by \(members)",
-            kind: .grant)
+        let phrase: GrantPhrase = approved.isRenewal ? .renewed : .taken
+        note("\(phrase.text(naming: approved.identifier)) until \(end), approved by \(members)", kind: .grant)
         try storeGrant(of: run)
     }
 
@@ -182,7 +180,7 @@ extension Enclave {
             custody.giveGrant()
             return signed
         }
-        note("handed the grant over to the run \(receiver.name)", kind: .grant)
+        note(GrantPhrase.handedOver.text(naming: receiver.run), kind: .grant)
         return handover
     }
 
@@ -197,7 +195,7 @@ extension Enclave {
             noteChanges(from: before, to: holdings.freezes, cause: "as the run that had the grant was")
         }
         try run.custody.with(clocks) { try $0.take(handover, $1) }
-        note("took the grant over from another run", kind: .grant)
+        note(GrantPhrase.received.rawValue, kind: .grant)
         try storeGrant(of: run)
     }
 }

@@ -4,7 +4,6 @@
 import AuditLog
 import Rules
 import Session
-import TextFormats
 
 /// What a member's record says about the grant that a new one replaces. Audit logs must agree with it.
 package struct LastGrant: Sendable {
@@ -27,12 +26,6 @@ package struct LastGrant: Sendable {
 /// One name in `PEERS` can stand for many instances, and an instance that is gone leaves the DNS. The gateway then
 /// can't report it as unreachable, so the remaining logs are searched for signs of it.
 struct GrantTrail {
-    /// The enclave's texts. The first two are followed by the short name of a grant or a run.
-    private static let took = "took the grant "
-    private static let gave = "handed the grant over to the run "
-    private static let received = "took the grant over from another run"
-    private static let nameLength = 8
-
     /// The start of the budgets' window.
     private let since: Int64
     /// The runs whose logs were read, and the grants that they took from members.
@@ -49,20 +42,19 @@ struct GrantTrail {
 
     /// Records that a log has the attestation of a run.
     mutating func add(run: [UInt8]) {
-        knownRuns.insert(Self.name(of: run))
+        knownRuns.insert(GrantPhrase.name(of: run))
     }
 
     /// Records an entry about the grant, or one that charges a budget. Each entry must be added only once.
     mutating func add(_ event: AuditEvent, of run: [UInt8]) {
         guard event.time >= since else { return }
         hasSeenHolder = true
-        guard event.kind == .grant else { return }
-        if event.text == Self.received {
-            receipts[Self.name(of: run), default: 0] += 1
-        } else if let recipient = Self.name(after: Self.gave, in: event.text) {
-            given[recipient, default: 0] += 1
-        } else if let grant = Self.name(after: Self.took, in: event.text) {
-            takenGrants.insert(grant)
+        guard event.kind == .grant, let (phrase, name) = GrantPhrase.read(event.text) else { return }
+        switch phrase {
+        case .received: receipts[GrantPhrase.name(of: run), default: 0] += 1
+        case .handedOver: given[name, default: 0] += 1
+        case .taken: takenGrants.insert(name)
+        case .renewed: break
         }
     }
 
@@ -87,7 +79,7 @@ struct GrantTrail {
         case .known(_, _, let end) where end <= since:
             return nil
         case .known(let identifier, let start, _) where start >= since:
-            guard !takenGrants.contains(Self.name(of: identifier)) else { return nil }
+            guard !takenGrants.contains(GrantPhrase.name(of: identifier)) else { return nil }
             return """
                 No audit log shows which enclave accepted the last grant. Either none did, or its instance is no \
                 longer listed in DNS.
@@ -99,13 +91,5 @@ struct GrantTrail {
                 is no longer listed in DNS.
                 """
         }
-    }
-
-    private static func name(of identifier: [UInt8]) -> String {
-        String(Hex.encode(identifier).prefix(nameLength))
-    }
-
-    private static func name(after words: String, in text: String) -> String? {
-        text.hasPrefix(words) ? String(text.dropFirst(words.count).prefix(nameLength)) : nil
     }
 }

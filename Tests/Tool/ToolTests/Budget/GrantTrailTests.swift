@@ -26,6 +26,32 @@ struct GrantTrailTests {
     private let gave = AuditEvent(.grant, at: 2000, "handed the grant over to the run bbbbbbbb")
     private let received = AuditEvent(.grant, at: 2001, "took the grant over from another run")
 
+    @Test(
+        "each phrase is written and read as in the logs of released enclaves", arguments: GrantPhrase.allCases)
+    func releasedPhrase(_ phrase: GrantPhrase) throws {
+        let released =
+            switch phrase {
+            case .received: "took the grant over from another run"
+            case .handedOver: "handed the grant over to the run bbbbbbbb"
+            case .taken: "took the grant bbbbbbbb"
+            case .renewed: "renewed the grant bbbbbbbb"
+            }
+        #expect((phrase == .received ? phrase.rawValue : phrase.text(naming: Self.second)) == released)
+        let read = try #require(GrantPhrase.read(released))
+        #expect(read.phrase == phrase)
+        #expect(read.name == (phrase == .received ? "" : "bbbbbbbb"))
+    }
+
+    @Test("neither a renewal nor an entry of another kind stands in for the log of the run that took the grant")
+    func onlyTaking() {
+        let identifier = [UInt8](repeating: 0xCC, count: 32)
+        let events = [
+            AuditEvent(.grant, at: 3100, GrantPhrase.renewed.text(naming: identifier)),
+            AuditEvent(.signature, at: 3200, GrantPhrase.taken.text(naming: identifier)),
+        ]
+        #expect(trail(of: [Self.first: events]).gaps(after: .known(identifier, since: 3000, until: 9000)).count == 1)
+    }
+
     @Test("logs with both sides of each handover have no gap")
     func complete() {
         let trail = trail(of: [Self.first: [paid(at: 1500), gave], Self.second: [received, paid(at: 2500)]])
