@@ -66,12 +66,17 @@ package struct GatewayRefusal: Equatable, Sendable {
         return "\(sentence) Hint: \(hint)."
     }
 
+    /// The refusal as a command's failure.
+    package func failure(saying sentence: String) -> CommandFailure {
+        .refused(sentence, details: details, cause: .gatewayRefusal(Reason(rawValue: reason)))
+    }
+
     /// The lines below the error message.
-    package var details: [CommandFailure.Detail] {
+    private var details: [CommandFailure.Detail] {
         var details = [CommandFailure.Detail(label: "reason", text: reason)]
         if let field { details.append(.init(label: "field", text: field)) }
         if let state { details.append(.init(label: "state", text: state + allowed)) }
-        if let hint { details.append(.init(label: "hint", text: hint)) }
+        if let hint { details.append(.hint(hint)) }
         if let requestIdentifier { details.append(.init(label: "request id", text: requestIdentifier)) }
         return details
     }
@@ -85,7 +90,7 @@ extension CommandFailure {
     /// Whether the refusal can mean that another forwarding gave the enclave its key at the same time. The enclave is
     /// then in another state, or uses another key for the exchange.
     package var mayBeOfAnotherForwarding: Bool {
-        ["wrong_state", "bad_ciphertext"].contains { details.first == Detail(label: "reason", text: $0) }
+        cause == .gatewayRefusal(.wrongState) || cause == .gatewayRefusal(.badCiphertext)
     }
 }
 
@@ -99,14 +104,13 @@ extension GatewayAnswer {
             )
         }
         guard let refusal = GatewayRefusal(self) else { return notUnderstood(from: address) }
-        return .refused(refusal.sentence, details: refusal.details)
+        return refusal.failure(saying: refusal.sentence)
     }
 
     /// The failure for an answer that does not follow the API. No part of the answer is shown.
     package func notUnderstood(from address: GatewayAddress) -> CommandFailure {
         var details: [CommandFailure.Detail] = [
-            .init(
-                label: "hint", text: "Check that this is the address of a renclave gateway, including any path prefix.")
+            .hint("Check that this is the address of a renclave gateway, including any path prefix.")
         ]
         if let requestIdentifier { details.append(.init(label: "request id", text: requestIdentifier)) }
         return .refused(

@@ -45,7 +45,7 @@ package struct ApprovalDelivery: Sendable {
                 }
                 return ApprovalDelivery(isReached: true)
             }
-        } catch let failure as CommandFailure where failure.details.contains(where: { $0.label == "reason" }) {
+        } catch let failure as CommandFailure where failure.isGatewayRefusal {
             session.reporter.failure(failure, of: "The enclave refused the approvals")
             return ApprovalDelivery(isReached: true)
         } catch {

@@ -60,12 +60,13 @@ package struct EnclaveMeeting: Sendable {
         let answer = try await client.call(ChangeMembers.call, request.json)
         guard answer.status != 200 else { return try SplitShares(answer.body) }
         guard standing.memberChanges > shares.commitments.epoch else { throw answer.refusal(from: client.address) }
+        let reason = GatewayRefusal(answer)?.reason ?? "unknown"
         throw .refused(
             "The members have already been changed, but this copy of the quorum file doesn't have the new shares.",
             details: [
-                .init(label: "reason", text: GatewayRefusal(answer)?.reason ?? "unknown"),
-                .init(label: "hint", text: "Get the quorum file from the member who approved last."),
-            ])
+                .init(label: "reason", text: reason),
+                .hint("Get the quorum file from the member who approved last."),
+            ], cause: .gatewayRefusal(Reason(rawValue: reason)))
     }
 
     /// Whether the enclave holds the file's key, and has split it more often than the file knows.

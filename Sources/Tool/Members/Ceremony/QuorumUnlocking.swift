@@ -55,7 +55,7 @@ package struct QuorumUnlocking: Sendable {
                 meeting = try await EnclaveMeeting.begin(with: client)
             } catch {
                 // A gateway that answers without its enclave cannot help another member either.
-                guard quorum.document != nil, !error.details.contains(where: { $0.label == "reason" }) else {
+                guard quorum.document != nil, !error.isGatewayRefusal else {
                     throw error
                 }
                 session.reporter.remark("Note: \(error.sentence)")

@@ -56,7 +56,5 @@ package struct ApproverFreeze: Sendable {
 
 extension CommandFailure {
     /// A gateway of an earlier release refuses a freeze with an ID so.
-    var isAboutUnknownField: Bool {
-        details.contains { $0.label == "reason" && $0.text == Reason.unknownField.rawValue }
-    }
+    var isAboutUnknownField: Bool { cause == .gatewayRefusal(.unknownField) }
 }

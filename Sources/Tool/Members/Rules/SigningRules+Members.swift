@@ -64,7 +64,8 @@ extension SigningRules {
                 all.append(
                     .failed(
                         "The rule \(rule.name.quoted) lists the approver \(name.quoted), who is neither a "
-                            + "member nor in the top-level \"approvers\" list.", hint: hint))
+                            + "member nor in the top-level \"approvers\" list.",
+                        hint: hint, cause: .unfitApprover(name: name)))
             }
         }
         return all
@@ -90,13 +91,15 @@ extension Approver {
             throw .failed(
                 "The approver \(name.quoted) has a \"member\" field, but there is no member with that name.",
                 hint: #"Use the member's name. If this person isn't a member, remove "member". "#
-                    + SigningRules.afterChangeOfMembers)
+                    + SigningRules.afterChangeOfMembers,
+                cause: .unfitApprover(name: name))
         }
         guard member != fingerprint else { return }
         let removal = key == nil ? "" : " and remove \"public_key\""
         throw .failed(
             "The approver \(name.quoted) has the same name as a member, but doesn't specify that member's key.",
             hint: "If this is the same person, add \"member\":\"\(Hex.encode(fingerprint))\" to the entry\(removal). "
-                + "Otherwise, choose a different name.")
+                + "Otherwise, choose a different name.",
+            cause: .unfitApprover(name: name))
     }
 }

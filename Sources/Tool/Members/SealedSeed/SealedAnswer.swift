@@ -17,8 +17,7 @@ package struct SealedAnswer: Sendable {
     /// Reads the answer.
     package init(_ bytes: [UInt8]) throws(CommandFailure) {
         if let refusal = GatewayRefusal(GatewayAnswer(status: 0, requestIdentifier: nil, body: bytes)) {
-            throw .refused(
-                "This response is an error, not an encrypted phrase: \(refusal.error)", details: refusal.details)
+            throw refusal.failure(saying: "This response is an error, not an encrypted phrase: \(refusal.error)")
         }
         do throws(RequestError) {
             let body = try JSONBody(answer: bytes, GenerateSeed.call)

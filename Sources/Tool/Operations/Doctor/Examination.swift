@@ -122,7 +122,7 @@ package struct Examination {
         do {
             _ = try await trust.liveKey(from: client)
         } catch {
-            guard error.detail("reason") != Reason.wrongRole.rawValue else { return .unchecked(after: error) }
+            guard error.cause != .gatewayRefusal(.wrongRole) else { return .unchecked(after: error) }
             return .failure(error.sentence, cure: "Get the latest quorum file, and run the build that it specifies.")
         }
         let price = manifest.level.isServer ? " \(KeyLevel.price)" : ""

@@ -28,7 +28,7 @@ package struct Finding: Sendable {
 
     /// With the failure's own hint, if it has one.
     static func failure(of cause: CommandFailure, cure: String) -> Finding {
-        .failure(cause.sentence, cure: cause.detail("hint") ?? cure)
+        .failure(cause.sentence, cure: cause.hint ?? cure)
     }
 
     static func unchecked(_ text: String, cure: String) -> Finding {
@@ -37,7 +37,7 @@ package struct Finding: Sendable {
 
     /// For a call that has failed.
     static func unchecked(after cause: CommandFailure) -> Finding {
-        .unchecked(cause.sentence, cure: cause.detail("hint") ?? "Run renclave doctor again.")
+        .unchecked(cause.sentence, cure: cause.hint ?? "Run renclave doctor again.")
     }
 
     static let noResponse = unchecked(
@@ -51,8 +51,4 @@ package struct Finding: Sendable {
         marked.isReported = isReported
         return marked
     }
-}
-
-extension CommandFailure {
-    func detail(_ label: String) -> String? { details.first { $0.label == label }?.text }
 }

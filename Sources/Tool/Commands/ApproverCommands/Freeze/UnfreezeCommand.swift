@@ -96,7 +96,7 @@ struct UnfreezeCommand: ToolCommand {
         do {
             return (try await exchange.synchronize(), true)
         } catch let failure as CommandFailure {
-            guard let file, !file.runs.isEmpty, !failure.details.contains(where: { $0.label == "reason" }) else {
+            guard let file, !file.runs.isEmpty, !failure.isGatewayRefusal else {
                 throw failure
             }
             session.output.remark("Note: \(failure.sentence) Showing the freeze as recorded in \(file.path).")

@@ -81,7 +81,7 @@ struct RulesProposeCommand: ToolCommand {
                 "\(file) was made from rules that have since been replaced, so it would undo the later changes. "
                     + "Nothing was proposed.",
                 details: [
-                    .init(label: "hint", text: RulesProposal.howToStartAgain),
+                    .hint(RulesProposal.howToStartAgain),
                     .init(label: "note", text: "To undo those changes on purpose: \(rollback)"),
                 ])
         case .doubtful:
