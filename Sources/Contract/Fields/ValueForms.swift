@@ -40,7 +40,7 @@ package struct Whole<Number: FixedWidthInteger & Sendable>: Form {
 
     package func read(_ node: JSONNode) throws(RequestError) -> Number {
         guard let number = try node.integer().flatMap({ Number(exactly: $0) }), range.contains(number) else {
-            throw .outOfRange(node.path, expected: rule)
+            throw node.refusal(.outOfRange, "must be \(rule)")
         }
         return number
     }
@@ -113,7 +113,7 @@ package struct Text: Form {
         guard range?.contains(text.utf8.count) ?? true,
             !isVisible || text.unicodeScalars.allSatisfy(\.isVisible)
         else {
-            throw .outOfRange(node.path, expected: rule)
+            throw node.refusal(.outOfRange, "must be \(rule)")
         }
         return text
     }
@@ -148,7 +148,7 @@ package struct Secret: Form {
 
     package func read(_ node: JSONNode) throws(RequestError) -> RedactedText {
         let text = RedactedText(try node.utf8())
-        guard range.contains(text.count) else { throw .outOfRange(node.path, expected: rule) }
+        guard range.contains(text.count) else { throw node.refusal(.outOfRange, "must be \(rule)") }
         return text
     }
 
@@ -171,7 +171,7 @@ where Value.RawValue: ChosenValue, Value.AllCases: Sendable {
     package func read(_ node: JSONNode) throws(RequestError) -> Value {
         let raw = try Value.RawValue.read(node)
         guard let raw, let value = Value(rawValue: raw), value.rawValue.isSame(as: raw) else {
-            throw .outOfRange(node.path, expected: rule)
+            throw node.refusal(.outOfRange, "must be \(rule)")
         }
         return value
     }

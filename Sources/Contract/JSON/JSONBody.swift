@@ -110,7 +110,9 @@ extension JSONBody {
             precondition(!withheld.contains(name), "a secret is read outside locked memory")
             return try form.read(member)
         }
-        guard let absent = form.valueIfAbsent else { throw .missingField(JSONNode.Place.member(node.place, name).text) }
+        guard let absent = form.valueIfAbsent else {
+            throw RequestError(.missingField, FieldFault(.missing, at: .member(node.place, name)))
+        }
         return absent
     }
 
@@ -193,7 +195,7 @@ extension JSONBody {
     /// A member that must be present.
     package func required(_ name: String, hint: String? = nil) throws(RequestError) -> JSONNode {
         guard let member = self[name] else {
-            throw RequestError(.missingField, JSONNode.Place.member(node.place, name).text, "is required", hint: hint)
+            throw RequestError(.missingField, FieldFault(.missing, at: .member(node.place, name)), hint: hint)
         }
         return member
     }

@@ -8,9 +8,11 @@ extension JSONNode {
     package struct Stranger {
         /// nil unless it has at most 64 printable ASCII characters.
         package let name: String?
-        /// With `?` for a name that cannot be shown.
-        package let path: String
+        let place: Place
         package let isNull: Bool
+
+        /// With `?` for a name that cannot be shown.
+        package var path: String { place.text }
     }
 
     private static let mostMembers = 64
@@ -50,8 +52,7 @@ extension JSONNode {
         while let (key, value) = walker.nextMember(text.span) {
             guard let name = name(key) else {
                 let shown = key.shown(in: text.span)
-                try meet(
-                    Stranger(name: shown, path: Place.member(place, shown ?? "?").text, isNull: value.kind == .null))
+                try meet(Stranger(name: shown, place: .member(place, shown ?? "?"), isNull: value.kind == .null))
                 continue
             }
             guard members.count < Self.mostMembers else {
@@ -67,6 +68,7 @@ extension JSONNode.Stranger {
     /// The refusal of the member.
     package func refusal(among names: [String]?) -> RequestError {
         RequestError(
-            .unknownField, path, "is unknown", hint: names.map { "the known fields are \($0.joined(separator: ", "))" })
+            .unknownField, FieldFault(.unknown(knownFields: names ?? []), at: place),
+            hint: names.map { "the known fields are \($0.joined(separator: ", "))" })
     }
 }

@@ -8,7 +8,8 @@ package import TextFormats
 /// It keeps numbers of any size, and its refusals name its place. Printing it shows none of its content.
 package struct JSONNode: Sendable {
     /// The names that lead to the value. They are joined only for a refusal.
-    indirect enum Place: Sendable {
+    package indirect enum Place: Sendable {
+        /// The name is empty for a whole document.
         case top(String)
         case member(Place, String)
         case element(Place, Int)
@@ -26,7 +27,7 @@ package struct JSONNode: Sendable {
     let text: [UInt8]
     /// Offsets in the text, including the quotes of a string.
     let range: Range<Int>
-    let place: Place
+    package let place: Place
     /// In an answer, undeclared fields are ignored: a later version may add some.
     let side: Side
     package let kind: JSONKind
@@ -48,7 +49,7 @@ package struct JSONNode: Sendable {
     /// - Parameter flaw: completes the sentence `The field "…"`.
     package func refusal(_ reason: Reason, _ flaw: String, hint: String? = nil) -> RequestError {
         guard !path.isEmpty else { return RequestError(reason, message: "The document \(flaw).", hint: hint) }
-        return RequestError(reason, path, flaw, hint: hint)
+        return RequestError(reason, FieldFault(.invalid(flaw), at: place), hint: hint)
     }
 
     /// Refuses any other type.

@@ -9,13 +9,15 @@ import TextFormats
 /// at most 64 printable ASCII characters.
 package struct RequestError: Error, Equatable, Sendable {
     /// The reason, from the closed list.
-    package let reason: Reason
+    package private(set) var reason: Reason
     /// The invalid field: a name, or a path such as `shares[1].member_alias`.
     package let field: String?
     /// One sentence for a person.
-    package let message: String
+    package private(set) var message: String
     /// What to do next, such as the name of the field that was probably meant.
     package let hint: String?
+    /// The place and cause. Every error about a field of the rules has them. They aren't sent to other processes.
+    package private(set) var fault: FieldFault?
 
     /// Creates an error. `message` and `hint` must not contain values from the request.
     package init(_ reason: Reason, field: String? = nil, message: String, hint: String? = nil) {
@@ -29,7 +31,33 @@ package struct RequestError: Error, Equatable, Sendable {
     ///
     /// - Parameter flaw: completes the sentence `The field "…"`.
     package init(_ reason: Reason, _ field: String, _ flaw: String, hint: String? = nil) {
-        self.init(reason, field: field, message: "The field \"\(field)\" \(flaw).", hint: hint)
+        self.init(reason, FieldFault(.invalid(flaw), at: .top(field)), hint: hint)
+    }
+
+    /// A refusal of a field at any depth.
+    package init(_ reason: Reason, _ fault: FieldFault, hint: String? = nil) {
+        self.init(reason, field: fault.place.text, message: fault.message(), hint: hint)
+        self.fault = fault
+    }
+
+    /// The same error under another reason.
+    package func reported(as reason: Reason) -> RequestError {
+        var error = self
+        error.reason = reason
+        return error
+    }
+
+    /// The same error, naming the signing rule in which it was found.
+    package func inRule(_ name: String) -> RequestError {
+        var error = self
+        error.message = FieldFault.message(message, inRule: name)
+        error.fault?.rule = name
+        return error
+    }
+
+    /// Whether a client would receive the same response for both.
+    package static func == (one: Self, other: Self) -> Bool {
+        (one.reason, one.field, one.message, one.hint) == (other.reason, other.field, other.message, other.hint)
     }
 }
 

@@ -228,9 +228,7 @@ extension Rule {
             return try Rule(node.object(WrittenRule.fields), known, approvers, vocabulary)
         } catch let refusal as RequestError {
             guard let name = try? node.object().required("name").visibleName() else { throw refusal }
-            throw RequestError(
-                refusal.reason, field: refusal.field, message: "\(refusal.message) This is in the rule \"\(name)\".",
-                hint: refusal.hint)
+            throw refusal.inRule(name)
         }
     }
 }

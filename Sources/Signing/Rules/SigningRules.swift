@@ -53,7 +53,7 @@ package final class SigningRules: Sendable {
         } catch let fault as JSONFault {
             throw RequestError(.badRules, message: "The rules are not valid JSON: \(fault.words(in: bytes.span)).")
         } catch let refusal as RequestError {
-            throw RequestError(.badRules, field: refusal.field, message: refusal.message, hint: refusal.hint)
+            throw refusal.reported(as: .badRules)
         }
     }
 

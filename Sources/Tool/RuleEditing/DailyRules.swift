@@ -252,18 +252,23 @@ package struct DailyRules {
 
     /// The author has written options, not fields.
     private func inTermsOfOptions(_ refusal: RequestError?) -> CommandFailure {
-        let options = [
-            ("budgets[\(limits.count)]", "--ceiling"), ("budgets[0]", "--daily"), ("budgets[1]", "--daily-fees"),
-            ("assets[0].symbol", token == nil ? "--coin" : "--token"),
-            ("assets[1].symbol", "--coin"),
-            ("assets[0].contract", "--contract"), ("assets[0].decimals", "--decimals"), ("addresses", "--to"),
-            ("rules[0].to", "--to"), ("wallets", "--wallet"),
+        let options: [(path: JSONDraft.Path, name: String)] = [
+            (["budgets", .element(limits.count)], "--ceiling"),
+            (["budgets", .element(0)], "--daily"),
+            (["budgets", .element(1)], "--daily-fees"),
+            (["assets", .element(0), "symbol"], token == nil ? "--coin" : "--token"),
+            (["assets", .element(1), "symbol"], "--coin"),
+            (["assets", .element(0), "contract"], "--contract"),
+            (["assets", .element(0), "decimals"], "--decimals"),
+            (["addresses"], "--to"),
+            (["rules", .element(0), "to"], "--to"),
+            (["wallets"], "--wallet"),
         ]
         guard let refusal else { return .failed("These options don't produce valid rules.") }
-        guard let field = refusal.field, let option = options.first(where: { field.hasPrefix($0.0) })?.1 else {
+        guard let fault = refusal.fault, let option = options.first(where: { fault.path.starts(with: $0.path) }) else {
             return .failed(refusal.message, hint: refusal.hint)
         }
-        return .misuse(refusal.message.replacing("The field \"\(field)\"", with: option), hint: refusal.hint)
+        return .misuse(fault.message(subject: option.name), hint: refusal.hint)
     }
 
     // MARK: For the author

@@ -54,8 +54,9 @@ package struct Arguments: ContentCondition {
         let keepsLimits = kind.transactions.isPayment && kind.typedData != .safeCalls
         if !kind.reliesOnApprovers, !keepsLimits, let path = firstWithoutEntry(in: type, at: []) {
             let cause = kind.approvals > 0 ? "with budgets" : "without approvals"
+            let flaw = "is required: \(cause), every argument needs an entry"
             throw RequestError(
-                .badRules, "\(node.path).\(path.text)", "is required: \(cause), every argument needs an entry",
+                .badRules, FieldFault(.invalid(flaw), at: .member(node.place, path.text)),
                 hint: #"use "any" to let the caller choose the value"#)
         }
     }

@@ -12,6 +12,7 @@ import TextFormats
 ///
 /// The enclave's reader stops at the first one. So this notes it, repairs it in a copy, and reads again. What only
 /// follows from an earlier mistake, or from its repair, is repaired without a note. The copy is never shown or written.
+/// A reader that continued after a mistake would put half-read rules, and code to recover from them, into the enclave.
 package struct RulesMistakes {
     private typealias Path = JSONDraft.Path
 
@@ -27,9 +28,9 @@ package struct RulesMistakes {
     private var copy: JSONDraft
     private let manifest: CheckedManifest?
     /// The keys of these three are paths in the author's document, such as `rules[2].to`.
-    private var removedElements: [String: [Int]] = [:]
-    private var repairs: [String: Int] = [:]
-    private var silenced: Set<String> = []
+    private var removedElements: [Path: [Int]] = [:]
+    private var repairs: [Path: Int] = [:]
+    private var silenced: Set<Path> = []
     /// The names and symbols of entries with a mistake.
     private var brokenNames: Set<String> = []
     /// Fields that may name an entry whose name could not be read.
@@ -60,7 +61,8 @@ package struct RulesMistakes {
     }
 
     private func isFollowUp(_ objection: CommandFailure) -> Bool {
-        brokenNames.contains { objection.sentence.contains("approver \($0.quoted)") }
+        guard case .unfitApprover(let name) = objection.cause else { return false }
+        return brokenNames.contains(name)
     }
 
     /// nil if a mistake cannot be repaired.
@@ -70,28 +72,28 @@ package struct RulesMistakes {
                 return try SigningRules(copy.bytes)
             } catch {
                 guard let refusal = error as? RequestError else { return nil }
-                let path = path(of: refusal.field ?? "")
-                if !isFollowUp(at: path) { note(refusal, at: path) }
+                guard let fault = refusal.fault else {
+                    found.append(.failed(refusal.message, hint: refusal.hint))
+                    return nil
+                }
+                if !isFollowUp(at: fault.repairPath) { note(fault, hint: refusal.hint) }
                 let before = copy.bytes
-                repair(refusal, at: path)
+                repair(fault)
                 guard copy.bytes != before else { return nil }
             }
         }
         return nil
     }
 
-    private mutating func note(_ refusal: RequestError, at path: Path) {
-        let (inCopy, written) = (text(of: path, asWritten: false), text(of: path))
-        var message = refusal.message.replacing("field \"\(inCopy)", with: "field \"\(written)", maxReplacements: 1)
-        if path.count > 1 {
-            message = message.replacing(" This is in the rule \"\(standInName(of: path))\".", with: "")
-        }
-        let hint = meantField(refusal, at: path).map { "did you mean \"\($0)\"?" } ?? refusal.hint
-        found.append(.failed(message, hint: hint))
+    private mutating func note(_ fault: FieldFault, hint: String?) {
+        var shown = fault
+        shown.path = asWritten(fault.path)
+        if fault.rule == standInName(of: fault.path) { shown.rule = nil }
+        found.append(.failed(shown.message(), hint: meantField(fault).map { "did you mean \"\($0)\"?" } ?? hint))
     }
 
     private func isFollowUp(at path: Path) -> Bool {
-        if silenced.contains(text(of: path)) { return true }
+        if silenced.contains(asWritten(path)) { return true }
         guard path.count > 2, case .member(let field) = path[2] else { return false }
         if doubted.contains(field) { return true }
         guard Self.referrers.values.contains(where: { $0.contains(field) }) else { return false }
@@ -103,44 +105,34 @@ package struct RulesMistakes {
 
 // MARK: Paths
 
-extension RulesMistakes {
-    /// The path of a refusal's field, down to a list, its entry, a field of that, and an element of the field.
-    private func path(of field: String) -> Path {
-        var (path, rest) = (Path(), field[...])
-        while !rest.isEmpty, path.count < 4 {
-            if path.count % 2 == 1 {
-                let digits = rest.dropFirst().prefix { $0 != "]" }
-                guard rest.first == "[", let index = Int(digits) else { break }
-                path.append(.element(index))
-                rest = rest.dropFirst(digits.count + 2)
-            } else {
-                if !path.isEmpty { rest = rest.dropFirst() }
-                let isWholeName = copy.steps(in: path).contains(.member(String(rest)))
-                let name = isWholeName ? rest : rest.prefix { $0 != "." && $0 != "[" }
-                path.append(.member(String(name)))
-                rest = rest.dropFirst(name.count)
-            }
-        }
-        return path
+extension FieldFault {
+    /// The part of the path that repairs work on: a list, its entry, a field of that, and an element of the field.
+    fileprivate var repairPath: JSONDraft.Path {
+        path.prefix(4).enumerated().prefix { depth, step in
+            if case .member = step { depth.isMultiple(of: 2) } else { !depth.isMultiple(of: 2) }
+        }.map(\.element)
     }
 
-    /// - Parameter asWritten: whether to count the elements that the copy has lost.
-    private func text(of path: Path, asWritten: Bool = true) -> String {
-        var text = ""
-        for step in path {
-            switch step {
-            case .member(let name): text += text.isEmpty ? name : ".\(name)"
-            case .element(var index):
-                for gone in removedElements[text, default: []].sorted() where asWritten && gone <= index { index += 1 }
-                text += "[\(index)]"
-            }
+    /// The fields that the document or entry can have; nil unless this is an unknown field directly in one of those.
+    fileprivate var knownFields: [String]? {
+        guard case .unknown(let fields) = cause, repairPath == path else { return nil }
+        return fields
+    }
+}
+
+extension RulesMistakes {
+    /// The path in the author's document, which still has the elements that the copy has lost.
+    private func asWritten(_ path: Path) -> Path {
+        path.reduce(into: []) { written, step in
+            guard case .element(var index) = step else { return written.append(step) }
+            for gone in removedElements[written, default: []].sorted() where gone <= index { index += 1 }
+            written.append(.element(index))
         }
-        return text
     }
 
     private mutating func removeElement(_ path: Path) {
-        let written = text(of: path).split(separator: "[").last.flatMap { Int($0.dropLast()) }
-        if let written { removedElements[text(of: path.dropLast()), default: []].append(written) }
+        var list = asWritten(path)
+        if case .element(let index) = list.popLast() { removedElements[list, default: []].append(index) }
         copy.remove(path)
     }
 }
@@ -148,18 +140,19 @@ extension RulesMistakes {
 // MARK: Repairs
 
 extension RulesMistakes {
-    private mutating func repair(_ refusal: RequestError, at path: Path) {
+    private mutating func repair(_ fault: FieldFault) {
+        let path = fault.repairPath
         guard case .member(let list) = path.first else { return }
-        if let meant = meantField(refusal, at: path) {
-            silenced.insert(text(of: path.dropLast() + [.member(meant)]))
+        if let meant = meantField(fault) {
+            silenced.insert(asWritten(path.dropLast() + [.member(meant)]))
             return copy.rename(path, to: meant)
         }
-        if isUnknown(refusal, at: path) { return copy.remove(path) }
+        if fault.knownFields != nil { return copy.remove(path) }
         guard path.count > 1 else { return repairInDocument(list) }
         let entry = Array(path.prefix(2))
         if list != "rules" { distrust(entry, in: list) }
         guard path.count > 2, case .member(let field) = path[2] else { return removeElement(entry) }
-        let place = text(of: entry + [path[2]])
+        let place = asWritten(entry + [path[2]])
         silenced.insert(place)
         if path.count == 4, !Self.essential.contains(field), copy.steps(in: entry + [path[2]]).count > 1 {
             return removeElement(path)
@@ -172,7 +165,7 @@ extension RulesMistakes {
         } else {
             return removeElement(entry)
         }
-        for other in Self.dependents[field] ?? [] { silenced.insert(text(of: entry + [.member(other)])) }
+        for other in Self.dependents[field] ?? [] { silenced.insert(asWritten(entry + [.member(other)])) }
     }
 
     /// Without these, the rest of a rule cannot be judged.
@@ -186,20 +179,14 @@ extension RulesMistakes {
     ]
 
     /// The field that an unknown one is a misspelling of, if its object lacks that field.
-    private func meantField(_ refusal: RequestError, at path: Path) -> String? {
-        guard isUnknown(refusal, at: path), case .member(let name) = path.last else { return nil }
-        // The hint ends with the known fields.
-        let known = refusal.hint?.split(separator: ",").compactMap { $0.split(separator: " ").last.map(String.init) }
-        let present = copy.steps(in: path.dropLast())
-        return FieldSuggestion.nearest(to: name, among: (known ?? []).filter { !present.contains(.member($0)) })
-    }
-
-    private func isUnknown(_ refusal: RequestError, at path: Path) -> Bool {
-        refusal.message.hasPrefix("The field \"\(text(of: path, asWritten: false))\" is unknown.")
+    private func meantField(_ fault: FieldFault) -> String? {
+        guard let known = fault.knownFields, case .member(let name) = fault.path.last else { return nil }
+        let present = copy.steps(in: fault.path.dropLast())
+        return FieldSuggestion.nearest(to: name, among: known.filter { !present.contains(.member($0)) })
     }
 
     private mutating func repairInDocument(_ field: String) {
-        silenced.insert(field)
+        silenced.insert([.member(field)])
         let standIns: [String: JSONValue] = [
             "format": .string(FirstRules.format), "version": .number(1), "valid_until": .string("9999-01-01"),
             "quorum_key": .hex(manifest?.quorumKey.fingerprint ?? Array(repeating: 0, count: 32)),
@@ -246,7 +233,8 @@ extension RulesMistakes {
     }
 
     private func standInName(of entry: Path) -> String {
-        "entry-" + text(of: Array(entry.prefix(2))).filter(\.isNumber)
+        guard case .element(let index) = asWritten(entry).dropFirst().first else { return "entry" }
+        return "entry-\(index)"
     }
 
     private mutating func anyCaller() -> String {
@@ -261,7 +249,7 @@ extension RulesMistakes {
         let isTarget = Self.target.contains(field)
         guard isTarget || field == "budgets" else { return copy.remove(rule + [.member(field)]) }
         for name in ["budgets"] + (isTarget ? Self.target + ["max_amount"] : []) {
-            silenced.insert(text(of: rule + [.member(name)]))
+            silenced.insert(asWritten(rule + [.member(name)]))
             copy.remove(rule + [.member(name)])
         }
         if !copy.has(rule + ["approvals"]) { copy.set("approvals", to: .number(1), in: rule) }

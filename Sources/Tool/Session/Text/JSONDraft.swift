@@ -6,7 +6,7 @@ package import TextFormats
 /// A JSON text that is changed in place, so that all else stays as its author wrote it, byte for byte.
 package struct JSONDraft {
     /// The name of a member, or the index of an element.
-    package enum Step: Equatable, ExpressibleByStringLiteral {
+    package enum Step: Hashable, ExpressibleByStringLiteral {
         case member(String)
         case element(Int)
 
