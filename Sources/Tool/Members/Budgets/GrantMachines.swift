@@ -106,17 +106,28 @@ extension [ProvenRun] {
                 + "no enclave has the key.")
     }
 
+    /// One row for each budget, with what it has left.
+    package var limitRows: [Statement] { (holder ?? first)?.status.budgets.map(Self.limitRow) ?? [] }
+
+    /// The rows of ``budgetRows(keeper:)``, and one for each frozen run.
+    package func budgetPage(keeper: GrantOnServer?) -> [Statement] {
+        budgetRows(keeper: keeper)
+            + filter(\.status.isFrozen).map { ("Frozen", "\($0.words): \($0.status.freezes.words)") }
+    }
+
+    private static func limitRow(of budget: RunStatus.Budget) -> Statement {
+        let limit = "\(budget.limit.withThousands) per \(budget.window)"
+        let left = budget.left.map { "\($0.withThousands) left of \(limit)" }
+        return ("Budget", "\(budget.name.quoted): \(left ?? limit)")
+    }
+
     /// What the budgets have left, and who holds their grant.
     ///
     /// - Parameter keeper: the server that has the grant, if no run shows it.
     package func budgetRows(keeper: GrantOnServer?) -> [Statement] {
         guard let status = (holder ?? first)?.status else { return [] }
         var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
-            let limit = "\(budget.limit.withThousands) per \(budget.window)"
-            let head = (
-                "Budget",
-                "\(budget.name.quoted): " + (budget.left.map { "\($0.withThousands) left of \(limit)" } ?? limit)
-            )
+            let head = Self.limitRow(of: budget)
             guard let amount = budget.returning, let next = budget.returnsIn, let full = budget.fullIn else {
                 return [head]
             }
@@ -143,6 +154,6 @@ extension [ProvenRun] {
         for rival in rivalHolders where rival.status.run != status.run {
             rows.append(("Grant", "ANOTHER grant is held by \(rival.words), so the limits ARE NOT ENFORCED"))
         }
-        return rows + filter(\.status.isFrozen).map { ("Frozen", "\($0.words): \($0.status.freezes.words)") }
+        return rows
     }
 }

@@ -43,7 +43,7 @@ struct BudgetShowCommand: ToolCommand {
             (runs.holder ?? runs.first)?.status.writeSummary(to: &object)
             try session.output.json(JSONValue.oneLine(object.finished()))
         } else {
-            let rows = runs.budgetRows(keeper: keeper)
+            let rows = runs.budgetPage(keeper: keeper)
             try session.output.lines(rows.isEmpty ? ["The active rules have no budgets."] : LabelledLines(rows).lines)
         }
         try runs.requireOneGrant()
@@ -105,7 +105,7 @@ struct BudgetGrantCommand: ToolCommand {
                     "Couldn't reach any enclave that has the quorum key. To check the enclaves, run: renclave status")
         }
         let end = try end(of: run.status, manifest, in: session)
-        for line in LabelledLines(situation.runs.budgetRows(keeper: nil)).lines { session.output.remark(line) }
+        for line in LabelledLines(situation.runs.budgetPage(keeper: nil)).lines { session.output.remark(line) }
 
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let key = try member.approver(under: manifest, in: session)

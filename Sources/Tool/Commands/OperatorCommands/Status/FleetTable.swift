@@ -93,7 +93,7 @@ struct FleetTable {
         let frozen = all.compactMap { status in
             status.enclave?.freeze.map { ("Frozen", "\(status.address.text): \($0)") }
         }
-        return LabelledLines(rows.filter { $0.label != "Frozen" } + holders + frozen).lines
+        return LabelledLines(rows + holders + frozen).lines
     }
 
     /// The lines below the table: why a gateway gave no answer, or is not ready.

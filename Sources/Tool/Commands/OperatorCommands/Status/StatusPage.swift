@@ -59,7 +59,7 @@ struct StatusPage {
         if let freeze = enclave?.freeze { rows.add("Frozen", freeze) }
         if let problem = enclave?.machine?.problem { rows.add("Stored state", problem) }
         if let end = enclave?.rulesValidUntil { rows.add("Rules", "valid until \(Moment(milliseconds: end).text)") }
-        for row in status.budgetRows where row.label.hasPrefix("Budget") { rows.add(row.label, row.text) }
+        for row in status.runs.limitRows { rows.add(row.label, row.text) }
         rows.addGap()
         for row in steps.rows { rows.add(row.label, row.text) }
         return rows.lines
@@ -92,7 +92,7 @@ struct StatusPage {
         if steps == nil, let next = next(enclave) { rows.add("Next", next) }
         if let rules = enclave.rules { rows.add("Rules", rules) }
         if let freeze = enclave.freeze { rows.add("Frozen", freeze) }
-        for row in status.budgetRows where row.label != "Frozen" { rows.add(row.label, row.text) }
+        for row in status.budgetRows { rows.add(row.label, row.text) }
         addPlace(of: enclave, to: &rows)
         rows.add("Mode", enclave.mode)
         rows.add("Attestation", enclave.attestation + Self.meaning(of: enclave.attestation))
