@@ -111,8 +111,8 @@ package struct KnownChain: Sendable {
 }
 
 extension SigningRules {
-    /// Where `assets` differs from the table: whole sentences, each beginning with `Warning:` or `Note:`.
-    package var assetRemarks: [String] {
+    /// Where `assets` differs from the table.
+    package var assetRemarks: [RulesRemark] {
         names.assets.compactMap { asset in
             guard let network = Network(named: asset.network) else { return nil }
             if let known = KnownChain.find(network, on: asset.chainID) { return known.remark(on: asset) }
@@ -128,49 +128,55 @@ extension KnownChain {
     /// For a token that is not in the table, but has a stablecoin's symbol, or one such as `USDC.e`.
     fileprivate static func remark(
         onUnlisted asset: Names.KnownAsset, on chain: KnownChain?, subject: String
-    ) -> String? {
+    ) -> RulesRemark? {
         let symbol = String(asset.symbol.prefix { $0 != "." })
         guard asset.contract != nil, let token = all.lazy.compactMap({ $0.token(symbol) }).first else { return nil }
         let usual = chain?.peggedDecimals(of: symbol) ?? token.decimals
         guard asset.decimals != usual else {
-            return "Note: renclave doesn't recognize \(subject). Verify its contract and decimals yourself."
+            return .note("renclave doesn't recognize \(subject). Verify its contract and decimals yourself.")
         }
-        return "Warning: \(subject) has \(asset.decimals) decimals here, but \(token.symbol) usually has "
-            + "\(usual). Check with the issuer: with the WRONG DECIMALS, every limit and amount is wrong."
+        return .warning(
+            "\(subject) has \(asset.decimals) decimals here, but \(token.symbol) usually has "
+                + "\(usual). Check with the issuer: with the WRONG DECIMALS, every limit and amount is wrong.")
     }
 
-    fileprivate func remark(on asset: Names.KnownAsset) -> String? {
+    fileprivate func remark(on asset: Names.KnownAsset) -> RulesRemark? {
         let symbol = asset.symbol.uppercased()
         let subject = "\(asset.symbol) on \(name)"
         let isKnownToken = Self.all.contains { $0.token(symbol) != nil }
         guard let contract = asset.contract?.description else {
             guard symbol != coin, isKnownToken || Self.all.contains(where: { $0.coin == symbol }) else { return nil }
-            return """
-                Warning: \(subject) has no contract, so it refers to the chain's coin, which is \(coin). If you meant \
-                a token, add its "contract".
+            return .warning(
                 """
+                \(subject) has no contract, so it refers to the chain's coin, which is \(coin). If you meant \
+                a token, add its "contract".
+                """)
         }
         if symbol == coin {
-            return """
-                Warning: In these rules, \(subject) is the token \(contract), NOT the chain's coin. If you meant the \
-                coin, remove its "contract".
+            return .warning(
                 """
+                In these rules, \(subject) is the token \(contract), NOT the chain's coin. If you meant the \
+                coin, remove its "contract".
+                """)
         }
         if let listed = token(symbol), listed.contract != contract {
-            return "Warning: \(subject) has a DIFFERENT CONTRACT than its issuer lists: \(contract) instead of "
-                + "\(listed.contract). Check the contract with the issuer before you approve."
+            return .warning(
+                "\(subject) has a DIFFERENT CONTRACT than its issuer lists: \(contract) instead of "
+                    + "\(listed.contract). Check the contract with the issuer before you approve.")
         }
         guard let listed = tokens.first(where: { $0.contract == contract }) else {
             return Self.remark(onUnlisted: asset, on: self, subject: subject)
         }
         if listed.decimals != asset.decimals {
-            return "Warning: \(subject) has DIFFERENT DECIMALS than its issuer lists: \(asset.decimals) instead of "
-                + "\(listed.decimals). Every amount with this symbol is wrong. Correct its \"decimals\"."
+            return .warning(
+                "\(subject) has DIFFERENT DECIMALS than its issuer lists: \(asset.decimals) instead of "
+                    + "\(listed.decimals). Every amount with this symbol is wrong. Correct its \"decimals\".")
         }
         guard isKnownToken, symbol != listed.symbol else { return nil }
-        return """
-            Warning: \(subject) uses the contract address of \(listed.symbol). Check the symbol and the contract \
-            before you approve.
+        return .warning(
             """
+            \(subject) uses the contract address of \(listed.symbol). Check the symbol and the contract \
+            before you approve.
+            """)
     }
 }

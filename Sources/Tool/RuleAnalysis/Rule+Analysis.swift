@@ -156,8 +156,8 @@ package typealias Quoting = (String) -> String
 
 /// What `rules check` says about a document.
 package struct RulesReview {
-    /// Whole sentences, each beginning with `Warning:` or `Note:`.
-    package fileprivate(set) var remarks: [String] = []
+    /// The warnings and notes, in the order in which they are shown.
+    package fileprivate(set) var remarks: [RulesRemark] = []
     /// Whether every rule can decide something.
     package fileprivate(set) var areAllReachable = true
 }
@@ -172,13 +172,13 @@ extension SigningRules {
             return warnings.map { "The rule \(quote(shape.rule.name)) \($0)" }
         }
         review.remarks = (ofRules + budgetWarnings(quote: quote) + approverWarnings(quote: quote)).map {
-            "Warning: \($0)."
+            .warning("\($0).")
         }
         let hiders = Self.hiders(among: shapes)
         for (index, rule) in rules.enumerated() {
             let cover = hiders[index].map { "\(quote($0.name)) comes first and matches all the same requests" }
             if let cause = rule.hasWallets ? cover : #"it has neither "seed_types" nor "wallets""# {
-                review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
+                review.remarks.append(.warning("The rule \(quote(rule.name)) is unreachable: \(cause)."))
                 review.areAllReachable = false
             } else if let remark = remarkOnOverlap(of: shapes[index], with: shapes[..<index], quote: quote) {
                 review.remarks.append(remark)
@@ -189,19 +189,21 @@ extension SigningRules {
 
     private func remarkOnOverlap(
         of later: RuleShape, with earlier: ArraySlice<RuleShape>, quote: Quoting
-    ) -> String? {
+    ) -> RulesRemark? {
         let name = quote(later.rule.name)
         if let stricter = earlier.first(where: later.undercuts) {
             let other = quote(stricter.rule.name)
-            return "Warning: The rule \(name) overlaps \(other), but is less strict. A request that exceeds the "
-                + "limits of \(other) may be easier to get signed than one within them. Also, if a request is within "
-                + "those limits but includes something that \(other) doesn't permit, such as a memo, it is refused "
-                + "even if \(name) permits it. Make \(name) equally strict, or move it before \(other)."
+            return .warning(
+                "The rule \(name) overlaps \(other), but is less strict. A request that exceeds the "
+                    + "limits of \(other) may be easier to get signed than one within them. Also, if a request is "
+                    + "within those limits but includes something that \(other) doesn't permit, such as a memo, it is "
+                    + "refused even if \(name) permits it. Make \(name) equally strict, or move it before \(other).")
         }
         guard let first = earlier.first(where: later.overlaps) else { return nil }
         let isFallback = first.passage(to: later) == .whenShort
-        return "Note: The rule \(name) overlaps \(quote(first.rule.name)), which takes precedence when both match"
-            + (isFallback ? ", as long as its budgets have enough left." : ".")
+        return .note(
+            "The rule \(name) overlaps \(quote(first.rule.name)), which takes precedence when both match"
+                + (isFallback ? ", as long as its budgets have enough left." : "."))
     }
 
     /// For each rule, an earlier one that leaves nothing for it to decide; nil if in doubt.

@@ -19,8 +19,8 @@ extension SigningRules {
     package var pitfalls: [Pitfall] { similarRecipients + similarEntries + rules.flatMap(lostPayments) }
 
     /// One warning for each pair of named or allowlisted addresses that resemble each other.
-    package var lookAlikeWarnings: [String] {
-        Network.all.flatMap { network -> [String] in
+    package var lookAlikeWarnings: [RulesRemark] {
+        Network.all.flatMap { network -> [RulesRemark] in
             let named = names.addresses.filter { $0.network == network.name }.map(\.address)
             let listed = rules.filter { $0.kind.network == network }.flatMap { $0.receivers.payees ?? [] }.map(
                 \.address)
@@ -35,8 +35,9 @@ extension SigningRules {
                 guard let other = known.first(like: address), pairs.insert([address, other]).inserted else {
                     return nil
                 }
-                return "Warning: LOOK-ALIKE: \(text(address)) resembles \(text(other)), but is a DIFFERENT address. "
-                    + "Confirm the whole address with the recipient."
+                return .warning(
+                    "LOOK-ALIKE: \(text(address)) resembles \(text(other)), but is a DIFFERENT address. "
+                        + "Confirm the whole address with the recipient.")
             }
         }
     }

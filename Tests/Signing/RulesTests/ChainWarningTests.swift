@@ -9,7 +9,7 @@ import Testing
 @Suite("warnings of a rule that does not work on its chain")
 struct ChainWarningTests {
     private func remarks(_ rule: String, _ vocabulary: String = "") throws -> String {
-        try SigningRules.with(rules: [rule], vocabulary).review(quote: ForeignText.quoted).remarks.joined()
+        try SigningRules.with(rules: [rule], vocabulary).review(quote: ForeignText.quoted).remarks.map(\.line).joined()
     }
 
     @Test(

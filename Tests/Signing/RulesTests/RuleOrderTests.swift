@@ -23,7 +23,9 @@ struct RuleOrderTests {
         try #require(Specimen.all.first { $0.description == name }).use
     }
 
-    private func remarks(_ rules: SigningRules) -> [String] { rules.review(quote: ForeignText.quoted).remarks }
+    private func remarks(_ rules: SigningRules) -> [String] {
+        rules.review(quote: ForeignText.quoted).remarks.map(\.line)
+    }
 
     @Test("an ordinary blockhash does not take a payment past the approvals of its wallet")
     func blockhash() throws {

@@ -37,7 +37,8 @@ struct StrictnessTests {
         let rules = try SigningRules.with(
             rules: [place + earlier, place + #""also":["blobs"],"# + later], Self.vocabulary)
         #expect(rules.rules[1].demandsAsMuch(as: rules.rules[0]) == !isWeaker)
-        #expect(rules.review(quote: ForeignText.quoted).remarks.contains { $0.contains("is less strict") } == isWeaker)
+        #expect(
+            rules.review(quote: ForeignText.quoted).remarks.contains { $0.line.contains("is less strict") } == isWeaker)
     }
 
     private static let onSolana = #""chain":"solana","max_fee":"9","contract":"#
@@ -53,6 +54,7 @@ struct StrictnessTests {
     @Test("a weaker rule gets a warning if the earlier one is meant for some of its requests", arguments: overlaps)
     func overlap(earlier: String, later: String, isWarned: Bool) throws {
         let rules = try SigningRules.with(rules: [earlier + #","approvals":2"#, later + #","approvals":1"#])
-        #expect(rules.review(quote: ForeignText.quoted).remarks.contains { $0.contains("is less strict") } == isWarned)
+        #expect(
+            rules.review(quote: ForeignText.quoted).remarks.contains { $0.line.contains("is less strict") } == isWarned)
     }
 }

@@ -48,7 +48,7 @@ struct EditOrderTests {
             let texts = [before, after].map { String(decoding: $0.bytes, as: UTF8.self) }
             return "\(kind) \(choice) from\n\(texts[0])to\n\(texts[1])"
         }
-        #expect(!after.review(quote: ForeignText.quoted).remarks.contains { $0.contains("is less strict") }, story)
+        #expect(!after.review(quote: ForeignText.quoted).remarks.contains { $0.line.contains("is less strict") }, story)
         // A change for single rules can really pass requests on to others.
         guard choice == .fitting, kind != .removeBudget else { return }
         let marked = after.changes(from: before, quote: ForeignText.quoted).filter(\.permitsMore).map(\.text)

@@ -5,7 +5,7 @@ package import Contract
 import GatewayAccess
 import Primitives
 package import Quorum
-import RuleAnalysis
+package import RuleAnalysis
 package import Rules
 package import Session
 import TextFormats
@@ -49,7 +49,7 @@ package struct RulesFile: Sendable {
     /// - Returns: whether every rule can decide something.
     package func remarkOnOrder(to output: any Reporter) -> Bool {
         let remarks = rules.remarks
-        for remark in remarks.all { output.remark(remark) }
+        for remark in remarks.all { output.remark(remark.line) }
         return remarks.areRulesReachable
     }
 
@@ -178,10 +178,12 @@ extension SigningRules {
 
     /// Sentences on assets that differ from the known ones, on misleading names and recipients, on wallets that cannot
     /// sign, and on rules that permit more or less than they seem to, share operations, or can never decide.
-    package var remarks: (all: [String], areRulesReachable: Bool) {
+    package var remarks: (all: [RulesRemark], areRulesReachable: Bool) {
         let review = review(quote: \.quoted)
         var seen: Set<Pitfall> = []
-        let misleading = pitfalls.filter { seen.insert($0).inserted }.map { "Warning: \($0.sentence) \($0.hint)" }
+        let misleading = pitfalls.filter { seen.insert($0).inserted }.map {
+            RulesRemark.warning("\($0.sentence) \($0.hint)")
+        }
         return (assetRemarks + misleading + lookAlikeWarnings + walletWarnings + review.remarks, review.areAllReachable)
     }
 }

@@ -30,23 +30,25 @@ extension SigningRules {
         }
     }
 
-    /// Where a named wallet cannot do what the document says; whole sentences.
-    var walletWarnings: [String] {
+    /// Where a named wallet cannot do what the document says.
+    var walletWarnings: [RulesRemark] {
         let damaged = names.wallets.filter { wallet in
             if case .sealed(let text, _) = wallet.source { !WalletSeal.isSealed(text) } else { false }
         }
-        var warnings = damaged.map {
-            """
-            Warning: The entry \($0.name.quoted) doesn't contain a sealed wallet, so the enclave will reject these \
-            rules.
-            """
+        var warnings: [RulesRemark] = damaged.map {
+            .warning(
+                """
+                The entry \($0.name.quoted) doesn't contain a sealed wallet, so the enclave will reject these \
+                rules.
+                """)
         }
         for (wallet, own) in importedKeys {
             for rule in rules where rule.covers(wallet) {
                 guard let network = rule.kind.network, network != own else { continue }
                 warnings.append(
-                    "Warning: The rule \(rule.name.quoted) is for \(network.name), but its wallet "
-                        + "\(wallet.name.quoted) is an imported key that signs only for \(own.name).")
+                    .warning(
+                        "The rule \(rule.name.quoted) is for \(network.name), but its wallet "
+                            + "\(wallet.name.quoted) is an imported key that signs only for \(own.name)."))
             }
         }
         return warnings

@@ -64,7 +64,9 @@ struct OrderAnalysisTests {
     /// Expects a warning for each weaker rule that matches a request for which an earlier one is meant, and that the
     /// index has the earlier one.
     private static func checkOrder(in scene: Scene, under rules: SigningRules) {
-        let (all, index, remarks) = (rules.rules, RuleIndex(rules.rules), rules.review(quote: { $0 }).remarks)
+        let (all, index, remarks) = (
+            rules.rules, RuleIndex(rules.rules), rules.review(quote: { $0 }).remarks.map(\.line)
+        )
         let pairs = rules.weakerPairs.map { [$0.earlier, $0.later] }
         for request in scene.requests {
             let matching = all.indices.filter { all[$0].match(request.use, by: "app") != nil }

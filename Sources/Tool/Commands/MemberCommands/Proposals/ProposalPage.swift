@@ -49,7 +49,9 @@ package struct ProposalPage {
         if showsAllRules, !whole { say("To see every condition of these rules, add --whole.") }
         let known = showsAllRules ? [] : proven.current?.remarks.all ?? []
         let lookAlikes = rules.lookAlikeWarnings.filter { !known.contains($0) }
-        for remark in rules.remarks.all where !known.contains(remark) && !lookAlikes.contains(remark) { say(remark) }
+        for remark in rules.remarks.all where !known.contains(remark) && !lookAlikes.contains(remark) {
+            say(remark.line)
+        }
         rules.remarkOnGrant(under: manifest, by: "renclave inbox approve", to: session.output)
         if !showsAllRules || !predecessors.isEmpty { ([""] + comparison.lines).forEach(say) }
         try await comparisons().forEach(say)
@@ -59,7 +61,7 @@ package struct ProposalPage {
         }
         if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(say) }
         if let current = proven.current { rules.warnings(ofCeilingsLostSince: current).forEach(say) }
-        lookAlikes.forEach(say)
+        for warning in lookAlikes { say(warning.line) }
         if comparison.permitsMore { say("Warning: These rules permit MORE than before.") }
         let bases = proven.current.map { [$0] } ?? predecessors.map(\.rules)
         try await UndoneRemovals(by: rules, since: bases, at: proven.address, in: session).lines.forEach(say)

@@ -8,6 +8,7 @@ import GatewayAPI
 import GatewayAccess
 import Members
 import Quorum
+import RuleAnalysis
 import RuleEditing
 import Rules
 import Session
@@ -85,7 +86,7 @@ struct Proposer {
     func requireReachable(_ rules: SigningRules) throws(CommandFailure) {
         let remarks = rules.remarks
         guard !remarks.areRulesReachable else { return }
-        remarks.all.forEach(session.output.remark)
+        for remark in remarks.all { session.output.remark(remark.line) }
         throw .failed(
             "One of the rules is unreachable, so it would never apply. Nothing was proposed.",
             hint: "Move or remove that rule.")

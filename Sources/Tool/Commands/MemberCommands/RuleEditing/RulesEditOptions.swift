@@ -104,7 +104,7 @@ struct RulesEditOptions: ParsableArguments {
         let head = changes.isEmpty ? [] : ["Changes:"]
         try session.output.lines(head + changes + created + ["Updated: \(file)"])
         let known = before.remarks.all
-        let new = after.remarks.all.filter { $0.hasPrefix("Warning") && !known.contains($0) }
+        let new = after.remarks.all.filter { $0.isWarning && !known.contains($0) }.map(\.line)
         for remark in draft.remarks + new + after.warnings(ofCeilingsLostSince: before) {
             session.output.remark(remark)
         }

@@ -64,7 +64,7 @@ struct RulesNewCommand: ToolCommand {
         let summary = rules.summary(caller: caller, approvals: manifest.manifestSet.threshold)
         try session.output.lines([""] + LabelledLines(summary).lines)
         let written = try RulesFile(file, in: session)
-        for remark in written.rules.assetRemarks + written.rules.lookAlikeWarnings + rules.remarks {
+        for remark in (written.rules.assetRemarks + written.rules.lookAlikeWarnings).map(\.line) + rules.remarks {
             session.output.remark(remark)
         }
         written.rules.remarkOnGrant(under: manifest, to: session.output)
