@@ -23,7 +23,8 @@ package struct Checkpoint: Sendable {
     /// By the word of each chain.
     var chains: [String: Chain] = [:]
     /// The findings about the logs that need not be reported again. Every run reads all logs.
-    var reported: Set<String> = []
+    /// Each is the text of a ``StoredFinding``.
+    private var reported: Set<String> = []
 
     /// Reads a file, unless this is the first run. A damaged one is an error, because a new start would skip blocks.
     package init(file path: String, quorumKey: [UInt8]) throws(CommandFailure) {
@@ -63,6 +64,12 @@ package struct Checkpoint: Sendable {
         }
         return Chain(state: state, usedAuthorizations: Set(try object.required("used").list().map { try $0.string() }))
     }
+
+    /// Whether an earlier run has settled this finding.
+    func remembers(_ finding: Finding) -> Bool { reported.contains(finding.sentence) }
+
+    /// Keeps later runs from reporting these findings.
+    mutating func remember(_ findings: [Finding]) { reported.formUnion(findings.map(\.sentence)) }
 
     /// The content of the file.
     package var bytes: [UInt8] {

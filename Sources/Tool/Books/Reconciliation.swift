@@ -100,7 +100,7 @@ package struct Reconciliation: Sendable {
     }
 
     private var newFindings: [Finding] {
-        ownFindings.filter { terms.checkpoint?.reported.contains($0.sentence) != true }
+        ownFindings.filter { terms.checkpoint?.remembers($0) != true }
     }
 
     /// Adds a finding about the logs or the rules.
@@ -208,16 +208,10 @@ package struct Reconciliation: Sendable {
         let watched = (terms.checkpoint?.chains ?? [:]).keys.compactMap { ChainName($0).map(LoggedBooks.key) }
         for key in Set(log.lastSignatures.keys).union(watched).subtracting(served).sorted() {
             if let chain = ChainName(key) {
-                // With the time, an acknowledgment lasts only until the next signature.
-                let last = log.lastSignatures[key].map {
-                    " Its last signature is from \(Moment(milliseconds: $0).text)."
-                }
-                let sentence =
-                    "Your wallets were used on \(chain), which has no node.\(last ?? "") Add --node \(chain.word)=URL."
-                report(Finding(.doubtful, sentence, chain: chain.word))
+                let last = log.lastSignatures[key]
+                report(Finding(.chainWithoutNode(name: "\(chain)", word: chain.word, lastSignature: last)))
             } else if let time = log.lastSignatures[key], time >= period.lowerBound {
-                let fact = "The log has signatures for \(key), the last at \(Moment(milliseconds: time).text)."
-                report(Finding(.uncheckable, "\(fact) Only EVM chains, Solana and Tron are compared."))
+                report(Finding(.unsupportedChain(key, lastSignature: time)))
             }
         }
     }
@@ -229,15 +223,7 @@ package struct Reconciliation: Sendable {
         budgets = governance.spendingByBudget.map { BudgetUse($0.key, $0.value, in: period, versions: versions) }
             .filter { !$0.days.isEmpty }.sorted { $0.budget.name < $1.budget.name }
         for finding in budgets.flatMap(\.findings) { report(finding) }
-        if governance.hasUnreadableCharge {
-            report(
-                Finding(
-                    .uncheckable,
-                    """
-                    The log has a charge to a budget that this release can't read. Run the check again with a newer \
-                    release.
-                    """))
-        }
+        if governance.hasUnreadableCharge { report(Finding(.unreadableCharge)) }
     }
 
     /// The versions that the logs name, but that are not at hand. Each is the text of its entry.
@@ -253,7 +239,7 @@ package struct Reconciliation: Sendable {
     package func checkpoint(acknowledging acknowledges: Bool) -> Checkpoint? {
         guard var next = terms.checkpoint else { return nil }
         func isSettled(_ finding: Finding) -> Bool { finding.isSettled(acknowledged: acknowledges) }
-        next.reported.formUnion(ownFindings.filter(isSettled).map(\.sentence))
+        next.remember(ownFindings.filter(isSettled))
         // Without all logs and rules, addresses can be missing on every chain.
         guard newFindings.allSatisfy({ isSettled($0) || $0.chain != nil }) else { return next }
         for books in chains where books.findings.allSatisfy(isSettled) {

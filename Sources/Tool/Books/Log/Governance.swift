@@ -122,19 +122,10 @@ struct BudgetUse: Sendable {
             if active == nil { lastWithoutLimit = spent.time }
             if let active, sum > active.limit, !spent.amount.isZero, excess == nil {
                 excess = Finding(
-                    .unexplained,
-                    "At \(Moment(milliseconds: spent.time).text), \(budget.text(sum)) was signed within the "
-                        + "window of the budget \(budget.name.quoted), which allows \(active.plainWords). Check "
-                        + "whether the members approved a new grant based on a truncated audit log.")
+                    .exceededBudget(budget.name, time: spent.time, signed: budget.text(sum), limit: active.plainWords))
             }
         }
-        let unknown = lastWithoutLimit.map {
-            Finding(
-                .uncheckable,
-                "The limit of the budget \(budget.name.quoted) at \(Moment(milliseconds: $0).text) is unknown, "
-                    + "because the logs don't include the entry that loaded its rules, or those rules aren't "
-                    + "available.")
-        }
+        let unknown = lastWithoutLimit.map { Finding(.unknownLimit(budget: budget.name, time: $0)) }
         findings = [excess, unknown].compactMap(\.self)
     }
 

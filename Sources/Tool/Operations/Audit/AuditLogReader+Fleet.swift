@@ -68,10 +68,7 @@ extension AuditLogReader {
             guard first.map(entries.hasCopy(before:)) != true else { continue }
             let isOfCopy = first.map { entries.hasCopy(ofRun: $0.receipt.run) } ?? false
             for line in start {
-                try take(
-                    AuditLine(
-                        entry: nil, flaw: line.flaw, hint: line.hint, isOfCopy: isOfCopy,
-                        lacksEarlierFile: line.lacksEarlierFile))
+                try take(AuditLine(entry: nil, flaw: line.flaw, harmlessCause: line.harmlessCause, isOfCopy: isOfCopy))
             }
         }
         let missing = logs.missing.map(\.sentence)

@@ -13,16 +13,6 @@ import TextFormats
 
 /// Checks each line of audit logs, and passes it on. The logs can be larger than the memory.
 package struct AuditLogReader {
-    private static let nameEarlier =
-        "Pass this instance's earlier log files first. If a line is damaged, use a copy in which it is intact."
-    private static let awaitBatch =
-        """
-        If the gateway is running, try again. If it crashed, it removes these lines the next time it starts. \
-        Otherwise, the file has been truncated.
-        """
-    private static let useNewestFile =
-        "After an upgrade or a change of machines, use the members' latest quorum file. If you're already "
-        + "using it, leave this log unchanged and compare it with your copies."
     private static let compare = "Leave the file unchanged, and compare it with your copies."
 
     /// The state of the check after all lines so far.
@@ -66,18 +56,18 @@ package struct AuditLogReader {
     private static func line(_ finding: AuditCheck.Finding, of path: String) -> AuditLine {
         guard let flaw = finding.flaw else { return AuditLine(entry: finding.entry, flaw: nil) }
         let (first, last) = (finding.lines.lowerBound, finding.lines.upperBound)
-        let lacksEarlierFile = flaw == .noStart || flaw == .gap && first == 1
-        let wayOut: String? =
+        let cause: HarmlessCause? =
             switch flaw {
-            case _ where lacksEarlierFile: nameEarlier
-            case .unfinishedBatch: awaitBatch
-            case .foreign: useNewestFile
+            case .noStart: .missingEarlierFile
+            case .gap where first == 1: .missingEarlierFile
+            case .unfinishedBatch: .unfinishedBatch
+            case .foreign: .outdatedQuorumFile
             default: nil
             }
         let others = last > first ? " This also applies to the following lines, through line \(last)." : ""
         let failure = CommandFailure.failed(
-            "Line \(first) of \(path) \(flaw.rawValue).\(others)", hint: wayOut ?? compare)
-        return AuditLine(entry: finding.entry, flaw: failure, hint: wayOut, lacksEarlierFile: lacksEarlierFile)
+            "Line \(first) of \(path) \(flaw.rawValue).\(others)", hint: cause?.hint ?? compare)
+        return AuditLine(entry: finding.entry, flaw: failure, harmlessCause: cause)
     }
 }
 
@@ -86,12 +76,15 @@ package struct AuditLine {
     /// nil unless the signature of an enclave of this quorum covers it.
     package let entry: AuditEntry?
     package let flaw: CommandFailure?
-    /// The way out, if the flaw may be harmless.
-    package var hint: String?
+    /// Set if the flaw may be harmless.
+    package var harmlessCause: HarmlessCause?
     /// Whether its flaw is in a gateway's copy of a peer's log, or is that such a copy ends too early.
     package var isOfCopy = false
+
+    /// The way out, if the flaw may be harmless.
+    package var hint: String? { harmlessCause?.hint }
     /// Whether its flaw would vanish if an earlier file were read first.
-    package var lacksEarlierFile = false
+    package var lacksEarlierFile: Bool { harmlessCause == .missingEarlierFile }
 }
 
 extension GatewayClient {

@@ -43,8 +43,7 @@ struct ReconcileSources {
         }
         let reach = try await log.files.isEmpty ? addFetched(to: &result) : addEntries(to: &result)
         for text in result.missingRules where evidence != nil {
-            result.report(
-                Finding(.uncheckable, "The evidence is missing rules: the enclave \(text). Add them with --rules."))
+            result.report(Finding(.missingRules(entry: text)))
         }
         return reach
     }
@@ -64,15 +63,15 @@ struct ReconcileSources {
         let (_, gaps) = try await log.read(in: session) { line in
             if let flaw = line.flaw {
                 if line.lacksEarlierFile { result.lacksEarlierFile = true }
-                let mayBeHarmless = line.hint != nil || line.isOfCopy
-                result.report(Finding(mayBeHarmless ? .uncheckable : .unexplained, flaw.sentence))
+                let mayBeHarmless = line.harmlessCause != nil || line.isOfCopy
+                result.report(Finding(.flawedLine(flaw.sentence, mayBeHarmless: mayBeHarmless)))
             }
             guard let entry = line.entry else { return }
             result.log.add(entry)
             try evidence?.add(entry)
         }
         for sentence in gaps.missing { result.report(Finding(.interrupted, sentence)) }
-        for sentence in gaps.losses + gaps.lateLogs { result.report(Finding(.uncheckable, sentence)) }
+        for sentence in gaps.losses + gaps.lateLogs { result.report(Finding(.partialLog(sentence))) }
         guard gaps.missing.isEmpty else { return .unknown }
         return log.files.isEmpty ? .present : .lastEntry
     }

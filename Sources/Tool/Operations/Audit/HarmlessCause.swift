@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// What can explain a flaw in an audit log without anyone having tampered with it.
+package enum HarmlessCause: Sendable {
+    /// The flaw would vanish if an earlier file were read first.
+    case missingEarlierFile
+    case unfinishedBatch
+    case outdatedQuorumFile
+
+    var hint: String {
+        switch self {
+        case .missingEarlierFile:
+            "Pass this instance's earlier log files first. If a line is damaged, use a copy in which it is intact."
+        case .unfinishedBatch:
+            """
+            If the gateway is running, try again. If it crashed, it removes these lines the next time it starts. \
+            Otherwise, the file has been truncated.
+            """
+        case .outdatedQuorumFile:
+            "After an upgrade or a change of machines, use the members' latest quorum file. If you're already "
+                + "using it, leave this log unchanged and compare it with your copies."
+        }
+    }
+}
