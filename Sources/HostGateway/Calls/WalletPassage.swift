@@ -88,9 +88,8 @@ struct WalletPassage: Sendable {
         switch part {
         case .answered(let result):
             guard let decision = result.decision, decision.operation != nil else { return }
-            let signed = services.inbox.noteSignature(result.answer, decision, used: entry)
+            let signed = services.inbox.noteSignature(result, decision, used: entry)
             if let signed { services.webhook?.send(.signed(signed)) }
-            if let payment = result.callersPayment { services.inbox.warnOfSignature(for: payment) }
         case .refused(let refusal):
             if let short = refusal.budget { services.webhook?.note(short) }
         case .waits:

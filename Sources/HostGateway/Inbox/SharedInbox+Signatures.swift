@@ -44,11 +44,11 @@ extension SharedInbox {
     ///
     /// - Parameter used: the entry whose approvals it had.
     /// - Returns: that entry, or else the newest, if this is its first signature.
-    func noteSignature(_ answer: [UInt8], _ decision: Decision, used: [UInt8]?) -> InboxEntry? {
+    func noteSignature(_ result: WalletResult, _ decision: Decision, used: [UInt8]?) -> InboxEntry? {
         let payment = Payment(
             caller: decision.caller, hash: decision.fixedHash ?? decision.operation, identifier: decision.flexibleID)
         func transaction() -> String? {
-            try? JSONBody(answer: answer, WalletRequest.Call.sign.declaration)[WalletCalls.answer.transactionID]
+            try? JSONBody(answer: result.answer, WalletRequest.Call.sign.declaration)[WalletCalls.answer.transactionID]
         }
         if used == nil, payment.isFlexible || canMissEntries {
             // Reading the response costs time, and only a warning needs the id.
@@ -58,19 +58,27 @@ extension SharedInbox {
         func isClosed(_ entry: InboxEntry) -> Bool {
             // If people approved a new request, the one that they rejected stays rejected.
             let isOpen = used == nil ? entry.signedAt == nil : entry.isUndecided
-            return entry.identifier == used || entry.payment == payment && isOpen
+            return entry.identifier == used || isOpen && entry.text.hash == payment.hash && entry.payment == payment
         }
-        let closed = own.entries(where: isClosed)
+        let callersPayment = result.callersPayment
+        func hasSameID(_ entry: InboxEntry) -> Bool {
+            guard let callersPayment else { return false }
+            return entry.text.paymentID == callersPayment.identifier && entry.text.caller == callersPayment.caller
+        }
+        // Every signature pays for this scan, and most find nothing.
+        let related = own.entries { isClosed($0) || hasSameID($0) }
+        let closed = related.filter(isClosed)
             .compactMap { close($0, at: own.time, transaction: transaction(), keepsApprovals: $0.identifier == used) }
+        for entry in related where hasSameID(entry) { warnOfSignature(in: entry) }
         return closed.first { $0.identifier == used } ?? closed.last
     }
 
     /// Tells the approvers of a payment's other requests, such as one with an older nonce, that they are too late.
-    func warnOfSignature(for payment: CallersPayment) {
-        for entry in own.entries(where: { $0.isUndecided && $0.warning == nil && $0.callersPayment == payment }) {
-            let changed = own.change(entry.identifier) { $0.warning = PaymentWarning.signedWithSameID }
-            if let changed { publishLater(changed.after) }
+    private func warnOfSignature(in entry: InboxEntry) {
+        let changed = own.change(entry.identifier) { entry in
+            if entry.isUndecided, entry.warning == nil { entry.warning = PaymentWarning.signedWithSameID }
         }
+        if let changed, changed.before != changed.after { publishLater(changed.after) }
     }
 
     /// The entry with a warning, if this instance has signed its payment without the inbox before it was made.
