@@ -24,15 +24,15 @@ package enum Gateway {
         let parts = try GatewayParts(settings, file: file, eventLoopGroup: eventLoopGroup, logger: logger)
         var services: [(any Service)?] = []
 
-        // What all others need. The audit log stops after them, so that it gets their last entries.
-        services += [parts.networkThreads, parts.reports, parts.lock, parts.client, parts.audit]
+        // What all others need. The audit log and the store stop after them, so that they get their last changes.
+        services += [parts.networkThreads, parts.reports, parts.lock, parts.client, parts.audit, parts.storeService]
 
         // Budgets and the freeze. After the ports have closed, a grant that was on its way here is handed on.
         services += [parts.watch(parts.freeze), parts.watch(parts.restartGate), parts.holder]
         services += [parts.handover.map(GrantHandover.AfterServing.init)]
 
         // What people approve, and what they are told.
-        services += [parts.inbox, parts.proposals, parts.uploads, parts.webhook]
+        services += [parts.inbox, parts.webhook]
         // A single instance without an audit log is a trial. There, loading rules updates the console's origins.
         if file != nil || parts.webhook != nil || parts.peers != nil { services += [parts.watch(parts.watcher)] }
         services += [parts.needWatcher.map { parts.watch($0) }]
@@ -40,8 +40,8 @@ package enum Gateway {
         // The ports.
         services += parts.listeners()
 
-        // Getting the key, the rules, the members, freezes and audit logs from peers.
-        services += [parts.freezeFollower.map { parts.watch($0) }, parts.copier]
+        // Getting the key, the rules, the members and audit logs from peers.
+        services += [parts.copier]
         services += [parts.joiningService, parts.follower.map { parts.watch($0, after: FleetFollower.interval) }]
 
         // At the signal to stop, the grant is handed over first. Then the gateway reports that it is not ready, and

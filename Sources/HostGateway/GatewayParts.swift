@@ -34,6 +34,7 @@ struct GatewayParts {
     let handover: GrantHandover?
     let copier: AuditCopier?
 
+    let store: Store
     let freeze: FreezeKeeper
     let restartGate: RestartGate
 
@@ -43,10 +44,12 @@ struct GatewayParts {
     let inbox: SharedInbox
     let proposals: SharedProposals
     let uploads: SharedUploads
+    let history: RulesHistory
     let watcher: EnclaveWatcher
 
     init(
-        _ settings: GatewaySettings, file: AuditFile?, eventLoopGroup: MultiThreadedEventLoopGroup, logger: Logger
+        _ settings: GatewaySettings, file: AuditFile?, eventLoopGroup: MultiThreadedEventLoopGroup,
+        patience: PeerClient.Patience = .init(), logger: Logger
     ) throws(FileProblem) {
         self.settings = settings
         self.file = file
@@ -67,7 +70,9 @@ struct GatewayParts {
         let audit = file.map { AuditWriter($0, enclave: enclave, registry: registry, logger: logger) }
         self.audit = audit
 
-        peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
+        peers =
+            settings.peers.isEmpty
+            ? nil : Peers(settings, patience: patience, eventLoopGroup: eventLoopGroup, logger: logger)
         joinStatus = peers == nil ? nil : JoinStatus()
         holder = peers.map { GrantHolder(peers: $0, enclave: enclave, timeout: .milliseconds(settings.enclaveTimeout)) }
         handover = peers.map { GrantHandover(peers: $0, enclave: enclave, audit: audit) }
@@ -77,31 +82,23 @@ struct GatewayParts {
         }
         if file != nil { Self.registerLag(of: copier, in: registry) }
 
-        let freeze = FreezeKeeper(enclave: enclave, file: file?.freeze, logger: logger)
+        store = Store(files: file?.store, peers: peers, logger: logger)
+        let freeze = FreezeKeeper(enclave: enclave, store: store)
         self.freeze = freeze
         let machines = peers.map { MachineFollower(peers: $0, enclave: enclave, freeze: freeze) }
         restartGate = RestartGate(enclave: enclave, freeze: freeze, follower: machines)
 
-        if let file, file.inbox == nil || file.proposals == nil {
-            logger.warning(
-                """
-                the inbox will be lost when this gateway stops, because its files cannot be created next to \
-                AUDIT_FILE; give the gateway's user write access to that directory
-                """
-            )
-        }
         console = try settings.console.origin()
         webhook = try settings.webhook.map { settings throws(FileProblem) in
             try Webhook(settings, on: eventLoopGroup, registry: registry, logger: logger)
         }
-        let inboxes = peers.map { [identifier] in InboxPeers($0, ownGateway: identifier) }
-        inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: inboxes, webhook: webhook, logger: logger)
-        proposals = SharedProposals(
-            file: file?.proposals, enclave: enclave, freeze: freeze, peers: peers, webhook: webhook, logger: logger)
-        uploads = SharedUploads(file: file?.uploads, lock: lock, peers: peers, logger: logger)
+        inbox = SharedInbox(store: store, enclave: enclave, gateway: identifier, webhook: webhook)
+        proposals = SharedProposals(store: store, enclave: enclave, freeze: freeze, webhook: webhook)
+        uploads = SharedUploads(store: store, lock: lock)
+        history = RulesHistory(store: store)
         watcher = EnclaveWatcher(
             enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, sessions: lock.sessions,
-            history: file?.rules, hadKey: file?.last != nil, logger: logger)
+            history: history, hadKey: file?.last != nil)
     }
 
     private static func registerLag(of copier: AuditCopier?, in registry: PrometheusRegistry) {
@@ -134,7 +131,9 @@ extension GatewayParts {
 
     var follower: FleetFollower? { peers.map { FleetFollower(peers: $0, enclave: enclave, freeze: freeze) } }
 
-    var freezeFollower: FreezeFollower? { peers.map { FreezeFollower(peers: $0, keeper: freeze) } }
+    var storeService: Store.Service {
+        Store.Service(store: store, holders: [freeze, inbox, proposals, uploads, history])
+    }
 
     var joiningService: JoiningService? {
         guard let peers, let joinStatus else { return nil }

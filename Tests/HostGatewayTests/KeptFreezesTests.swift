@@ -82,9 +82,9 @@ struct KeptFreezesTests {
     func releasedFile() {
         let line = Self.status(open: [first]).json + [0x0A]
         let whole = line + Array("null\n".utf8) + Self.order(first).json + [0x0A, 0x0A]
-        #expect(FreezeFile.texts(inReleased: whole + Array("left over".utf8) + [0, 0])?.count == 2)
-        #expect(FreezeFile.texts(inReleased: [0, 0]) == [])
-        let readable = (1..<whole.count).filter { FreezeFile.texts(inReleased: Array(whole.prefix($0))) != nil }
+        #expect(ReleasedFreezeFile.texts(inReleased: whole + Array("left over".utf8) + [0, 0])?.count == 2)
+        #expect(ReleasedFreezeFile.texts(inReleased: [0, 0]) == [])
+        let readable = (1..<whole.count).filter { ReleasedFreezeFile.texts(inReleased: Array(whole.prefix($0))) != nil }
         #expect(readable == [line.count])
     }
 }

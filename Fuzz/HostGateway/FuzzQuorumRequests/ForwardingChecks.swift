@@ -53,6 +53,7 @@ func checkPeerAnswers(_ body: [UInt8]) {
         checkEnvelope(manifest.manifestEnvelope)
     }
     if let key = try? PeerAnswer.exportedKey(body) { checkInjection(key) }
+    if RulesIndex.Version(line: body) != nil { precondition(!body.contains(0x0A), "rules that would split a line") }
     if let nonce = try? PeerAnswer.challenge(body) { precondition(nonce.count == 32, "a nonce of a wrong length") }
     if let information = try? PeerInformation(body) {
         precondition(information.enclaveIdentifier.count == 16, "an identifier of a wrong length")

@@ -26,11 +26,7 @@ package final class AuditFile: Sendable {
     private let size: Atomic<Int>
     /// The last entry when the file was opened.
     let last: Receipt?
-    let freeze: FreezeFile
-    let inbox: InboxFile?
-    let proposals: MirroredFile<ProposalList>?
-    let uploads: MirroredFile<UploadList>?
-    let rules: RulesHistory?
+    let store: StoreFiles
     /// One for each entry of `PEERS`, unless no copies are kept.
     let copies: [CopyFolder]
 
@@ -61,11 +57,7 @@ package final class AuditFile: Sendable {
         self.path = path
         (self.descriptor, self.last) = (descriptor, last)
         self.size = Atomic(size - torn)
-        freeze = try FreezeFile(beside: path)
-        inbox = InboxFile(beside: path)
-        proposals = MirroredFile(beside: path)
-        uploads = MirroredFile(beside: path)
-        rules = RulesHistory(beside: path)
+        store = try StoreFiles(beside: path)
         let quota = settings.lock.copyQuotaBytes
         copies = quota == 0 ? [] : settings.peers.map { CopyFolder(of: $0, beside: path, quota: quota) }
         // The name of a new file must reach the disk too.

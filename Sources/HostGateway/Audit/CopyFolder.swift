@@ -129,7 +129,7 @@ struct CopyFolder: Sendable {
     }
 
     /// A full disk stops signing. So copies leave a tenth of it, up to 1 GiB, to this gateway's own log.
-    private static func hasSpace(beside descriptor: Int32) -> Bool {
+    static func hasSpace(beside descriptor: Int32) -> Bool {
         var status = statvfs()
         guard unsafe fstatvfs(descriptor, &status) == 0, status.f_blocks > 0 else { return true }
         let reserve = min(max(status.f_blocks * status.f_frsize / 10, 16 << 20), 1 << 30)

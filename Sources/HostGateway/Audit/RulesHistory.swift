@@ -2,82 +2,121 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Glibc
+import GatewayAPI
 import Logging
 import Protocol
 
-/// `AUDIT_FILE.rules`, which has a line for each version of the rules that this instance's enclave has held, with its
-/// approvals. The audit log has only their hashes. Nothing here is trusted: readers verify the approvals.
+/// Each version of the rules that an enclave of the fleet has held, with its approvals. The audit log has only their
+/// hashes. Nothing here is trusted: readers verify the approvals.
 ///
-/// As an actor, it blocks at most one thread on the disk. All pointers are valid during the calls.
-actor RulesHistory {
-    static let suffix = ".rules"
-    private static let lineFeed = UInt8(ascii: "\n")
-    private static let pieceBytes = 1 << 20
+/// As an actor, it blocks at most one thread on the disk.
+actor RulesHistory: StoreHolder {
+    /// A long history takes several rounds, so that a reader doesn't wait for all of it, and the peer's rate limit
+    /// leaves room for other calls.
+    private static let mostFetchesInRound = 64
+    private static let longestRound = Duration.seconds(5)
 
-    private let descriptor: Int32
-    /// The whole lines, once they are needed.
-    private lazy var lines = findLines()
+    nonisolated let kind = StoreKind.earlierRules
+    nonisolated let revisions = PeerRevisions()
+    private let store: Store
+    /// nil if nothing can be kept.
+    private let file: AppendedFile<RulesIndex.Version>?
+    private var index = RulesIndex()
     private var recorded: (enclave: [UInt8], version: UInt64)?
-    private var hasWarned = false
+    /// The enclave's last rules, until the disk has them.
+    private var unsaved: [UInt8]?
+    /// A peer of an earlier release lists no hashes, but only ever appends. This is how many versions came from each.
+    private var fetchedCounts: [PeerEndpoint: Int] = [:]
+    private var hasWarnedOfRoom = false
 
-    /// It must be opened before the sandbox forbids that. nil if the folder takes no new file.
-    init?(beside auditFile: String) {
-        descriptor = unsafe open(auditFile + Self.suffix, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0o640)
-        guard descriptor >= 0 else { return nil }
+    init(store: Store) {
+        let file = store.files?.earlierRules
+        self.store = store
+        self.file = file?.isOpen == true ? file : nil
+        for line in file?.content ?? [] { index.add(line.summary, at: line.range) }
     }
 
-    /// Records the enclave's rules if they are new. After a failure, the next call tries again.
-    func note(_ info: EnclaveInfo, of enclave: any EnclaveAccess, logger: Logger) async {
-        guard let version = info.rules?.version else { return }
-        if let recorded, recorded == (info.enclaveIdentifier, version) { return }
-        guard let text = try? await enclave.ask(.rules, NoFields(), requestIdentifier: EnclaveWatcher.identifier),
-            Self.isVersion(text.json)
-        else { return }
-        if has(text.json) || append(text.json) {
-            recorded = (info.enclaveIdentifier, version)
-        } else if !exchange(&hasWarned, with: true) {
-            logger.warning("cannot save the rules to AUDIT_FILE\(Self.suffix); check the disk")
-        }
-    }
+    var hashes: [[UInt8]] { index.lines.map(\.version.hash) }
 
     /// How many versions it has, and one of them in the form of `GET /rules`.
-    func version(at index: Int) -> (count: Int, json: [UInt8]?) {
-        (lines.count, lines.indices.contains(index) ? Array(lines[index], ofFile: descriptor) : nil)
+    func version(at place: Int) -> (count: Int, json: [UInt8]?) {
+        (index.lines.count, index.lines.indices.contains(place) ? file?.read(index.lines[place].range) : nil)
     }
 
-    private static func isVersion(_ line: [UInt8]) -> Bool {
-        (try? JSONBody(answer: line, RulesCalls.held).has(RulesCalls.document)) == true
+    /// Records the enclave's rules if they are new.
+    func note(_ info: EnclaveInfo, of enclave: any EnclaveAccess) async {
+        guard file != nil, let version = info.rules?.version else { return }
+        save()
+        if let recorded, recorded == (info.enclaveIdentifier, version) { return }
+        guard let text = try? await enclave.ask(.rules, NoFields(), requestIdentifier: EnclaveWatcher.identifier),
+            RulesIndex.Version(line: text.json) != nil
+        else { return }
+        recorded = (info.enclaveIdentifier, version)
+        unsaved = text.json
+        save()
     }
 
-    private func has(_ line: [UInt8]) -> Bool {
-        lines.reversed().contains { $0.count == line.count && Array($0, ofFile: descriptor) == line }
+    func save() {
+        if let line = unsaved, keep(line) { unsaved = nil }
     }
 
-    private func append(_ line: [UInt8]) -> Bool {
-        let size = Int(lseek(descriptor, 0, SEEK_END))
-        // A crash or a full disk can leave half a line.
-        let isTorn = size > 0 && Array(size - 1..<size, ofFile: descriptor) != [Self.lineFeed]
-        let bytes = (isTorn ? [Self.lineFeed] : []) + line + [Self.lineFeed]
-        guard unsafe write(descriptor, bytes, bytes.count) == bytes.count, fdatasync(descriptor) == 0 else {
-            return false
+    /// - Returns: whether the file has the line now.
+    func keep(_ line: [UInt8]) -> Bool {
+        guard let version = RulesIndex.Version(line: line) else { return false }
+        if index.hashes.contains(version.hash) { return true }
+        store.write(to: file) { file in
+            index.add(version, at: try file.append(line))
+            revisions.advance()
         }
-        let end = size + bytes.count - 1
-        lines.append(end - line.count..<end)
-        return true
+        return index.hashes.contains(version.hash)
     }
 
-    /// A damaged line is left out. Readers notice that, because the audit log names each version.
-    private func findLines() -> [Range<Int>] {
-        var found: [Range<Int>] = []
-        var (start, offset) = (0, 0)
-        while case let piece = [UInt8](offset..<offset + Self.pieceBytes, ofFile: descriptor), !piece.isEmpty {
-            for place in piece.indices where piece[place] == Self.lineFeed {
-                found.append(start..<offset + place)
-                start = offset + place + 1
+    // MARK: Peers
+
+    func catchUp() async { await catchUp(for: nil) }
+
+    func catchUp(for reader: Received?) async {
+        guard file != nil else { return }
+        await store.askPeers(about: kind, for: reader) { [self] peer in
+            if reader != nil || revisions.isDue(peer) { try await fetch(from: peer) }
+        }
+    }
+
+    private func fetch(from peer: PeerClient) async throws {
+        let answer = try await revisions.ask(peer, AuditCalls.rules, query: ["index=\(Int32.max)"])
+        let body = try JSONBody(answer: answer, AuditCalls.rules)
+        let revision = try body[AuditCalls.revision]
+        let missing: [Int]
+        if revision == nil {
+            let count = min(max(0, try body[AuditCalls.versionCount]), RulesIndex.copyLimit)
+            let known = fetchedCounts[peer.endpoint, default: 0]
+            missing = Array((known <= count ? known : 0)..<count)
+        } else {
+            // If the peer's list shifts meanwhile, so does its revision, and the next round fetches the rest.
+            missing = index.missing(among: try body[AuditCalls.versionHashes] ?? [])
+        }
+        let end = ContinuousClock.now + Self.longestRound
+        for (fetches, place) in missing.enumerated() {
+            guard fetches < Self.mostFetchesInRound, .now < end else { return }
+            guard hasRoomForCopies() else { return revisions.record(nil, of: peer) }
+            let page = try await peer.ask(AuditCalls.rules, query: "index=\(place)")
+            guard let line = try JSONBody(answer: page, AuditCalls.rules)[AuditCalls.version], keep(line) else {
+                return
             }
-            offset += piece.count
+            if revision == nil { fetchedCounts[peer.endpoint] = place + 1 }
         }
-        return found.filter { $0.count <= 8 * Limits.rulesBytes && Self.isVersion(Array($0, ofFile: descriptor)) }
+        revisions.record(revision, of: peer)
+    }
+
+    private func hasRoomForCopies() -> Bool {
+        if index.hasRoomForCopies, file?.hasRoomForCopies == true { return true }
+        if !exchange(&hasWarnedOfRoom, with: true) {
+            store.logger.warning(
+                """
+                cannot copy earlier rules from a peer, because the disk is nearly full or AUDIT_FILE.rules has \
+                reached its limit; see docs/operating/reconciliation.md
+                """)
+        }
+        return false
     }
 }

@@ -15,9 +15,12 @@ struct Peers: Sendable {
     let logger: Logger
     let attendance = PeerAttendance()
 
-    init(_ settings: GatewaySettings, eventLoopGroup: any EventLoopGroup, logger: Logger) {
+    init(_ settings: GatewaySettings, patience: PeerClient.Patience, eventLoopGroup: any EventLoopGroup, logger: Logger)
+    {
         directory = PeerDirectory(peers: settings.peers, resolver: SystemResolver())
-        patience = PeerClient.Patience(credentials: { try PeerCredentials(settings.lock) })
+        var patience = patience
+        patience.credentials = { try PeerCredentials(settings.lock) }
+        self.patience = patience
         self.eventLoopGroup = eventLoopGroup
         self.logger = logger
     }

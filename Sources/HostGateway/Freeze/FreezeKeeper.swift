@@ -2,12 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Logging
 import Protocol
 import Synchronization
 
 /// Carries freezes and resumptions between the file, the peers and this instance's enclave, which verifies them.
-final class FreezeKeeper: EnclaveObserver {
+final class FreezeKeeper: EnclaveObserver, StoreHolder {
     static let identifier = "freeze"
 
     private static let interval = Duration.milliseconds(500)
@@ -16,23 +15,34 @@ final class FreezeKeeper: EnclaveObserver {
     private static let finalReasons = [Reason.badSignature, .badApproval, .unknownMember, .outOfRange, .unknownField]
         .map(\.rawValue)
 
+    let kind = StoreKind.freezes
     private let enclave: any EnclaveAccess
-    private let file: MirroredFile<KeptFreezes>?
-    private let logger: Logger
-    private let state: Mutex<(kept: KeptFreezes, hasWriteFailed: Bool)>
+    private let store: Store
+    private let state: Mutex<KeptFreezes>
 
-    init(enclave: any EnclaveAccess, file: FreezeFile?, logger: Logger) {
+    init(enclave: any EnclaveAccess, store: Store) {
         self.enclave = enclave
-        self.file = file?.copies
-        self.logger = logger
-        state = Mutex((file?.content ?? KeptFreezes(), false))
-        if file?.copies?.damage != nil {
-            logger.warning(
-                "one of the two freeze files next to AUDIT_FILE is damaged; restoring it from the other")
-        }
+        self.store = store
+        var kept = store.files?.freezes.content ?? KeptFreezes()
+        for text in store.files?.releasedFreezes ?? [] { kept.offer(text) }
+        state = Mutex(kept)
     }
 
-    var kept: KeptFreezes { state.withLock { $0.kept } }
+    var kept: KeptFreezes { state.withLock { $0 } }
+
+    func save() { change { _ in } }
+
+    /// Fetches what the peers' gateways keep, whichever of their enclaves are locked or down.
+    func catchUp() async {
+        await store.askPeers(about: kind) { await self.follow($0) }
+    }
+
+    /// - Returns: whether the peer has responded.
+    func follow(_ peer: PeerClient) async -> Bool {
+        guard let theirs = try? await GrantOfferRoutes.freezes(of: peer) else { return false }
+        await receive(theirs)
+        return true
+    }
 
     /// Records a status that this instance's enclave has just signed.
     func confirm(_ status: SignedText) { change { $0.confirm(status) } }
@@ -73,7 +83,7 @@ final class FreezeKeeper: EnclaveObserver {
 
     func observe(_ info: EnclaveInfo?) async -> Duration {
         // The disk may have room again.
-        change { _ in }
+        save()
         await synchronize(with: info)
         return Self.interval
     }
@@ -124,15 +134,11 @@ final class FreezeKeeper: EnclaveObserver {
         return true
     }
 
+    /// Writes under the lock, so that no one sees a freeze before the disk has it.
     private func change(_ work: (inout KeptFreezes) -> Void) {
-        state.withLock { state in
-            work(&state.kept)
-            do throws(FileProblem) {
-                try file?.write(state.kept)
-                state.hasWriteFailed = false
-            } catch {
-                if !exchange(&state.hasWriteFailed, with: true) { logger.error("\(error)") }
-            }
+        state.withLock { kept in
+            work(&kept)
+            store.write(to: store.files?.freezes) { [kept] in try $0.write(kept) }
         }
     }
 }

@@ -94,8 +94,6 @@ extension KeptFreezes: StoredLines {
         static let fields = Fields([version, hash, isConfirmed])
     }
 
-    static let suffix = ".freezes"
-    static let noun = "freezes"
     static let mostBytes = 4 * Limits.defaultBodyBytes
     /// So that a freeze also fits on a disk that fills up later.
     static let reservedBytes = 32 << 10

@@ -3,8 +3,6 @@
 
 import Contract
 import GatewayAPI
-import Logging
-import NIOPosix
 import Protocol
 import ServiceLifecycle
 import Synchronization
@@ -12,7 +10,7 @@ import TextFormats
 
 /// The fleet's one inbox: this gateway's copy, its file, and the copies of its peers. Each change goes to all peers,
 /// and each look asks them. A peer that has missed a change gets it in the background.
-final class SharedInbox: ServiceLifecycle.Service {
+final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     /// What the fleet knows now.
     struct View: Sendable {
         var entries: [InboxEntry]
@@ -42,8 +40,8 @@ final class SharedInbox: ServiceLifecycle.Service {
     }
 
     private static let identifier = "inbox"
-    private static let repairInterval = Duration.seconds(1)
 
+    let kind = StoreKind.inbox
     let own: Inbox
     /// They are in the file too, so that a hosted console can learn that the enclave is locked.
     let pages = PinnedOrigins()
@@ -51,24 +49,22 @@ final class SharedInbox: ServiceLifecycle.Service {
     let recent = Mutex(RecentSignatures())
     private let peers: InboxPeers?
     private let enclave: any EnclaveAccess
-    private let file: InboxFile?
-    private let logger: Logger
+    private let store: Store
     /// Ends when the enclave is first seen with rules.
     private let firstRules = AsyncStream.makeStream(of: Void.self)
-    private let disk = NIOThreadPool(numberOfThreads: 1)
     /// By their identifiers. Those that change together share one write, and one call to each peer.
     private let unpublished = Mutex<[[UInt8]: InboxEntry]>([:])
     private let later = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    init(file: InboxFile?, enclave: any EnclaveAccess, peers: InboxPeers?, webhook: Webhook?, logger: Logger) {
-        own = Inbox(file?.content.entries ?? [], rejections: file?.content.rejections ?? [])
-        pages.replace(with: file?.content.origins ?? [])
+    /// - Parameter gateway: tells this gateway from its peers.
+    init(store: Store, enclave: any EnclaveAccess, gateway: String, webhook: Webhook?) {
+        let stored = store.files?.inbox.content ?? StoredInbox()
+        own = Inbox(stored.entries, rejections: stored.rejections)
+        pages.replace(with: stored.origins)
         self.webhook = webhook
-        self.file = file
+        self.store = store
         self.enclave = enclave
-        self.peers = peers
-        self.logger = logger
-        if file != nil { disk.start() }
+        peers = store.peers(sharing: .inbox).map { InboxPeers($0, ownGateway: gateway) }
     }
 
     /// Whether a peer can have an entry that this gateway lacks.
@@ -175,25 +171,20 @@ final class SharedInbox: ServiceLifecycle.Service {
         if entries.count(where: merge) > 0 { await save() }
     }
 
-    private func save() async {
-        guard let file else { return }
-        do {
-            try await disk.runIfActive { [self] in
-                // One write serves all who have waited for it.
-                try file.write(StoredInbox(entries: own.entries, origins: pages.all, rejections: own.rejections))
-            }
-        } catch {
-            logger.error("\(error)")
+    func save() async {
+        await store.save(\.inbox) { [self] in
+            StoredInbox(entries: own.entries, origins: pages.all, rejections: own.rejections)
         }
     }
 
+    func catchUp() async {
+        guard let peers else { return }
+        await take(peers.repair(from: own).flatMap(\.entries))
+    }
+
+    /// Pushes the changes that no client waits for.
     func run() async {
-        if let damage = file?.damage {
-            logger.log(level: damage == .allCopies ? .error : .warning, "\(damage.sentence)")
-            await save()
-        }
         async let resumed: Void = cancelWhenGracefulShutdown { await self.resume() }
-        async let repaired: Void = cancelWhenGracefulShutdown { await self.repairPeers() }
         await withGracefulShutdownHandler {
             for await _ in later.stream {
                 await publish(Array(unpublished.withLock { exchange(&$0, with: [:]) }.values))
@@ -202,24 +193,15 @@ final class SharedInbox: ServiceLifecycle.Service {
             self.later.continuation.finish()
         }
         await resumed
-        await repaired
-        try? await disk.shutdownGracefully()
-    }
-
-    private func repairPeers() async {
-        guard let peers else { return }
-        if !own.entries.isEmpty { await peers.assumeAllAreBehind() }
-        while (try? await Task.sleep(for: Self.repairInterval)) != nil {
-            await take(peers.repair(from: own).flatMap(\.entries))
-        }
     }
 
     /// Catches up with the peers, and tells again of the requests that waited before the start: a stop drops the events
     /// that the webhook has not taken. No one can approve without rules, so it waits for them.
     private func resume() async {
+        if !own.entries.isEmpty { await peers?.assumeAllAreBehind() }
         for await _ in firstRules.stream {}
         guard !Task.isCancelled, peers != nil || webhook != nil else { return }
-        let earlier = Set(file?.content.entries.map(\.identifier) ?? [])
+        let earlier = Set(store.files?.inbox.content.entries.map(\.identifier) ?? [])
         for entry in await view(requestIdentifier: Self.identifier).entries {
             if entry.state == .waiting, earlier.contains(entry.identifier) { webhook?.send(.waiting(entry)) }
         }

@@ -21,14 +21,14 @@ final class MachineFollower: Sendable {
 
     private let peers: Peers
     private let enclave: any EnclaveAccess
-    private let freezes: FreezeFollower
+    private let freezes: FreezeKeeper
     /// So that a refusal that lasts is logged once.
     private let refusedManifest = Mutex<[UInt8]?>(nil)
 
     init(peers: Peers, enclave: any EnclaveAccess, freeze: FreezeKeeper) {
         self.peers = peers
         self.enclave = enclave
-        freezes = FreezeFollower(peers: peers, keeper: freeze)
+        freezes = freeze
     }
 
     /// Asks all peers, and takes what they have beyond this machine.

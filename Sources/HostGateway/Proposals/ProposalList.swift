@@ -108,8 +108,6 @@ extension RulesProposal {
 extension ProposalList: StoredLines {
     private static let head = HashedHead(mark: "renclave_proposals")
 
-    static let suffix = ".proposals"
-    static let noun = "proposals"
     static let mostBytes = 2 * room
 
     init(salvaging lines: [[UInt8]]) {

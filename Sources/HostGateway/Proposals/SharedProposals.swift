@@ -3,15 +3,13 @@
 
 import Contract
 import GatewayAPI
-import Logging
 import Protocol
-import ServiceLifecycle
 import Synchronization
 import TextFormats
 
 /// The fleet's proposals: this gateway's copy, its file, and the copies of its peers. As in the inbox, each change goes
 /// to all peers, and each look asks them. Nothing here is trusted: members' tools and the enclave verify all again.
-final class SharedProposals: ServiceLifecycle.Service {
+final class SharedProposals: StoreHolder {
     /// What the enclave would do with rules and one approval, or none.
     enum Finding {
         case lacksOnlyApprovals
@@ -38,24 +36,20 @@ final class SharedProposals: ServiceLifecycle.Service {
 
     private static let identifier = "proposals"
 
+    let kind = StoreKind.proposals
     let own: Mutex<ProposalList>
     private let floor = Mutex<Floor?>(nil)
     private let held = Mutex<Held?>(nil)
-    private let writer: MirroredFileWriter<ProposalList>
+    private let store: Store
     private let enclave: any EnclaveAccess
     private let freeze: FreezeKeeper
-    private let peers: Peers?
     private let webhook: Webhook?
 
-    init(
-        file: MirroredFile<ProposalList>?, enclave: any EnclaveAccess, freeze: FreezeKeeper, peers: Peers?,
-        webhook: Webhook?, logger: Logger
-    ) {
-        own = Mutex(file?.content ?? ProposalList())
-        writer = MirroredFileWriter(file, logger: logger)
+    init(store: Store, enclave: any EnclaveAccess, freeze: FreezeKeeper, webhook: Webhook?) {
+        own = Mutex(store.files?.proposals.content ?? ProposalList())
+        self.store = store
         self.enclave = enclave
         self.freeze = freeze
-        self.peers = peers
         self.webhook = webhook
     }
 
@@ -111,7 +105,8 @@ final class SharedProposals: ServiceLifecycle.Service {
         let before = floor.withLock { exchange(&$0, with: now) }
         guard before == nil else { return }
         // A stop drops the events that the webhook has not taken.
-        for proposal in all where proposal.state == .waiting && writer.file?.content[proposal.identifier] != nil {
+        let earlier = store.files?.proposals.content
+        for proposal in all where proposal.state == .waiting && earlier?[proposal.identifier] != nil {
             webhook?.send(.waiting(proposal))
         }
     }
@@ -152,13 +147,20 @@ final class SharedProposals: ServiceLifecycle.Service {
 
     // MARK: Peers and the disk
 
+    func catchUp() async { await look(for: nil) }
+
     /// Catches up with the peers and the enclave.
-    func look(asksPeers: Bool, requestIdentifier: String) async {
-        let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
-            try? JSONBody(answer: await peer.ask(ProposalCalls.list), ProposalCalls.list)[ProposalCalls.proposals]
+    func look(for reader: Received?) async {
+        let requestIdentifier = reader?.requestIdentifier ?? Self.identifier
+        let copies = await store.askPeers(about: kind, for: reader) { peer in
+            try JSONBody(answer: await peer.ask(ProposalCalls.list), ProposalCalls.list)[ProposalCalls.proposals]
                 .suffix(ProposalList.mostProposals).compactMap { try? RulesProposal($0) }
         }
-        await take((copies ?? []).flatMap(\.self), requestIdentifier: requestIdentifier)
+        await take(copies.flatMap(\.self), requestIdentifier: requestIdentifier)
+        await lookAtEnclave(requestIdentifier: requestIdentifier)
+    }
+
+    func lookAtEnclave(requestIdentifier: String) async {
         await reconcile(with: enclave.information(requestIdentifier: requestIdentifier))
     }
 
@@ -193,16 +195,10 @@ final class SharedProposals: ServiceLifecycle.Service {
     func publish(_ identifier: [UInt8]) async {
         await save()
         guard let body = own.withLock({ $0[identifier] })?.json else { return }
-        await peers?.withEach(requestIdentifier: Self.identifier) { peer in
-            _ = try? await peer.ask(ProposalCalls.copy, body: body)
-        }
+        await store.askPeers(about: kind) { try await $0.ask(ProposalCalls.copy, body: body) }
     }
 
-    private func save() async {
-        await writer.save { [self] in own.withLock { $0 } }
-    }
-
-    func run() async {
-        await writer.run(remedy: "members may need to propose and approve again") { [self] in own.withLock { $0 } }
+    func save() async {
+        await store.save(\.proposals) { [self] in own.withLock { $0 } }
     }
 }

@@ -8,11 +8,13 @@ import GatewayAPI
 /// at most one thread on the disk.
 actor AuditRoutes: RouteGroup {
     private let file: AuditFile?
+    private let history: RulesHistory
     private let peers: Peers?
     private let gateway: String
 
-    init(file: AuditFile?, peers: Peers?, gateway: String) {
+    init(file: AuditFile?, history: RulesHistory, peers: Peers?, gateway: String) {
         self.file = file
+        self.history = history
         self.peers = peers
         self.gateway = gateway
     }
@@ -37,7 +39,7 @@ actor AuditRoutes: RouteGroup {
                 guard let index = Int(received.option("index") ?? "0"), index >= 0 else {
                     throw RequestError.outOfRange("index", expected: "a query parameter with a number of 0 or more")
                 }
-                return .task { await self.rules(at: index) }
+                return .task { await self.rules(at: index, received) }
             },
         ]
     }
@@ -81,11 +83,17 @@ actor AuditRoutes: RouteGroup {
         }
     }
 
-    private func rules(at index: Int) async -> Answer {
-        let kept = await file?.rules?.version(at: index)
+    private func rules(at index: Int, _ received: Received) async -> Answer {
+        // A reader of the whole history begins here, and must not miss what a peer has just learned.
+        if index == 0 { await history.catchUp(for: received) }
+        let poll = history.revisions.poll(in: received)
+        let hashes = poll?.isKnown == false ? await history.hashes : nil
+        let kept = await history.version(at: index)
         return .json { object in
-            object.write(AuditCalls.versionCount, kept?.count ?? 0)
-            object.write(AuditCalls.version, kept?.json)
+            object.write(AuditCalls.versionCount, kept.count)
+            object.write(AuditCalls.version, kept.json)
+            if let poll { object.write(AuditCalls.revision, poll.revision) }
+            if let hashes { object.write(AuditCalls.versionHashes, hashes) }
         }
     }
 

@@ -13,12 +13,13 @@ final class GrantOfferRoutes: RouteGroup {
         var resumptions: [SignedText]
     }
 
-    private let peers: Peers?
+    private let store: Store
     private let freeze: FreezeKeeper
-    private let approvals = Offers(.signedTexts(bytes: 4 << 20))
+    private let approvals: Offers<SignedText>
 
-    init(peers: Peers?, freeze: FreezeKeeper) {
-        self.peers = peers
+    init(store: Store, freeze: FreezeKeeper) {
+        self.store = store
+        approvals = Offers(.grantOffers, .signedTexts(bytes: 4 << 20), in: store)
         self.freeze = freeze
     }
 
@@ -39,9 +40,8 @@ final class GrantOfferRoutes: RouteGroup {
     }
 
     private func ofFleet(_ received: Received) async -> Offered {
-        guard let peers, !received.isPassed else { return own }
-        let others = await peers.collect(requestIdentifier: received.requestIdentifier) {
-            try? Self.offers(in: await $0.ask(BudgetCalls.offered))
+        let others = await store.askPeers(about: .grantOffers, for: received) {
+            try Self.offers(in: await $0.ask(BudgetCalls.offered))
         }
         // A member who unlocks asks here first, so the enclave has the peers' freezes before it has the key.
         for other in others { await freeze.receive(other.freezes) }

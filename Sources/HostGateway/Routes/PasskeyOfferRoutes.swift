@@ -9,11 +9,10 @@ import GatewayAPI
 /// Memory is enough. The page leaves its passkey again whenever it shows those words.
 final class PasskeyOfferRoutes: RouteGroup {
     /// A passkey replaces no other with the same name, because anyone can claim a name.
-    private let offers = Offers<OfferedPasskey>(OfferLimit(count: PasskeyCalls.mostOffers))
-    private let peers: Peers?
+    private let offers: Offers<OfferedPasskey>
 
-    init(peers: Peers?) {
-        self.peers = peers
+    init(store: Store) {
+        offers = Offers(.passkeyOffers, OfferLimit(count: PasskeyCalls.mostOffers), in: store)
     }
 
     var routes: [Route] {
@@ -27,10 +26,7 @@ final class PasskeyOfferRoutes: RouteGroup {
     }
 
     private func list(_ received: Received) async -> Answer {
-        let others = await (received.isPassed ? nil : peers)?.collect(requestIdentifier: received.requestIdentifier) {
-            try? await Self.offers(of: $0)
-        }
-        let all = offers.merged(with: others ?? [])
+        let all = await offers.all(for: received, fetching: Self.offers(of:))
         return .json { $0.write(PasskeyCalls.offers, all) { $1.write(to: &$0) } }
     }
 

@@ -14,13 +14,13 @@ struct ProposalRoutes: RouteGroup {
     var routes: [Route] {
         func route(_ call: Call, _ work: @escaping @Sendable (Received, JSONBody) async throws -> Answer) -> Route {
             Route(checking: call) { received in
-                await proposals.look(asksPeers: true, requestIdentifier: received.requestIdentifier)
+                await proposals.look(for: received)
                 return try await work(received, JSONBody(received.body, call.request))
             }
         }
         return [
             Route(checking: ProposalCalls.list) { received in
-                await proposals.look(asksPeers: !received.isPassed, requestIdentifier: received.requestIdentifier)
+                await proposals.look(for: received)
                 return .json { $0.write(ProposalCalls.proposals, proposals.all) { $1.write(to: &$0) } }
             },
             route(ProposalCalls.propose, propose), route(ProposalCalls.approve, approve),
@@ -63,7 +63,7 @@ struct ProposalRoutes: RouteGroup {
             try proposal.requireWaiting()
             switch try await proposals.tryToLoad(proposal.document, with: given, requestIdentifier: request) {
             case .lacksOnlyApprovals: try keep(given, in: proposal)
-            case .inForce: await proposals.look(asksPeers: false, requestIdentifier: request)
+            case .inForce: await proposals.lookAtEnclave(requestIdentifier: request)
             }
         }
         proposals.own.withLock { $0.add(grants: grants, to: identifier) }

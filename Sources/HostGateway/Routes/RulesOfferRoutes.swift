@@ -12,7 +12,11 @@ final class RulesOfferRoutes: RouteGroup {
         let approvals: [RulesApproval]
     }
 
-    private let offers = Offers<Offer>(OfferLimit(count: 16))
+    private let offers: Offers<Offer>
+
+    init(store: Store) {
+        offers = Offers(.rulesOffers, OfferLimit(count: 16), in: store)
+    }
 
     var routes: [Route] {
         [

@@ -13,14 +13,25 @@ struct UploadRoutes: RouteGroup {
     var routes: [Route] { [Route(checking: UploadCalls.list, list), Route(checking: UploadCalls.add, add)] }
 
     private func list(_ received: Received) async -> Answer {
-        let all = await uploads.all(asksPeers: !received.isPassed, requestIdentifier: received.requestIdentifier)
         let client = received.client
         let seesAll = client?.role != .seed && client?.role != .monitor
+        if seesAll, let answer = answer(toPoll: received) { return answer }
+        let all = await uploads.listed(for: received)
         let shown = all.filter { seesAll || $0.kind == .quorumFile || $0.sender == client?.name }
         return .json { object in
             object.write(UploadCalls.uploads, shown) { $1.write(to: &$0) }
             object.write(UploadCalls.invited, seesAll ? uploads.invited : []) { $1.write(to: &$0) }
             if let client { object.write(UploadCalls.client) { client.write(to: &$0) } }
+        }
+    }
+
+    private func answer(toPoll received: Received) -> Answer? {
+        guard let poll = uploads.revisions.poll(in: received) else { return nil }
+        return .json { object in
+            object.write(UploadCalls.uploads, poll.isKnown ? [] : uploads.kept.all) { $1.write(to: &$0) }
+            object.write(UploadCalls.invited, [Invitee]()) { $1.write(to: &$0) }
+            object.write(AuditCalls.revision, poll.revision)
+            object.write(UploadCalls.senders, uploads.sendersWithTokens.sorted())
         }
     }
 

@@ -3,75 +3,85 @@
 
 import Contract
 import GatewayAPI
-import Logging
-import ServiceLifecycle
 import Synchronization
+import TextFormats
 
-/// The fleet's uploads: this gateway's, with their file, and those that its peers list.
-final class SharedUploads: ServiceLifecycle.Service {
-    private let own: Mutex<UploadList>
-    private let writer: MirroredFileWriter<UploadList>
+/// The fleet's uploads. Each gateway fetches and saves those of its peers.
+final class SharedUploads: StoreHolder {
+    let kind = StoreKind.uploads
+    let revisions = PeerRevisions()
+    private let state: Mutex<FleetUploads>
+    private let store: Store
     private let lock: GatewayLock
-    private let peers: Peers?
 
-    init(file: MirroredFile<UploadList>?, lock: GatewayLock, peers: Peers?, logger: Logger) {
-        own = Mutex(file?.content ?? UploadList())
-        writer = MirroredFileWriter(file, logger: logger)
+    init(store: Store, lock: GatewayLock) {
+        let saved = store.files.map { FleetUploads(own: $0.uploads.content, copies: $0.peerUploads.content) }
+        state = Mutex(saved ?? FleetUploads())
+        self.store = store
         self.lock = lock
-        self.peers = peers
     }
+
+    var kept: FleetUploads { state.withLock { $0 } }
 
     /// The members and callers who have a token here.
     var invited: [Invitee] { lock.invitees.filter { $0.role == .member || $0.role == .seed } }
+
+    var sendersWithTokens: Set<String> { kept.senders.intersection(lock.invitees.map(\.name)) }
 
     /// Returns when the upload is on the disk. If that fails, it stays in memory.
     ///
     /// - Returns: whether it is new.
     /// - Throws: if it doesn't fit beside the smaller ones. Nothing has changed then.
     func add(_ upload: Upload) async throws -> Bool {
-        let isNew = try own.withLock { list in
-            guard !list.has(upload) else { return false }
-            var longer = list
-            longer.add(upload)
-            guard longer.has(upload) else {
-                throw RequestError(
-                    .outOfRange, "content", "is too large for the remaining upload space",
-                    hint: "send it as a file instead")
-            }
-            list = longer
-            return true
+        let outcome = await change { $0.add(upload) }
+        guard outcome != .tooLarge else {
+            throw RequestError(
+                .outOfRange, "content", "is too large for the remaining upload space",
+                hint: "send it as a file instead")
+        }
+        return outcome == .added
+    }
+
+    /// The oldest first. A sender's token counts if this gateway or a peer that responds has it.
+    func listed(for reader: Received) async -> [Upload] {
+        let senders = await store.askPeers(about: kind, for: reader) { try await self.fetch(from: $0) }
+        return kept.listed(tokens: sendersWithTokens.union(senders.joined()))
+    }
+
+    func catchUp() async {
+        await store.askPeers(about: kind) { [self] peer in
+            if revisions.isDue(peer) { _ = try await fetch(from: peer) }
+        }
+    }
+
+    /// Merges and saves a peer's uploads.
+    func take(_ uploads: [Upload]) async {
+        if !uploads.isEmpty { await change { $0.merge(uploads, at: Moment.now.milliseconds) } }
+    }
+
+    func save() async {
+        await store.save(\.uploads) { self.kept.own }
+        await store.save(\.peerUploads) { self.kept.copies }
+    }
+
+    /// - Returns: the senders who have a token at the peer.
+    private func fetch(from peer: PeerClient) async throws -> [String] {
+        let body = try JSONBody(answer: await revisions.ask(peer, UploadCalls.list), UploadCalls.list)
+        let uploads = try body[UploadCalls.uploads].suffix(UploadList.capacity).compactMap { try? Upload($0) }
+        let (revision, senders) = try (body[AuditCalls.revision], body[UploadCalls.senders])
+        await take(uploads)
+        revisions.record(revision, of: peer)
+        // An earlier release lists keys and wallets only while their sender has a token.
+        return senders ?? uploads.filter { $0.kind != .quorumFile }.compactMap(\.sender)
+    }
+
+    private func change<Value: Sendable>(_ work: (inout FleetUploads) -> Value) async -> Value {
+        let value = state.withLock { state in
+            let before = state
+            defer { if state != before { revisions.advance() } }
+            return work(&state)
         }
         await save()
-        return isNew
-    }
-
-    /// The oldest first.
-    func all(asksPeers: Bool, requestIdentifier: String) async -> [Upload] {
-        let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
-            try? JSONBody(answer: await peer.ask(UploadCalls.list), UploadCalls.list)[UploadCalls.uploads]
-                .compactMap { try? Upload($0) }
-        }
-        guard let copies, !copies.isEmpty else { return listed }
-        var merged = UploadList()
-        for upload in (listed + copies.joined()).sorted(by: { $0.time < $1.time }) { merged.add(upload) }
-        return merged.all
-    }
-
-    /// Keys and wallets disappear with their sender's token. A quorum file stays, because it can be the only one with
-    /// the new shares.
-    private var listed: [Upload] {
-        let names = Set(lock.invitees.map(\.name))
-        return own.withLock { $0.all }.filter { $0.kind == .quorumFile || $0.sender.map(names.contains) ?? true }
-    }
-
-    private func save() async {
-        await writer.save { [self] in own.withLock { $0 } }
-    }
-
-    func run() async {
-        let remedy =
-            "keys and files that members and callers uploaded may be lost, so run renclave status to see who needs "
-            + "to upload again"
-        await writer.run(remedy: remedy) { [self] in own.withLock { $0 } }
+        return value
     }
 }

@@ -5,7 +5,7 @@ import Contract
 import GatewayAPI
 
 /// The uploads that a gateway keeps. Each kind has its own room, so a caller's token can't push out a quorum file.
-struct UploadList {
+struct UploadList: Equatable {
     /// For one kind. All kinds together fit into one response of a peer.
     private struct Room {
         let count: Int
@@ -21,36 +21,60 @@ struct UploadList {
         }
     }
 
+    /// An upload replaces the one with the same key.
+    private struct Key: Equatable {
+        let kind: Upload.Kind
+        let name: String
+        let sender: String?
+
+        init(_ upload: Upload) { (kind, name, sender) = (upload.kind, upload.name, upload.sender) }
+    }
+
+    private struct Kept: Equatable {
+        let upload: Upload
+        let byteCount: Int
+    }
+
+    /// Of all kinds together.
+    static let capacity = Upload.Kind.allCases.map { Room(for: $0).count }.reduce(0, +)
+
+    private var kept: [Kept] = []
+
     /// The oldest first.
-    private(set) var all: [Upload] = []
+    var all: [Upload] { kept.map(\.upload) }
+
+    /// Merges the uploads of several gateways. Their order doesn't matter, so a replaced upload stays replaced when a
+    /// peer sends it again.
+    init(merging uploads: [Upload] = []) {
+        for upload in uploads.sorted(by: { $0.order < $1.order }) { add(upload) }
+    }
 
     /// Adds an upload, in place of its sender's earlier one with that kind and name. A sender who has too many loses
     /// their oldest. If the room is full, the largest goes, so no one can push out the others with a few large ones.
     mutating func add(_ upload: Upload) {
-        all.removeAll { $0.hasPlace(of: upload) }
-        all.append(upload)
+        kept.removeAll { Key($0.upload) == Key(upload) }
+        kept.append(Kept(upload: upload, byteCount: upload.json.count))
         let room = Room(for: upload.kind)
-        func places(_ isMeant: (Upload) -> Bool = { _ in true }) -> [Int] {
-            all.indices.filter { all[$0].kind == upload.kind && isMeant(all[$0]) }
-        }
-        let own = places { $0.sender == upload.sender }
-        if own.count > room.countPerSender { all.remove(at: own[0]) }
-        if places().count > room.count { all.remove(at: places()[0]) }
-        while true {
-            let sizes = places().map { (place: $0, bytes: all[$0].json.count) }
-            guard sizes.map(\.bytes).reduce(0, +) > room.bytes, let largest = sizes.max(by: { $0.bytes < $1.bytes })
-            else { return }
-            all.remove(at: largest.place)
+        func places() -> [Int] { kept.indices.filter { kept[$0].upload.kind == upload.kind } }
+        let own = places().filter { kept[$0].upload.sender == upload.sender }
+        if own.count > room.countPerSender { kept.remove(at: own[0]) }
+        if places().count > room.count { kept.remove(at: places()[0]) }
+        while places().map({ kept[$0].byteCount }).reduce(0, +) > room.bytes,
+            let largest = places().max(by: { kept[$0].byteCount < kept[$1].byteCount })
+        {
+            kept.remove(at: largest)
         }
     }
 
     /// Whether its sender has uploaded the same before.
-    func has(_ upload: Upload) -> Bool { all.contains { $0.hasPlace(of: upload) && $0.content == upload.content } }
+    func has(_ upload: Upload) -> Bool {
+        kept.contains { Key($0.upload) == Key(upload) && $0.upload.content == upload.content }
+    }
 }
 
 extension Upload {
-    fileprivate func hasPlace(of other: Upload) -> Bool {
-        kind == other.kind && name == other.name && sender == other.sender
+    fileprivate var order: (Int64, String, String, String, String) {
+        (time, kind.rawValue, sender ?? "", name, content)
     }
 
     fileprivate var json: [UInt8] {
@@ -65,8 +89,6 @@ extension Upload {
 extension UploadList: StoredLines {
     private static let head = HashedHead(mark: "renclave_uploads")
 
-    static let suffix = ".uploads"
-    static let noun = "uploads"
     static let mostBytes = 4 << 20
 
     init(salvaging lines: [[UInt8]]) {
@@ -80,8 +102,8 @@ extension UploadList: StoredLines {
         self.init(salvaging: lines)
     }
 
-    /// No client has heard of a change that is in only one copy, so either will do.
-    func joined(with other: UploadList) -> UploadList { self }
+    /// One copy can be far behind, if it couldn't be opened for a while.
+    func joined(with other: UploadList) -> UploadList { self == other ? self : UploadList(merging: all + other.all) }
 
     var lines: [[UInt8]] { Self.head.preceding(all.map(\.json)) }
 }

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Logging
 import Protocol
 import Synchronization
 
@@ -23,14 +22,13 @@ final class EnclaveWatcher: EnclaveObserver {
     private let inbox: SharedInbox
     private let proposals: SharedProposals
     private let sessions: PasskeySessions
-    private let history: RulesHistory?
-    private let logger: Logger
+    private let history: RulesHistory
     private let seen: Mutex<Seen>
 
     /// - Parameter hadKey: whether an enclave had the key before this gateway started.
     init(
         enclave: any EnclaveAccess, webhook: Webhook?, inbox: SharedInbox, proposals: SharedProposals,
-        sessions: PasskeySessions, history: RulesHistory?, hadKey: Bool, logger: Logger
+        sessions: PasskeySessions, history: RulesHistory, hadKey: Bool
     ) {
         self.enclave = enclave
         self.webhook = webhook
@@ -38,7 +36,6 @@ final class EnclaveWatcher: EnclaveObserver {
         self.proposals = proposals
         self.sessions = sessions
         self.history = history
-        self.logger = logger
         seen = Mutex(Seen(withKey: hadKey ? [] : nil))
     }
 
@@ -55,7 +52,7 @@ final class EnclaveWatcher: EnclaveObserver {
         if let info { sessions.note(rulesVersion: info.rules?.version ?? 0) }
         await inbox.note(info?.rules)
         await proposals.reconcile(with: info)
-        if let info { await history?.note(info, of: enclave, logger: logger) }
+        if let info { await history.note(info, of: enclave) }
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }

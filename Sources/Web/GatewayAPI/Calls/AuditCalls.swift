@@ -81,13 +81,21 @@ package enum AuditCalls {
     package static let version = Field(
         "rules", Sealed().optional,
         "The rules as `GET /rules` returned them. Absent unless `index` is less than `count`.")
+    /// Lets a peer fetch only the versions that it lacks.
+    package static let versionHashes = Field(
+        "hashes", List(Digits(32)).optional,
+        "For a peer whose `revision` is out of date: the SHA-256 of `rules` at each index.")
+    /// Lets a peer poll without fetching the same data again.
+    package static let revision = Field(
+        "revision", Digits(8).optional,
+        "For peers: changes whenever the data does. They send the last one in the query parameter `revision`.")
 
     /// `GET /audit/rules`.
     package static let rules = Call(
-        .get, "/audit/rules", "Returns a version of the rules that this instance has held, with its approvals.",
+        .get, "/audit/rules", "Returns a version of the rules that this instance or a peer has held, with approvals.",
         option: ("index", "The position in the history, where 0 is the oldest. The default is 0."),
-        answer: .object(Fields([versionCount, version])), access: .gateway, reasons: [.outOfRange],
-        roles: [.member], needsEntry: false)
+        answer: .object(Fields([versionCount, version, revision, versionHashes])), access: .gateway,
+        reasons: [.outOfRange], roles: [.member, .peer], needsEntry: false)
 
     /// How much of a copy's end is compared with a file. A line ends with a signature, which covers all earlier lines.
     package static let tailBytes = 128

@@ -122,6 +122,9 @@ package enum UploadCalls {
         "This gateway's tokens with the `member` or `seed` role. Only visible to members and operators.")
     /// The client.
     package static let client = Field("you", Object(Invitee.fields).optional, "The token used for this request.")
+    /// Gateways can have different token files.
+    package static let senders = Field(
+        "senders", List(Text()).optional, "For peers: the senders of uploads who have a token on this gateway.")
     /// For the chat.
     package static let notice = Field(
         "notice", Text(1...256, isVisible: true).optional,
@@ -130,7 +133,7 @@ package enum UploadCalls {
     /// `GET /uploads`.
     package static let list = Call(
         .get, "/uploads", "Lists the public keys, sealed wallets and quorum files on this instance and all its peers.",
-        answer: .object(Fields([uploads, invited, client])), access: .gateway,
+        answer: .object(Fields([uploads, invited, client, AuditCalls.revision, senders])), access: .gateway,
         roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     /// `POST /uploads`.

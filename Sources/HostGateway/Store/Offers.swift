@@ -8,11 +8,15 @@ import Synchronization
 /// What people leave with a gateway for each other. It stays in memory, and nothing in it is checked or trusted: the
 /// tool and the enclave do that.
 final class Offers<Offer: Equatable & Sendable>: Sendable {
+    private let kind: StoreKind
     private let limit: OfferLimit<Offer>
+    private let store: Store
     private let kept = Mutex<[Offer]>([])
 
-    init(_ limit: OfferLimit<Offer>) {
+    init(_ kind: StoreKind, _ limit: OfferLimit<Offer>, in store: Store) {
+        self.kind = kind
         self.limit = limit
+        self.store = store
     }
 
     /// The oldest is first.
@@ -25,6 +29,13 @@ final class Offers<Offer: Equatable & Sendable>: Sendable {
             kept = limit.adding(new, to: kept)
             return kept.count
         }
+    }
+
+    /// The offers of the whole fleet. Those of peers aren't kept.
+    func all(
+        for reader: Received, fetching offers: @escaping @Sendable (PeerClient) async throws -> [Offer]
+    ) async -> [Offer] {
+        merged(with: await store.askPeers(about: kind, for: reader, offers))
     }
 
     /// These and the offers of peers, each once: `PEERS` may name this instance too.

@@ -4,10 +4,7 @@
 import Contract
 import GatewayAPI
 
-/// `AUDIT_FILE.inbox` with its copy.
-typealias InboxFile = MirroredFile<StoredInbox>
-
-/// What of the inbox outlives the gateway.
+/// What of the inbox outlives the gateway, in `AUDIT_FILE.inbox`.
 struct StoredInbox {
     /// An entry can be there twice.
     var entries: [InboxEntry] = []
@@ -25,8 +22,6 @@ extension StoredInbox: StoredLines {
         static let fields = Fields([version, hash, origins])
     }
 
-    static let suffix = ".inbox"
-    static let noun = "approval requests"
     static let mostBytes = 2 * Inbox.mostBytes + KeptRejections.capacity * KeptRejection.mostBytes
 
     init(salvaging lines: [[UInt8]]) {
@@ -54,17 +49,5 @@ extension StoredInbox: StoredLines {
         head.write(Head.hash, lines.flatMap(\.self).sha256)
         head.write(Head.origins, origins)
         return [head.finished()] + lines
-    }
-}
-
-extension MirroredFile.Damage where Content == StoredInbox {
-    var sentence: String {
-        switch self {
-        case .oneCopy: "one of the two inbox files next to AUDIT_FILE is damaged; restoring it from the other"
-        case .allCopies:
-            "the inbox next to AUDIT_FILE is damaged and there is no intact copy. Rejections and warnings "
-                + "about earlier signatures may be lost unless a peer has them: check renclave audit show before you "
-                + "approve anything"
-        }
     }
 }

@@ -4,15 +4,10 @@
 import CTokenHash
 import Contract
 import Glibc
-import ProcessStart
 import Synchronization
 
 /// What a ``MirroredFile`` holds: a head, then a line of JSON for each entry.
 protocol StoredLines: Equatable, Sendable {
-    /// The end of the file's name, after that of `AUDIT_FILE`.
-    static var suffix: String { get }
-    /// What it is, for errors, such as "approval requests".
-    static var noun: String { get }
     /// No more is read.
     static var mostBytes: Int { get }
     /// The least length of a file once it is written.
@@ -39,12 +34,7 @@ extension StoredLines {
 ///
 /// The sandbox also forbids renaming and cutting files, so they are written in place, one after the other, and filled
 /// with empty lines. A crash or a full disk tears at most one.
-final class MirroredFile<Content: StoredLines>: Sendable {
-    /// How much was found cut or torn.
-    enum Damage {
-        case oneCopy, allCopies
-    }
-
+final class MirroredFile<Content: StoredLines>: StoreFile {
     private static var lineFeed: UInt8 { UInt8(ascii: "\n") }
 
     /// In the order of writing. If only one is whole, it is last.
@@ -52,24 +42,38 @@ final class MirroredFile<Content: StoredLines>: Sendable {
     private let written = Mutex<Content?>(nil)
     /// When the files were opened.
     let content: Content
-    let damage: Damage?
+    let kind: StoreKind
+    let faults: [FileFault]
 
-    /// nil if the folder takes no new file.
-    init?(beside auditFile: String) {
-        let paths: [String] = ["\(auditFile)\(Content.suffix)", "\(auditFile)\(Content.suffix).copy"]
-        let opened = paths.map { unsafe open($0, O_RDWR | O_CREAT | O_CLOEXEC, 0o640) }.filter { $0 >= 0 }
-        guard !opened.isEmpty else { return nil }
+    init(_ kind: StoreKind, beside auditFile: String) {
+        let suffixes = kind.saving.map { [$0.suffix, "\($0.suffix).copy"] } ?? []
+        var opened: [Int32] = []
+        var faults: [FileFault] = []
+        var hasUnreadCopy = false
+        for suffix in suffixes {
+            let descriptor = unsafe open(auditFile + suffix, O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
+            if descriptor >= 0 {
+                opened.append(descriptor)
+            } else {
+                faults.append(.cannotOpen(suffix: suffix))
+                if unsafe access(auditFile + suffix, F_OK) == 0 { hasUnreadCopy = true }
+            }
+        }
         let copies = opened.map { Copy([UInt8](0..<Self.size(of: $0), ofFile: $0)) }
         let isTorn = copies.contains { !$0.isEmpty && $0.whole == nil }
-        descriptors = Mutex(copies[0].whole == nil ? opened : opened.reversed())
-        guard let whole = copies.compactMap(\.whole).first else {
+        let intact = copies.compactMap(\.whole)
+        if let first = intact.first {
+            content = intact.dropFirst().reduce(first) { $0.joined(with: $1) }
+            // An inbox of version 1 has no second file, so only the first one must not be empty.
+            if isTorn || copies[0].isEmpty { faults.append(.oneCopyDamaged) }
+        } else {
             content = Content(salvaging: copies.flatMap(\.lines))
-            damage = isTorn ? .allCopies : nil
-            return
+            let files = suffixes.map { auditFile + $0 }.joined(separator: " and ")
+            if isTorn || hasUnreadCopy { faults.append(.damaged(files: files)) }
         }
-        content = copies.compactMap(\.whole).dropFirst().reduce(whole) { $0.joined(with: $1) }
-        // An inbox of version 1 has no second file, so only the first one must not be empty.
-        damage = isTorn || copies[0].isEmpty ? .oneCopy : nil
+        descriptors = Mutex(copies.first?.whole == nil ? opened : opened.reversed())
+        self.kind = kind
+        self.faults = faults
     }
 
     private struct Copy {
@@ -90,7 +94,7 @@ final class MirroredFile<Content: StoredLines>: Sendable {
     }
 
     /// Replaces the content unless it is the same, and flushes it; this blocks.
-    func write(_ content: Content) throws(FileProblem) {
+    func write(_ content: Content) throws {
         guard written.withLock({ $0 }) != content else { return }
         let text = content.lines.flatMap { $0 + [Self.lineFeed] }
         let error: Int32? = descriptors.withLock { descriptors in
@@ -105,10 +109,8 @@ final class MirroredFile<Content: StoredLines>: Sendable {
             }
             return nil
         }
-        guard let error else { return written.withLock { $0 = content } }
-        throw FileProblem(
-            sentence: "the file AUDIT_FILE\(Content.suffix), which stores \(Content.noun), cannot be written: "
-                + "\(SystemError(error)); check that disk")
+        written.withLock { $0 = error == nil ? content : nil }
+        if let error { throw WriteFailure(number: error) }
     }
 }
 
