@@ -13,13 +13,13 @@ import VectorKit
 
 @Suite("the gateway's copy of the inbox")
 struct InboxTests {
-    private static func entry(
+    static func entry(
         _ number: Int, key: UInt8? = nil, caller: String = "c", at time: Int64 = 0, run: UInt8? = nil, padding: Int = 0,
-        paymentID: String? = nil
+        paymentID: String? = nil, validUntil: Int64 = 1000
     ) throws -> InboxEntry {
         var text = ApprovalText()
         (text.quorumKey, text.hash) = (Array(repeating: 0, count: 32), Array(repeating: 0, count: 32))
-        (text.caller, text.rule, text.needed, text.validUntil) = (caller, "r", 2, 1000)
+        (text.caller, text.rule, text.needed, text.validUntil) = (caller, "r", 2, validUntil)
         text.paymentID = paymentID
         text.flexible = run.map { .init(identifier: "i", run: Array(repeating: $0, count: 16)) }
         text.details = [.init(label: "", text: String(repeating: "x", count: padding))]
@@ -60,6 +60,26 @@ struct InboxTests {
         let restarted = Inbox(rejections: stored.rejections, now: { 0 })
         restarted.merge(try Self.entry(0, paymentID: "INV-0"))
         #expect(restarted.entries.map(\.state) == [.rejected], "a peer's open copy doesn't reopen it")
+    }
+
+    @Test("a signature warns the approvers of the same caller's other requests with its payment ID")
+    func signedWithSameID() async throws {
+        let entries = try [("c", "INV-1"), ("c", "INV-2"), ("other", "INV-1")].enumerated().map {
+            try Self.entry($0, caller: $1.0, paymentID: $1.1, validUntil: 1 << 46)
+        }
+        var decision = Decision()
+        decision.caller = "c"
+        decision.operation = [1]
+        var result = WalletResult(answer: [], usesKey: true, decision)
+        result.paymentID = "INV-1"
+        try await StoreGateway.withFolder { folder in
+            try await StoreGateway.run(in: folder) { gateway in
+                let inbox = gateway.parts.inbox
+                await inbox.take(entries)
+                #expect(inbox.noteSignature(result, decision, used: nil) == nil)
+                #expect(inbox.own.entries.map(\.warning) == [PaymentWarning.signedWithSameID, nil, nil])
+            }
+        }
     }
 
     @Test("an inbox of version 23 opens with its rejection")

@@ -9,24 +9,47 @@ import shutil
 from bookkeeping import fund
 from calls import entries, payment
 from evm_chain import CHAIN_ID
-from fleet_faults import BudgetFleet
-from instances import ROOT, Instance, ask, find_executables
+from fleet_faults import BudgetFleet, lose_disk, wait_for_copies
+from instances import ROOT, Instance, ask, find_executables, wait_until
 from ledgers import EVM
+from members import Members
 from payer import reworded
 
 VERIFY = f"python '{ROOT}/examples/verify_evidence.py'"
+FREE = {"name": "free", "callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [5],
+        "max_value": "1", "max_fee": "100000"}
 
 
 def test_the_evidence_of_a_fleet_can_be_read_again(trial, stack):
-    free = {"name": "free", "callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [5],
-            "max_value": "1", "max_fee": "100000"}
-    fleet, node = BudgetFleet(trial, stack, 2, free), EVM(stack).node.url
+    fleet, node = BudgetFleet(trial, stack, 2, FREE), EVM(stack).node.url
     first, forwarded = fleet.instances
     fleet.members.caller(forwarded).call("/sign", **payment(chainId=5))
     said = trial.run(first.url, f"renclave audit reconcile --node {CHAIN_ID}={node} --evidence audit", 3).stdout
     assert "has no node" in said
     assert {"signature", "rules"} & {entry["kind"] for entry in entries(forwarded)} == {"signature"}
     assert "from 2 runs" in trial.run("", f"{VERIFY} audit && renclave audit verify audit/logs/*").stdout
+
+
+def test_a_late_instance_has_all_rules_and_uploads_after_the_first_disk_is_lost(trial, stack):
+    first, late = (trial.new_instance(name, AUDIT_FILE=str(trial.folder / f"{name}.jsonl")) for name in ("one", "two"))
+    trial.unlock(stack.enter_context(first.running()))
+    members = Members(trial, first)
+    for _ in range(3):
+        members.load(first, FREE)
+    ask(first.port, "POST", "/uploads", json.dumps({"kind": "wallet", "name": "hot", "content": "{}"}))
+    reconcile = f"renclave audit reconcile --node {CHAIN_ID}={EVM(stack).node.url} --evidence"
+    trial.run(first.url, f"{reconcile} before")
+
+    late.settings |= {"PEERS": first.url, "EXPECTED_QUORUM_KEY": members.quorum_key}
+    stack.enter_context(late.running())
+    wait_until("it has saved the rules", lambda: (trial.folder / "two.jsonl.rules").read_text().count("\n") == 3)
+    wait_until("it has saved the upload", lambda: "hot" in (trial.folder / "two.jsonl.uploads.peers").read_text())
+    wait_for_copies(first, late)
+    lose_disk(first)
+    late.restart("gateway")
+    trial.run(late.url, f"{reconcile} after", 3)
+    trial.run("", f"{VERIFY} after && diff -r before/rules after/rules")
+    assert [each["name"] for each in json.loads(ask(late.port, "GET", "/uploads")[2])["uploads"]] == ["hot"]
 
 
 def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change(on_evm, subtests):
