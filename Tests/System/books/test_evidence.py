@@ -98,6 +98,22 @@ def test_a_csv_for_a_spreadsheet_has_dates_protected_ids_and_decimal_commas(on_e
     assert "is damaged" in on_evm.run(f"renclave audit reconcile {on_evm.node} --state state.json", 1).stderr
 
 
+def test_a_statement_replaces_an_earlier_statement_and_no_other_file(on_evm):
+    fund(on_evm)
+    home, command = on_evm.trial.home, f"renclave audit reconcile {on_evm.node} --statement january"
+    for name in "january.csv", "january.html":
+        (home / name).write_text("id,to,amount\n")
+        assert name in on_evm.run(command, 1).stderr
+        assert [file.read_text() for file in home.glob("january*")] == ["id,to,amount\n"]
+        (home / name).unlink()
+    on_evm.reconcile("--statement january --decimal-comma")
+    on_evm.reconcile("--statement january")
+    table = home / "january.csv"
+    assert table.read_text().startswith("time,")
+    table.write_text(table.read_text().replace("\n", ",checked by\n", 1))
+    on_evm.run(command, 1)
+
+
 def test_the_files_of_version_21_open_whole(trial, folder, stack):
     old = shutil.copytree(ROOT / "Tests/Vectors/files/21", trial.home / "old")
     listed = trial.run("", "renclave payments list --state old/signer --json").stdout

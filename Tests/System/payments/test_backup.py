@@ -125,8 +125,13 @@ def test_a_backup_replaces_no_file_unasked_and_leaves_nothing_behind(payer, fold
     assert (copies / "backup").read_text() == "something else"
     assert "No such file or directory" in back_up(payer, copies / "missing/backup", 1).stderr
     assert "is the journal itself" in back_up(payer, f"{payer.journal} --force", 1).stderr
-    assert "Is a directory" in back_up(payer, f"{copies} --force", 1).stderr
-    assert "Copied 1 payment " in back_up(payer, f"{copies}/backup --force").stdout
+    other = shutil.copytree(payer.state, folder / "other") / payer.journal.name
+    assert "another signer's journal" in back_up(payer, f"{other} --force", 1).stderr
+    assert "is a directory" in back_up(payer, f"{copies} --force", 1).stderr
+    for _ in range(2):
+        assert "Copied 1 payment " in back_up(payer, f"{copies}/backup --force").stdout
+    assert (copies / "backup.old").read_text() == "something else"
+    (copies / "backup.old").unlink()
     assert [(each.name, each.stat().st_mode & 0o077) for each in copies.iterdir()] == [("backup", 0)]
-    assert not [*folder.glob("*.partial")]
+    assert not [*folder.glob(".renclave-*")]
     payer.pay("next", 2)

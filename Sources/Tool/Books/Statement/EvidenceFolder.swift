@@ -4,7 +4,6 @@
 package import AuditLog
 package import GatewayAccess
 import Contract
-import Glibc
 import Protocol
 package import Quorum
 import Rules
@@ -18,13 +17,12 @@ package final class EvidenceFolder {
 
     private let path: String
     /// The open file of the log, with the hash of its last entry.
-    private var log: (file: OutputFile, end: [UInt8])?
+    private var log: (file: StagedFile, end: [UInt8])?
     private var fileCount = 0
 
     /// Creates the folder, with the manifests.
     package init(_ path: String, manifests: [CheckedManifest]) throws(CommandFailure) {
-        // The path is copied for the call.
-        guard unsafe access(Directory.path(of: Self.name(ofLog: 1), in: path), F_OK) != 0 else {
+        guard !MemberFiles.exists(Directory.path(of: Self.name(ofLog: 1), in: path)) else {
             throw .failed("\(path.quoted) already contains evidence.", hint: "Pass a new directory to --evidence.")
         }
         self.path = path
@@ -34,8 +32,10 @@ package final class EvidenceFolder {
         }
     }
 
-    /// The path of a file in it.
-    package func path(of name: String) -> String { Directory.path(of: name, in: path) }
+    /// The name of the statement in such a folder.
+    package static func statement(in folder: String) -> String { Directory.path(of: "statement", in: folder) }
+
+    private func path(of name: String) -> String { Directory.path(of: name, in: path) }
 
     private static func name(ofLog number: Int) -> String {
         "logs/\(String("\(1_000_000 + number)".dropFirst())).jsonl"
@@ -46,7 +46,7 @@ package final class EvidenceFolder {
         if log?.end != entry.previous {
             try finish()
             fileCount += 1
-            log = (try OutputFile(path(of: Self.name(ofLog: fileCount))), [])
+            log = (try StagedFile(for: path(of: Self.name(ofLog: fileCount)), mode: 0o600), [])
         }
         try log?.file.write(bytes: entry.line + [Self.lineFeed])
         log?.end = entry.receipt.hash
@@ -60,11 +60,10 @@ package final class EvidenceFolder {
     }
 
     /// Completes the log.
-    package func finish() throws(CommandFailure) { try log.take()?.file.publish() }
+    package func finish() throws(CommandFailure) { try log.take()?.file.publish(replacing: false) }
 
     private func write(_ bytes: [UInt8], to name: String) throws(CommandFailure) {
-        let file = try OutputFile(path(of: name))
-        try file.write(bytes: bytes)
-        try file.publish()
+        // The name has a hash of the document, so an existing file is this one, from a run that failed.
+        try StagedFile(bytes.span, for: path(of: name), mode: 0o600).publish(replacing: true)
     }
 }

@@ -10,7 +10,15 @@ import Signer
 import TextFormats
 
 /// The statement as one HTML page. It has no script, and loads nothing.
-private struct StatementPage {
+struct StatementPage {
+    /// How every statement begins. ``StatementFiles`` recognizes earlier ones by it, so it must not change.
+    static let opening = """
+        <!doctype html><html lang="en"><meta charset="utf-8">
+        <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+        <meta name="viewport" content="width=device-width,initial-scale=1">
+        <title>Statement of
+        """
+
     private static let style = """
         body{font:14px/1.45 system-ui,sans-serif;color:#1a1f2b;max-width:76rem;margin:2rem auto;padding:0 1rem}
         h1{margin-bottom:0}h2{margin-top:2.2rem;border-bottom:2px solid #1a1f2b}h2,h3{break-after:avoid}
@@ -29,7 +37,7 @@ private struct StatementPage {
         """
 
     let result: Reconciliation
-    let file: OutputFile
+    let file: StagedFile
 
     func write(quorum: String) throws {
         let (start, end) = (
@@ -37,10 +45,7 @@ private struct StatementPage {
         )
         try file.write(
             """
-            <!doctype html><html lang="en"><meta charset="utf-8">
-            <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-            <meta name="viewport" content="width=device-width,initial-scale=1">
-            <title>Statement of \(quorum.html)</title><style>\(Self.style)</style>
+            \(Self.opening) \(quorum.html)</title><style>\(Self.style)</style>
             <h1>Statement of \(quorum.html)</h1><p class="muted">From \(start.text) until \(end.text)</p>
             <div class="result \(result.verdict.rawValue)"><p><b>\(result.conclusion.html)</b></p>
             \(result.findings.map { "<p>\($0.line.html)</p>" }.joined(separator: "\n"))</div>
@@ -158,13 +163,6 @@ private struct StatementPage {
         return new.changes(from: old, quote: \.quoted).map {
             "\($0.text)\($0.permitsMore ? ", which permits more" : "")."
         }
-    }
-}
-
-extension Reconciliation {
-    /// Writes the statement as one HTML page.
-    package func writePage(ofQuorum name: String, to file: OutputFile) throws {
-        try StatementPage(result: self, file: file).write(quorum: name)
     }
 }
 

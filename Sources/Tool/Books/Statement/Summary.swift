@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import AuditReports
+import AuditReports
 import Contract
 import Intent
 import Networks
@@ -87,12 +87,15 @@ extension Reconciliation {
 
     // MARK: CSV
 
+    static func csvHeader(in form: CSVForm) -> String {
+        form.head(
+            "time,chain,kind,outcome,from,from_name,to,to_name,asset,amount,fee,fee_asset,payment_id,note,caller,"
+                + "approved_by,transaction_id,block,entry,token") + "\n"
+    }
+
     /// Writes the opening balances, the transactions and the closing balances of each chain.
-    package func writeCSV(as form: CSVForm, to file: OutputFile) throws {
-        try file.write(
-            form.head(
-                "time,chain,kind,outcome,from,from_name,to,to_name,asset,amount,fee,fee_asset,payment_id,note,caller,"
-                    + "approved_by,transaction_id,block,entry,token") + "\n")
+    func writeCSV(as form: CSVForm, to file: StagedFile) throws {
+        try file.write(Self.csvHeader(in: form))
         for books in chains {
             func write(_ cells: [CSVForm.Cell]) throws {
                 try file.write(form.line(cells) + "\n")

@@ -40,8 +40,15 @@ package final class FileBatch {
         force isForced: Bool,
         remarkingOn output: any Reporter
     ) throws(CommandFailure) {
+        try publish(StagedFile(contents, for: path, mode: mode), force: isForced, remarkingOn: output)
+    }
+
+    /// Gives a single file its name.
+    package static func publish(
+        _ file: StagedFile, force isForced: Bool, remarkingOn output: any Reporter
+    ) throws(CommandFailure) {
         let batch = FileBatch(force: isForced, remarkingOn: output)
-        try batch.stage(contents, for: path, mode: mode)
+        batch.staged = [file]
         try batch.publish()
     }
 

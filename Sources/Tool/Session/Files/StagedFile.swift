@@ -3,41 +3,81 @@
 
 import Glibc
 
-/// A file that is completely written to the disk, but does not have its name yet.
+/// The tool's file writer. A file gets its name only when it's complete and on the disk.
 ///
 /// It has no name at all until it is published, so nothing remains if the process ends before. On file systems without
 /// unnamed files it has a temporary name in the same directory, which is removed with this object.
 package final class StagedFile {
+    private static let bufferBytes = 1 << 16
+
     /// Its final path.
     package let path: String
     private let number: CInt
     /// nil if the file has no temporary name.
     private var temporaryPath: String?
+    private var buffer: [UInt8] = []
+    private var isOnDisk = false
 
-    /// Writes the file.
+    /// Starts an empty file, to be written piece by piece.
     ///
     /// - Parameters:
     ///   - mode: the permissions, from which the umask is removed.
     ///   - unnamed: false forces a temporary name, as on a file system without unnamed files.
-    package init(
+    package init(for path: String, mode: UInt32, unnamed: Bool = true) throws(CommandFailure) {
+        let opened = try Self.open(for: path, mode: mode, unnamed: unnamed)
+        self.path = path
+        number = opened.number
+        temporaryPath = opened.temporaryPath
+    }
+
+    /// Writes a whole file to the disk. The contents aren't copied in memory, so they may be a secret.
+    package convenience init(
         _ contents: borrowing Span<UInt8>,
         for path: String,
         mode: UInt32,
         unnamed: Bool = true
     ) throws(CommandFailure) {
-        let opened = try Self.open(for: path, mode: mode, unnamed: unnamed)
-        self.path = path
-        number = opened.number
-        temporaryPath = opened.temporaryPath
-        guard Self.write(contents, to: number), fsync(number) == 0 else {
-            throw .system("\(path) cannot be written", errno)
-        }
+        try self.init(for: path, mode: mode, unnamed: unnamed)
+        guard Self.write(contents, to: number) else { throw writeFailure }
+        try finish()
+    }
+
+    /// For a library that can only write to a path. `fill` gets the path of an empty file.
+    package convenience init(for path: String, mode: UInt32, filledBy fill: (String) throws -> Void) throws {
+        try self.init(for: path, mode: mode, unnamed: false)
+        if let temporaryPath { try fill(temporaryPath) }
+        try finish()
     }
 
     deinit {
         close(number)
         if let temporaryPath { unsafe unlink(temporaryPath) }
     }
+
+    /// Appends a text that isn't secret.
+    package func write(_ text: String) throws(CommandFailure) { try write(bytes: text.utf8) }
+
+    /// Appends bytes that aren't secret.
+    package func write(bytes: some Sequence<UInt8>) throws(CommandFailure) {
+        isOnDisk = false
+        buffer += bytes
+        if buffer.count >= Self.bufferBytes { try flush() }
+    }
+
+    /// Writes everything to the disk. Publishing does that too, but by then another file may have been replaced.
+    package func finish() throws(CommandFailure) {
+        guard !isOnDisk else { return }
+        try flush()
+        guard fsync(number) == 0 else { throw writeFailure }
+        isOnDisk = true
+    }
+
+    private func flush() throws(CommandFailure) {
+        let bytes = exchange(&buffer, with: [])
+        guard Self.write(bytes.span, to: number) else { throw writeFailure }
+    }
+
+    private var writeFailure: CommandFailure { .system("\(path) cannot be written", errno) }
 
     /// Sets its owner, and its permissions whatever the umask is. The group stays.
     package func give(to owner: UInt32, mode: UInt32) throws(CommandFailure) {
@@ -49,7 +89,8 @@ package final class StagedFile {
     /// Gives the file its name.
     ///
     /// - Parameters:
-    ///   - replacing: whether to replace an existing file, in one step; if false, it is not touched.
+    ///   - replacing: whether to replace an existing file, in one step. The caller must know that it's an earlier
+    ///     version of this output, from reading it or from ``ExistingFile``.
     ///   - conflict: the error for a path whose file is not replaced.
     /// - Throws: ``CommandFailure``, also if the name belongs to something other than a regular file.
     package func publish(
@@ -58,6 +99,7 @@ package final class StagedFile {
             .failed("\($0) already exists. Nothing was written.", hint: "Choose another name.")
         }
     ) throws(CommandFailure) {
+        try finish()
         if replacing { try MemberFiles.demandReplaceable(path) }
         let isPublished = replacing ? replace() : addName()
         guard isPublished else {

@@ -69,8 +69,8 @@ package struct JournalReader: Sendable {
     /// Writes a checked copy as a SQLite file, which makes a signer wait for a recovery before it signs. A signer's
     /// writes to a file wait while that is copied.
     ///
-    /// - Returns: how many payments it has.
-    package func backUp(to path: String) throws(CommandFailure) -> Int64 {
+    /// - Returns: the file, which isn't published yet, and how many payments it has.
+    package func backUp(to path: String) throws(CommandFailure) -> (file: StagedFile, count: Int64) {
         var (own, other) = (stat(), stat())
         // The paths are copied for the calls.
         if case .folder = location, unsafe stat(name, &own) == 0, unsafe stat(path, &other) == 0,
@@ -78,28 +78,38 @@ package struct JournalReader: Sendable {
         {
             throw .failed("\(path.quoted) is the journal itself.", hint: "Choose a file in a different directory.")
         }
-        let draft = "\(path).\(getpid()).partial"
-        // The path is copied for the call.
-        defer { unsafe unlink(draft) }
+        let target = JournalFolder(path: StagedFile.directory(of: path))
+        if target.wasUsed, MemberFiles.exists(path),
+            path.split(separator: "/").last == target.file.split(separator: "/").last
+        {
+            throw .failed(
+                "\(path.quoted) is another signer's journal.", hint: "Choose a file in a different directory.")
+        }
         let source = try explainingFaults(open)
         do {
-            close(try JournalFolder.descriptor(of: draft, O_CREAT | O_EXCL | O_WRONLY))
-            try Self.copy(source, to: draft)
-            let copy = try SQLiteDatabase(draft)
-            try JournalSchema.prepareToSend(copy)
-            try copy.execute(script: "PRAGMA journal_mode = DELETE")
-            try copy.transaction(writes: true) { try Records(database: copy).markAsRestored() }
-            let count = try Records(database: copy).countOfPayments()
-            let file = try JournalFolder.descriptor(of: draft, O_RDONLY)
-            defer { close(file) }
-            // The paths are copied for the call.
-            guard fsync(file) == 0, unsafe rename(draft, path) == 0 else { throw JournalFault(errno: errno) }
-            return count
+            var count: Int64 = 0
+            let file = try StagedFile(for: path, mode: 0o600) { draft in
+                try Self.copy(source, to: draft)
+                let copy = try SQLiteDatabase(draft)
+                try JournalSchema.prepareToSend(copy)
+                try copy.execute(script: "PRAGMA journal_mode = DELETE")
+                try copy.transaction(writes: true) { try Records(database: copy).markAsRestored() }
+                count = try Records(database: copy).countOfPayments()
+            }
+            return (file, count)
+        } catch let failure as CommandFailure {
+            throw failure
         } catch {
             let words = (error as? JournalFault)?.words ?? "cannot be written"
             throw .failed(
                 "The backup \(path.quoted) \(words).", hint: "Check the backup's directory and the journal \(name).")
         }
+    }
+
+    /// Whether a file starts like a journal. Bytes 68 to 71 of SQLite's header are the application ID.
+    package static func isJournal(_ start: ArraySlice<UInt8>) -> Bool {
+        let application: Int64 = start.dropFirst(68).prefix(4).reduce(0) { $0 << 8 | Int64($1) }
+        return start.starts(with: "SQLite format 3".utf8) && application == JournalSchema.application
     }
 
     private static func copy(_ source: any Database, to emptyFile: String) throws {

@@ -5,7 +5,7 @@
 enum JournalSchema {
     static let version: Int64 = 6
     /// "rncl".
-    private static let application: Int64 = 0x726E_636C
+    static let application: Int64 = 0x726E_636C
 
     /// Those of version 3. A payment's `state` and `is_open` follow from its other columns and its attempts. They are
     /// there for queries.

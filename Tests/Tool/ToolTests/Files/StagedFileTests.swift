@@ -27,6 +27,27 @@ struct StagedFileTests {
         #expect(try folder.permissions("a") == 0o600)
     }
 
+    @Test("a file that is written in pieces has all of them", arguments: [0, 1, 20_000])
+    func pieces(count: Int) throws {
+        let folder = try TrialFolder()
+        let file = try StagedFile(for: folder.path(of: "a"), mode: 0o600)
+        let lines = (0..<count).map { "line \($0)\n" }
+        for line in lines { try file.write(line) }
+        try file.publish(replacing: false)
+        #expect(try folder.bytes("a") == Array(lines.joined().utf8))
+    }
+
+    @Test("only a regular file with the expected start is a command's own output")
+    func ownOutput() throws {
+        let folder = try TrialFolder()
+        let paths = try [
+            folder.path(of: "new"), folder.write("contents, and more", "own"), folder.write("id,to", "list"),
+            folder.write("", "empty"), folder.path,
+        ]
+        let found = paths.map { path in ExistingFile(at: path) { $0.starts(with: contents) } }
+        #expect(found == [.absent, .ownOutput, .other, .other, .other])
+    }
+
     @Test("a file that is never published leaves nothing behind", arguments: [true, false])
     func abandoned(unnamed: Bool) throws {
         let folder = try TrialFolder()

@@ -70,6 +70,9 @@ struct AuditReconcileCommand: ToolCommand {
         let chat = try chat(in: session)
         var terms = try scope.terms(quorumKey: manifest.quorumKey.fingerprint, in: session)
         terms.repeatsFindings = evidence != nil
+        let statements = try [statement, evidence.map(EvidenceFolder.statement)].compactMap(\.self).map {
+            try StatementFiles(named: $0)
+        }
         let folder = try evidence.map { try EvidenceFolder($0, manifests: manifests) }
         var result = await Reconciliation(terms, nodes: nodes)
         try scope.addAddresses(to: &result)
@@ -79,8 +82,8 @@ struct AuditReconcileCommand: ToolCommand {
         await result.run(withLogsUntil: reach)
         try show(result, on: session.output)
         let isTold = await tell(result, of: manifest, to: chat, on: session.output)
-        for name in [statement, folder?.path(of: "statement")].compactMap(\.self) {
-            try write(result, of: manifest, to: name)
+        for files in statements {
+            try files.write(result, ofQuorum: manifest.manifest.namespace.name, as: spreadsheet.form)
         }
         try folder?.finish()
         if isTold, let next = result.checkpoint(acknowledging: acknowledge) { try scope.save(next) }
@@ -124,12 +127,5 @@ struct AuditReconcileCommand: ToolCommand {
         guard let cause = await chat.failure(posting: body) else { return true }
         output.failure(.failed("The chat notice couldn't be delivered: \(cause). Check the notification URL."))
         return false
-    }
-
-    private func write(_ result: Reconciliation, of manifest: CheckedManifest, to name: String) throws {
-        let (page, table) = try (OutputFile("\(name).html"), OutputFile("\(name).csv"))
-        try result.writePage(ofQuorum: manifest.manifest.namespace.name, to: page)
-        try result.writeCSV(as: spreadsheet.form, to: table)
-        for file in [page, table] { try file.publish() }
     }
 }

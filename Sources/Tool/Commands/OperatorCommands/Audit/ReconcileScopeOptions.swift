@@ -101,8 +101,8 @@ struct ReconcileScopeOptions: ParsableArguments {
 
     func save(_ checkpoint: Checkpoint) throws {
         guard let state else { return }
-        let file = try OutputFile(state)
-        try file.write(bytes: checkpoint.bytes)
-        try file.publish()
+        // An existing file has been read as this quorum's checkpoint.
+        let bytes = checkpoint.bytes
+        try StagedFile(bytes.span, for: state, mode: 0o600).publish(replacing: true)
     }
 }

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import CommandKit
+import Members
 import Session
 import Signer
 import TextFormats
@@ -26,7 +27,7 @@ struct PaymentsBackupCommand: ToolCommand {
         completion: .directory)
     var state: String?
 
-    @Flag(help: "Replace the file if it exists.")
+    @Flag(help: "Replace an earlier backup. Any other file with that name is renamed.")
     var force = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -37,7 +38,12 @@ struct PaymentsBackupCommand: ToolCommand {
         guard force || !MemberFiles.exists(file) else {
             throw CommandFailure.failed("The file \(file.quoted) already exists.", hint: "Add --force to replace it.")
         }
-        let count = try journal.backUp(to: file)
+        let (copy, count) = try journal.backUp(to: file)
+        if force, ExistingFile(at: file, isOwn: JournalReader.isJournal) == .ownOutput {
+            try copy.publish(replacing: true)
+        } else {
+            try FileBatch.publish(copy, force: force, remarkingOn: session.output)
+        }
         try session.output.lines(["Copied \(count) \(count == 1 ? "payment" : "payments") to \(file.quoted)."])
         return .done
     }
