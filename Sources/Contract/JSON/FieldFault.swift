@@ -34,9 +34,17 @@ package struct FieldFault: Sendable {
             case .missing: "is required"
             case .invalid(let flaw): flaw
             }
-        let sentence = "\(subject ?? "The field \"\(place.text)\"") \(flaw)."
+        let sentence = "\(subject ?? Self.subject(for: place.text)) \(flaw)."
         return rule.map { Self.message(sentence, inRule: $0) } ?? sentence
     }
+
+    /// Gives a message from another process a new subject. A message about anything but this field stays as it is.
+    package static func message(_ message: String, about field: String, subject: String) -> String {
+        let usual = Self.subject(for: field)
+        return message.hasPrefix(usual) ? subject + message.dropFirst(usual.count) : message
+    }
+
+    private static func subject(for field: String) -> String { "The field \"\(field)\"" }
 
     static func message(_ sentence: String, inRule name: String) -> String {
         "\(sentence) This is in the rule \"\(name)\"."

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import TextFormats
 import StructuredLog
 import Protocol
@@ -35,7 +36,8 @@ struct Conclusion {
     /// The additional headers of a refusal.
     var fields: [(name: String, value: String)] {
         guard let refusal else { return answer.retryAfter.map { [("Retry-After", $0)] } ?? [] }
-        let scheme = refusal.status != .unauthorized ? nil : refusal.reason.contains("caller") ? "Renclave" : "Bearer"
+        let isOfCaller = [.callerRequired, .badCaller].contains(Reason(rawValue: refusal.reason))
+        let scheme = refusal.status != .unauthorized ? nil : isOfCaller ? "Renclave" : "Bearer"
         return [
             ("Allow", refusal.allow), ("WWW-Authenticate", scheme),
             ("Retry-After", refusal.retryAfter.map { String($0) }),

@@ -193,7 +193,7 @@ extension Engine {
         switch (jobs[0].task, jobs[0].stage) {
         case (_, .signing(let signing)) where signing.phaseBefore == nil:
             noteRefusal(ofReplacement: signing, error)
-        case (.bump(_, let slot), _) where error.sentence == SignerError.feeLimitReached.sentence:
+        case (.bump(_, let slot), _) where error.circumstance == .feeLimitReached:
             broadcaster.noteFeeLimit(error.sentence, in: slot)
             describeDelay(in: slot)
         case (.pay(let order, _), _):

@@ -106,14 +106,16 @@ extension SignerError {
         """
         Raising the gas price would exceed --max-fee. Wait for fees to drop, or restart the signer with a higher \
         --max-fee.
-        """)
+        """
+    ).marked(as: .feeLimitReached)
 
     /// The `field` of ``awaitsExpiry``.
     static let expiryField = "expiry"
 
     static let awaitsExpiry = SignerError(
         .needsConfirmation, "Transactions from before the restore can still be mined, so they must expire first.",
-        hint: "try again in a few minutes", field: expiryField, mayPass: true)
+        hint: "try again in a few minutes", field: expiryField, mayPass: true
+    ).marked(as: .awaitsExpiry)
 
     static let tooLate = SignerError(.failed, .busy, "The payment changed during this call.", hint: "try again")
 

@@ -38,6 +38,13 @@ package struct ReportedPayment: Sendable {
         [.waiting, .rejected].contains(state) && !goesOn && json.text("reason") == Reason.rejected.rawValue
     }
 
+    /// Whether the signer or the node has found a balance too low.
+    var lacksFunds: Bool {
+        if json.text("reason") == SignerError.Cause.insufficientFunds.rawValue { return true }
+        let messages = NodeQuotation.messages(in: json.text("explanation") ?? "")
+        return messages.contains { NodeRejection(message: $0) == .insufficientFunds }
+    }
+
     /// Whether its state can no longer change.
     var isFinal: Bool { json.member("final") == .bool(true) }
 

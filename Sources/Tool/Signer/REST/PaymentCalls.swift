@@ -90,7 +90,7 @@ struct PaymentCalls: Sendable {
                 confirmed.append(.object([("address", .text(payer.address.description)), ("doubt", .text(doubt))]))
             } catch let error as SignerError where error.isOf(.addressInUse) {
                 inUse = error
-            } catch let error as SignerError where error.sentence == SignerError.awaitsExpiry.sentence {
+            } catch let error as SignerError where error.circumstance == .awaitsExpiry {
                 awaitsExpiry = true
             }
         }

@@ -54,8 +54,14 @@ struct SignerError: Error, Sendable {
         }
     }
 
+    /// Cases that the signer handles differently, although clients see them under a more general reason.
+    enum Circumstance {
+        case feeLimitReached, awaitsExpiry
+    }
+
     let reason: String
     let sentence: String
+    private(set) var circumstance: Circumstance?
     /// For REST.
     private(set) var status: Int
     /// Set if the node has answered 429 to a call that sends nothing. Such an error must not leave a call that has
@@ -155,7 +161,7 @@ struct SignerError: Error, Sendable {
         let fields = try? error.members(["message", "code"])
         let message = try? fields?["message"]?.string().cut(toScalars: 200)
         let code = fields?["code"].flatMap { Int(String(decoding: $0.written, as: UTF8.self)) }
-        let words = message.map { " It responded with \($0.quoted)." } ?? ""
+        let words = message.map(NodeQuotation.sentence) ?? ""
         if isLimited || NodeReply.isOverload(code: code, message: message ?? "") {
             self.init(.nodeUnavailable, "The node is overloaded or is rate limiting requests.\(words)")
         } else {
@@ -169,7 +175,7 @@ struct SignerError: Error, Sendable {
     /// A node's refusal that has no error object.
     init(nodeMessage message: String) {
         let text = message.cut(toScalars: 200)
-        self.init(.nodeRefused, "The node refused the call. It responded with \(text.quoted).")
+        self.init(.nodeRefused, "The node refused the call.\(NodeQuotation.sentence(quoting: text))")
         nodeMessage = text
         original = .object([("code", WrittenJSON(.number(Code.failed.rawValue))), ("message", .text(text))])
     }
@@ -191,6 +197,12 @@ struct SignerError: Error, Sendable {
         self.slowDown = slowDown
         status = SlowDown.status
         body = Self(code, status: status, reason: reason, sentence, [("hint", .text("wait, then try again"))]).body
+    }
+
+    func marked(as circumstance: Circumstance) -> Self {
+        var error = self
+        error.circumstance = circumstance
+        return error
     }
 
     static var forged: Self { Self(CommandFailure.forged) }
@@ -215,6 +227,21 @@ struct SignerError: Error, Sendable {
     var object: WrittenJSON {
         original
             ?? .object([("code", WrittenJSON(.number(code.rawValue))), ("message", .text(sentence)), ("data", body)])
+    }
+}
+
+/// How a payment's explanation quotes a node. The journal stores a node's message in no other form.
+enum NodeQuotation {
+    private static let opening = " It responded with "
+
+    /// It follows another sentence.
+    static func sentence(quoting message: String) -> String { "\(opening)\(message.quoted)." }
+
+    /// What nodes have said, with any escapes left in.
+    static func messages(in explanation: String) -> [String] {
+        explanation.split(separator: opening + "\"").dropFirst().compactMap { rest in
+            rest.lastIndex(of: "\"").map { String(rest[..<$0]) }
+        }
     }
 }
 

@@ -112,11 +112,10 @@ struct DepositSweep: Sendable {
     private static func isOver(_ payment: ReportedPayment) -> Bool { payment.isFinal || payment.state == .cancelled }
 
     private static func recorded(_ payment: ReportedPayment, in asset: Currency) throws -> SweepPlan.Recorded {
-        let words = payment.json.text("amount")?.split(separator: " ") ?? []
-        guard words.count == 2, words[1] == asset.symbol,
-            let amount = Amount(String(words[0]), decimals: asset.decimals)
+        guard payment.json.text("symbol") == asset.symbol, let quantity = payment.json.text("quantity"),
+            let amount = Amount(quantity, decimals: asset.decimals)
         else { throw CommandFailure.failed("The journal already has a different payment with this sweep's ID.") }
-        let lacksFunds = payment.json.text("explanation").flatMap(NodeRejection.init(message:)) == .insufficientFunds
+        let lacksFunds = payment.lacksFunds
         let stage: SweepPlan.Recorded.Stage =
             switch payment.state {
             case .mined: .mined

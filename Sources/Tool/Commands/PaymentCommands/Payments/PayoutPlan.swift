@@ -98,10 +98,7 @@ struct PayoutPlan {
             ("id", "id", row.id), ("to", "receiver", row.to), ("amount", "amount", row.amount),
             ("chain", "chain", row.network ?? ""),
         ] {
-            let subject = "The field \"\(field)\""
-            if sentence.hasPrefix(subject) {
-                sentence = "The \(noun) \(value.shown)\(sentence.dropFirst(subject.count))"
-            }
+            sentence = FieldFault.message(sentence, about: field, subject: "The \(noun) \(value.shown)")
         }
         guard let hint = refusal.json.text("hint") else { return sentence }
         return "\(sentence) Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")"
