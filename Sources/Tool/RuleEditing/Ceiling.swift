@@ -46,8 +46,7 @@ extension DailyRules {
 
     func scope(for caller: String) -> LimitScope {
         LimitScope(
-            caller: caller, wallet: terms.wallet, seedType: terms.seedType,
-            chain: ChainWord(terms.network, chainID: terms.chainID),
+            caller: caller, wallet: terms.wallet, seedType: terms.seedType, chain: chainWord,
             token: token.flatMap { terms.network.address($0.contract) })
     }
 }

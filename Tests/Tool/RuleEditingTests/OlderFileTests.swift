@@ -175,6 +175,24 @@ struct OlderFileTests {
         #expect(pages == 2)
     }
 
+    @Test("an unreadable version leaves the history incomplete, and is fetched again")
+    func unreadableVersion() async throws {
+        let loaded = try Self.names.map { name in try start.edit { try Self.toggle(name, in: &$0) }.after }
+        let desk = try Desk()
+        var partial = try RulesHistory(quorumKey: first.quorumKey, in: desk.session)
+        try await partial.update { (loaded.count, (1..<loaded.count).contains($0) ? loaded[$0] : nil) }
+        #expect(!partial.isComplete)
+        #expect(try await desk.history(loaded).hashes == Set(loaded.map(\.hash)))
+    }
+
+    @Test("a version that the gateway has inserted before those already read is fetched")
+    func insertedVersion() async throws {
+        let loaded = try Self.names.map { name in try start.edit { try Self.toggle(name, in: &$0) }.after }
+        let desk = try Desk()
+        _ = try await desk.history(Array(loaded.dropFirst()))
+        #expect(try await desk.history(loaded).hashes == Set(loaded.map(\.hash)))
+    }
+
     @Test("a member's history of version 23 opens, and a damaged one is an error")
     func version23() throws {
         let (desk, samples) = (try Desk(), Vectors.ownFolder.appending(path: "files/23/member").path)

@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 package import GatewayAccess
+import Primitives
 package import Rules
 package import Session
 
@@ -23,7 +24,7 @@ package struct RulesHistory: Sendable {
     package private(set) var isComplete = true
     /// The hashes of the documents that have been read.
     package private(set) var hashes: Set<[UInt8]> = []
-    /// The documents up to which a gateway's versions have all been read, so that each is fetched only once.
+    /// The places up to which a gateway's versions have all been read, so that each is fetched only once.
     private var checkpoints: Set<[UInt8]> = []
     /// For each entry's digest, the lowest version that had it.
     private var firstVersions: [[UInt8]: UInt64] = [:]
@@ -63,12 +64,18 @@ package struct RulesHistory: Sendable {
             var newest: [UInt8]?
             let count = try await page(Int(Int32.max)).count
             for index in (0..<count).suffix(Self.mostVersions).reversed() {
-                guard let rules = try await page(index).rules, rules.quorumKey == quorumKey else { continue }
-                if checkpoints.contains(rules.hash) { break }
-                newest = newest ?? rules.hash
+                guard let rules = try await page(index).rules else {
+                    isComplete = false
+                    continue
+                }
+                guard rules.quorumKey == quorumKey else { continue }
+                // A version that the gateway copies from a peer shifts all later ones, which are then read again.
+                let checkpoint = SHA256.digest(rules.hash + "\(index)".utf8)
+                if checkpoints.contains(checkpoint) { break }
+                newest = newest ?? checkpoint
                 add(rules)
             }
-            if let newest { checkpoints.insert(newest) }
+            if isComplete, let newest { checkpoints.insert(newest) }
         } catch {
             isComplete = false
         }
