@@ -32,8 +32,10 @@ struct SummaryTests {
     }
 
     @Test(
-        "a payment is plain unless it has an alarm",
-        arguments: [("token", true), ("memo", true), ("payroll", true), ("look-alike", false)])
+        "a payment is plain unless it has an alarm or attaches coins",
+        arguments: [
+            ("token", true), ("memo", true), ("payroll", true), ("look-alike", false), ("token and coins", false),
+        ])
     func plain(name: String, isPlain: Bool) throws {
         #expect(try PaymentHeadline(of: recorded(name))?.isPlain == isPlain)
     }

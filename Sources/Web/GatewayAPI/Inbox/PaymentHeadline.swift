@@ -17,12 +17,14 @@ package struct PaymentHeadline: Sendable {
     package init?(of text: ApprovalText) {
         let payments = text.texts(.pay)
         guard !payments.isEmpty, text.texts(.cancel).isEmpty else { return nil }
-        isPlain = text.summary.allSatisfy(Self.fitsPlainPayment)
+        let totals = text.texts(.total)
+        // Coins that go with a token's call have a total, but no payment line.
+        let attachesCoins = !text.texts(.call).isEmpty && totals.count > payments.count
+        isPlain = text.summary.allSatisfy(Self.fitsPlainPayment) && !attachesCoins
         guard payments.count > Self.mostListed else {
             words = payments.joined(separator: ", and ")
             return
         }
-        let totals = text.texts(.total)
         let amount = totals.isEmpty ? "" : "\(totals.joined(separator: " and ")) in total, in "
         let recipients = text.texts(.receivers).first.map { " to \($0) \($0 == "1" ? "recipient" : "recipients")" }
         words = "\(amount)\(payments.count) payments\(recipients ?? "")"
