@@ -392,7 +392,10 @@ let tests: [Target] = [
         ]),
     .tests(
         "Tool/PhraseTests",
-        ["CommandKit", "Contract", "GatewayAPI", "Intent", "Members", "Networks", "RuleAnalysis", "Rules", "VectorKit"]
+        [
+            "CommandKit", "Contract", "GatewayAPI", "Intent", "Members", "Networks", "RuleAnalysis", "Rules",
+            "SignedOperations", "VectorKit",
+        ]
     ),
     .tests(
         "Tool/BooksTests",

@@ -9,6 +9,7 @@ import Intent
 import Networks
 import RuleAnalysis
 import Rules
+import SignedOperations
 import Testing
 import VectorKit
 
@@ -31,6 +32,7 @@ struct ConsolePhrasesTests {
         script.table("RULE_MARK", of: RuleMark.self)
         script.list("BROAD_MARKS", of: RuleMark.self) { $0.isBroad }
         script.table("CHANGE_PHRASE", of: RuleChange.Phrase.self)
+        script.table("TOTAL_LABELS", of: ActionKind.self) { $0.total?.rawValue ?? "" }
         return script
     }
 

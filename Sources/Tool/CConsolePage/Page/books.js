@@ -3,8 +3,6 @@
 
 // Exact amounts, their totals, and the table for the books. A line is a payment with at most one movement.
 
-const TOTAL_LABELS = { pay: "Signed", call: "Signed", deploy: "Signed", allow: "Allowed", stake: "Staked" };
-
 const paymentLines = (payments) => payments.flatMap((payment) =>
   (payment.movements.length ? payment.movements : [null]).map((movement) => ({ payment, movement })));
 

@@ -12,8 +12,7 @@ const NEW_FLEET_MS = 3_600_000;
 const MOST_LOG_PAGES = 32;
 // The timer reads a month again only if that is cheap.
 const MOST_POLLED_PAGES = 4;
-const TOKEN_METHODS =
-  ["transfer(address,uint256)", "approve(address,uint256)", "transferFrom(address,address,uint256)"];
+const TOKEN_METHODS = Object.values(TOKEN_METHOD);
 const NETWORKS_WITH_CANCELLATIONS = ["ethereum"];
 
 // `name` is such as "2027-01"; any other text gives this month. Months are in UTC.

@@ -54,7 +54,7 @@ const sumsInWords = (lines) => totalsOf(lines).slice(0, 256)
 function overallTotals(lines, internal) {
   const assetOf = ({ payment, movement }) => JSON.stringify([payment.chain, payment.chainID, movement.asset]);
   const assets = new Set(internal.map(assetOf));
-  const signed = lines.filter((line) => lookUp(TOTAL_LABELS, line.movement?.action ?? "") === "Signed");
+  const signed = lines.filter((line) => lookUp(TOTAL_LABELS, line.movement?.action ?? "") === TOTAL_LABELS.pay);
   const sums = sumsInWords(signed.filter((line) => assets.has(assetOf(line))));
   return sums.length > 0 && el("p.muted.overall",
     prose("Including internal transfers, as `renclave audit show --payments` reports: "), sums);

@@ -82,3 +82,9 @@ const BROAD_MARKS = [
 const CHANGE_PHRASE = {
   added: "+", removed: "-", moreLines: "more lines",
 };
+
+/** SignedOperations.ActionKind */
+const TOTAL_LABELS = {
+  pay: "Signed", allow: "Allowed", change: "", stake: "Staked", unstake: "", trust: "", call: "Signed",
+  deploy: "Signed", delegate: "", memo: "", unread: "", fee: "Fees, at most", unknown: "",
+};
