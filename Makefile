@@ -113,11 +113,14 @@ snapshots: setup-debian ## Rewrite the tests' expected texts and the generated r
 test-long: setup-debian ## Run the random tests with more cases, for about two hours
 	@scripts/test.sh --long
 
-test-upgrade: setup-to-test dev-build ## Build commit 21572bdb and test a rolling upgrade from it
-	@test -d .build/released || { mkdir .build/released && git archive 21572bdb | tar -x -C .build/released; }
-	@$(MAKE) --no-print-directory -C .build/released dev-build
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" RENCLAVE_RELEASED_BIN_DIR="$(CURDIR)/.build/released/.build/debug" \
-		$(PYTEST) Tests/System/upgrade
+test-upgrade: FROM = fafaf9c6
+test-upgrade: setup-to-test dev-build ## Build a release (FROM=fafaf9c6 or 21572bdb), and test a rolling upgrade from it
+ifndef RELEASED
+	@test -d .build/$(FROM) || { mkdir .build/$(FROM) && git archive $(FROM) | tar -x -C .build/$(FROM); }
+	@$(MAKE) --no-print-directory -C .build/$(FROM) dev-build
+endif
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" RENCLAVE_RELEASED_BIN_DIR="$(abspath $(or $(RELEASED),.build/$(FROM)/.build/debug))" \
+		$(PYTEST) Tests/System/upgrade/test_*from_$(FROM).py
 
 test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options for "swift test")
 	@scripts/build.sh --test $(ARGS)

@@ -56,8 +56,8 @@ PARTS = {
 GOALS = (
     ("CPU of a signature under rules, over Vault's", "≤ 0.5", "vault_single_ratio"),
     ("the same in batches of 100", "≤ 1", "vault_batch_ratio"),
-    ("Ethereum signatures a second, over the baseline's", "≥ 0.9", "baseline_single_ratio"),
-    ("the same in batches of 100", "≥ 0.9", "baseline_batch_ratio"),
+    ("Ethereum signatures a second, over the baseline's", "≥ 0.95", "baseline_single_ratio"),
+    ("the same in batches of 100", "≥ 0.95", "baseline_batch_ratio"),
     ("signatures a second in batches of 100, over Node.js", "≥ 1.5", "batch_node_ratio"),
     ("signatures a second over 5,000 wallets, over one wallet", "≥ 0.9", "wallets_ratio"),
     ("signatures a second on a server, over the trial enclave", "≥ 0.9", "server_ratio"),
@@ -71,8 +71,10 @@ GOALS = (
     ("the same for single calls", "≤ 2.5", "audit_payments_singles_ratio"),
     ("audit reconcile with ten times the entries", "≤ 12", "tenfold_reconcile_ratio"),
     ("its memory for 100,000 entries, MB", "< 200", "reconcile_memory_mb"),
-    ("resident memory of both processes with a full cache, MB", "< 50", "memory_mb"),
+    ("resident memory of both processes with one wallet, MB", "< 50", "one_wallet_memory_mb"),
+    ("the same with 10,000 wallets, MB", "reported", "memory_mb"),
     ("the same after batches on all connections, MB", "reported", "memory_after_batches_mb"),
+    ("memory with 10,000 wallets, over the baseline's", "≤ 1.05", "baseline_memory_ratio"),
     ("payments a second behind a hidden pool, over the baseline's", "≥ 20", "baseline_payments_ratio"),
     ("time of a payment with ten times the journal", "≤ 1.2", "tenfold_journal_ratio"),
     ("calls to the node for each payment in a list of 1,000", "≤ 3", "list_node_calls"),
@@ -97,7 +99,7 @@ GOALS = (
 )
 # A busy host can double p99 in one load and spare the other. The baseline can be another one in each run.
 NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio", "baseline_payments_ratio",
-                "baseline_list_cpu_ratio"}
+                "baseline_list_cpu_ratio", "baseline_memory_ratio"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 

@@ -159,15 +159,26 @@ def drop_from_cache(file: pathlib.Path) -> None:
         os.posix_fadvise(opened.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+def memory_of(executables: pathlib.Path, folder: pathlib.Path) -> dict:
     for name in "renclave-host", "renclave-enclave-dev":
-        drop_from_cache(chosen.bin_dir / name)
-    with production(folder / "ruled") as payouts:
+        drop_from_cache(executables / name)
+    with unittest.mock.patch.dict(os.environ, RENCLAVE_BIN_DIR=str(executables)), production(folder) as payouts:
+        print(f"\n{executables}")
+        payouts.singles().fill(SETTLED)
+        single = resident_mb(payouts, "with one wallet")
         payouts.in_turn(CACHE).fill(CACHE)
-        print()
         full = resident_mb(payouts, "with a full cache")
         payouts.batches().fill(SETTLED)
-        return {"memory_mb": full, "memory_after_batches_mb": resident_mb(payouts, "after batches")}
+        return {"one_wallet_memory_mb": single, "memory_mb": full,
+                "memory_after_batches_mb": resident_mb(payouts, "after batches")}
+
+
+def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    figures = memory_of(chosen.bin_dir, folder / "own")
+    if chosen.baseline:
+        baseline = memory_of(chosen.baseline, folder / "baseline")
+        figures["baseline_memory_ratio"] = figures["memory_mb"] / baseline["memory_mb"]
+    return figures
 
 
 FIGURES = {"vault": beside_vault, "baseline": beside_baseline, "batch": batches, "wallets": wallets, "server": server,

@@ -1,59 +1,18 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A rolling upgrade from commit 21572bdb, with its real executables. `make test-upgrade` builds them."""
+"""A rolling upgrade from commit 21572bdb, with its real executables."""
 
 import json
-import os
-import pathlib
 
 import pytest
 from instances import find_executables, wait_until
-from people import FILE, has_key
-from world import World
-
-RELEASED = os.environ["RENCLAVE_RELEASED_BIN_DIR"]
-
-
-def install(machine, folder, *names):
-    machine.end(*names, is_planned=True)
-    for name in names:
-        machine.commands[name] = [pathlib.Path(folder, pathlib.Path(machine.commands[name][0]).name)]
-    machine.revive()
+from people import FILE
+from upgrading import install, refusals, released, released_world, resume, upgrade
 
 
 @pytest.fixture
 def world(folder, stack, monkeypatch):
-    """Two instances of the release, whose members have approved rules with its tool and then updated the tool."""
-    with monkeypatch.context() as patch:
-        patch.setenv("RENCLAVE_BIN_DIR", RELEASED)
-        world = World(folder, stack, 2).begin()
-    for machine in world.machines:
-        wait_until("it signs", lambda machine=machine: "reason" not in world.pay(machine, 1), 0.1)
-    return world
-
-
-def upgrade(world, machine):
-    """Members approve the new build, and the machine gets the key from its peer."""
-    del machine.settings["PEERS"]
-    install(machine, find_executables(), "enclave", "gateway")
-    other = next(each for each in world.machines if each is not machine)
-    if len(json.loads(world.alice.file.read_text())["manifests"]) == 1:
-        words = json.loads(world.alice.run(machine, "ceremony", "update", FILE, "--json").stdout)["words"]
-        world.approve(words, world.alice, world.bob, at=machine)
-        world.bob.send(FILE, *world.people)
-    world.alice.run(machine, "unlock", FILE, "--from", other.url)
-    machine.settings["PEERS"] = ",".join(each.url for each in world.machines)
-    install(machine, find_executables(), "gateway")
-    assert has_key(machine)
-
-
-def refusals(world):
-    return {world.pay(each, 1).get("reason") for each in world.machines}
-
-
-def resume(world, machine):
-    world.unfreeze(machine, world.alice, world.bob)
-    wait_until("all sign", lambda: refusals(world) == {None}, 0.2)
+    return released_world(folder, stack, monkeypatch)
 
 
 @pytest.mark.parametrize("asked", ["old", "new"])
@@ -88,7 +47,7 @@ def test_a_freeze_that_ended_on_old_enclaves_stays_ended_and_brings_no_older_rul
 def test_a_released_script_ends_its_freeze_on_a_new_enclave_by_approving_a_higher_version(world, monkeypatch):
     for machine in reversed(world.machines):
         upgrade(world, machine)
-    monkeypatch.setenv("RENCLAVE_BIN_DIR", RELEASED)
+    monkeypatch.setenv("RENCLAVE_BIN_DIR", released())
     world.freeze(world.first, world.carol)
     assert refusals(world) == {"frozen"}
     world.freeze_knowers = set()
