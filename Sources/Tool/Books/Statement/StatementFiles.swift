@@ -29,7 +29,7 @@ package struct StatementFiles: Sendable {
 
     /// The paths that have an earlier statement.
     private func earlierFiles() throws(CommandFailure) -> [String] {
-        // A table to which somebody has added a column is their work, so the whole header must match.
+        // A table to which someone has added a column is their work, so the whole header must match.
         let headers = [CSVForm.plain, .spreadsheet, .decimalComma].map(Reconciliation.csvHeader)
         var earlier: [String] = []
         for (path, openings) in [(tablePath, headers), (pagePath, [StatementPage.opening])] {
