@@ -31,8 +31,8 @@ extension TwoProcesses {
                     state == "waiting" && reason.contains("quorum key")
                 }
                 try wait(until: "it has asked several times") { Self.rounds(peer) > 3 }
-                // It asked only for the peer's information and freezes, and for nothing about the key.
-                #expect(Set(peer.targets).subtracting([ScriptedPeer.freezes]) == ["/enclave/info"])
+                // It asked only for the peer's information and stored data, and for nothing about the key.
+                #expect(Set(peer.targets).filter { !ScriptedPeer.isPoll($0) } == ["/enclave/info"])
                 #expect(try joiner.info()["state"] == "WaitingForBootInstruction")
                 let checks = try joiner.gateway.get("/readyz?verbose").json()["checks"]?.array ?? []
                 #expect(checks.filter { $0["ok"] == false }.compactMap { $0["name"] } == ["state", "quorum_key"])
@@ -127,7 +127,7 @@ extension TwoProcesses {
             try careless.waitForReport("it reports the missing setting") { state, reason in
                 state == "refused" && reason.contains("EXPECTED_QUORUM_KEY")
             }
-            #expect(peer.targets.allSatisfy { $0 == ScriptedPeer.freezes })
+            #expect(peer.targets.allSatisfy { ScriptedPeer.isPoll($0) })
             let fingerprint = try #require(source.info()["quorum_key_fingerprint"]?.string)
             let careful = try Joiner.start(
                 workplaces[2], peers: [peer.url], settings, gateway: ["EXPECTED_QUORUM_KEY": fingerprint],

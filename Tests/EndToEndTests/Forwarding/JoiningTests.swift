@@ -71,7 +71,7 @@ extension TwoProcesses {
                 defer { fresh.close() }
                 let joiner = try Joiner.start(fresh, peers: [peer.url])
                 #expect(try joiner.joined() == KeyEvidence(source))
-                #expect(broken.withLock { $0 }.subtracting([ScriptedPeer.freezes]) == Set(Self.calls))
+                #expect(broken.withLock { $0 }.filter { !ScriptedPeer.isPoll($0) } == Set(Self.calls))
             }
         }
 

@@ -44,8 +44,10 @@ package final class ScriptedPeer: Sendable {
     /// Its address for `PEERS`.
     package var url: String { "http://127.0.0.1:\(port)" }
 
-    /// Where every gateway asks its peers for freezes, whatever its own enclave is doing.
-    package static let freezes = "/budgets/offers"
+    /// Whether every gateway polls its peers with this call, whatever its own enclave is doing.
+    package static func isPoll(_ target: String) -> Bool {
+        ["/budgets/offers", "/uploads", "/audit/rules"].contains(target.prefix { $0 != "?" })
+    }
 
     /// The targets of all requests so far, in order.
     package var targets: [String] { record.withLock { $0.targets } }
