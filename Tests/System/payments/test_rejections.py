@@ -57,7 +57,8 @@ def test_a_rejection_holds_after_the_signer_was_down_and_only_new_approvals_pay_
     again = payer.until("it waits in the inbox", lambda: payer.payment("INV-1").get("request"))
     assert again != request and len(payer.gateway.signed) == 1
     office.approve(again)
-    assert "rejected_by" not in payer.reaches("INV-1", "sent") and payer.paid() == [3 * ETHER, 2 * ETHER]
+    assert "rejected_by" not in payer.reaches("INV-1", "sent")
+    payer.until("the node has both", lambda: payer.paid() == [3 * ETHER, 2 * ETHER])
     assert office.reject(again)["reason"] == "request_closed" and office.inbox[request]["state"] == "rejected"
 
 
