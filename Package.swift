@@ -381,7 +381,8 @@ let tests: [Target] = [
         [
             "Attestation", "AuditLog", "AuditReader", "CommandKit", "Contract", "DevelopmentAttestation",
             "EmulatedAttestation", "ExpertCommands", "GatewayAPI", "GatewayAccess", "MachineCreation", "MemberFormats",
-            "Members", "OperatorCommands", "Primitives", "Protocol", "Quorum", "RootCommand", "Rules", "SecretMemory",
+            "Members", "ModelKit", "OperatorCommands", "Primitives", "Protocol", "Quorum", "RootCommand", "Rules",
+            "SecretMemory",
             "Session", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
         ]),
     .tests(

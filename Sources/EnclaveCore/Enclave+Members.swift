@@ -44,7 +44,21 @@ extension Enclave {
             }
         }
         try storeHoldings()
-        return result
+        return try signed(result)
+    }
+
+    /// The signature isn't stored, so shares that an earlier release has stored get one too.
+    private func signed(_ result: ChangeMembersResult) throws(EnclaveError) -> ChangeMembersResult {
+        guard let key = try read({ $0.holdings.key }) else { throw EnclaveError(.internalFailure) }
+        let shares = result.encryptedShares.map(\.ciphertext)
+        let message = try result.commitments.decoded().message(withEncryptedShares: shares)
+        var signed = result
+        do throws(QuorumError) {
+            signed.signature = try key.pair.sign(message)
+        } catch {
+            throw EnclaveError(lower: error)
+        }
+        return signed
     }
 
     /// The manifest of the members whose approvals count.

@@ -43,6 +43,8 @@ package struct ChangeMembersResult: Codable, Equatable, Sendable {
     /// In the order of the new share members.
     package let encryptedShares: [GenesisAnswer.EncryptedShare]
     package let commitments: CommitmentsText
+    /// The quorum key's signature over the encrypted shares; nil from an enclave of an earlier release.
+    package var signature: [UInt8]?
 
     package init(manifestHash: [UInt8], encryptedShares: [GenesisAnswer.EncryptedShare], commitments: CommitmentsText) {
         self.manifestHash = manifestHash

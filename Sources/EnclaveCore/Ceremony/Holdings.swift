@@ -35,7 +35,7 @@ package struct AdoptedManifest: Sendable {
     /// Whether the quorum key has confirmed that this manifest's members follow those of another one.
     package func provesChangeOfMembers(after held: AdoptedManifest) -> Bool {
         guard let commitments else { return false }
-        return commitments.proveChange(to: checked)
+        return commitments.proveChange(to: checked) && !checked.mayRestoreMachine(after: held.checked)
             && commitments.successions.continues(held.commitments?.successions ?? [])
     }
 

@@ -50,6 +50,9 @@ struct SuccessorChecks {
             throw EnclaveError(.shareSetChanged, field: "manifest_envelope.manifest.shareSet")
         }
         try candidate.demandHigherNonce(than: own)
+        guard !candidate.mayRestoreMachine(after: own) else {
+            throw EnclaveError(.lowerNonce, field: "manifest_envelope.manifest.enclave.qosCommit")
+        }
     }
 }
 

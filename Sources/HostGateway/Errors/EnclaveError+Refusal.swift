@@ -21,6 +21,8 @@ extension EnclaveError {
             field == "share_commitments" || field == nil
                 ? "The share commitments are missing, or do not match this manifest."
                 : "\(subject) in the share commitments is malformed."
+        case .lowerNonce where hasOutdatedBase:
+            "The manifest adds a machine, but was proposed before the enclave's last change, which it could undo."
         case .outOfRange: "\(subject) has a value that is not allowed."
         case .badPublicKey:
             "\(subject) is not a valid public key: it must consist of two different points on the P-256 curve."
@@ -37,8 +39,11 @@ extension EnclaveError {
         return locked.contains(state) && allowedStates.contains(.applicationReady)
     }
 
+    private var hasOutdatedBase: Bool { code == .lowerNonce && field == "manifest_envelope.manifest.enclave.qosCommit" }
+
     fileprivate var hint: String? {
-        code == .wrongState ? (state ?? .unrecoverableError).wayOut(to: allowedStates) : Self.hints[code]
+        if hasOutdatedBase { return "propose the change again with renclave ceremony machines, from the latest file" }
+        return code == .wrongState ? (state ?? .unrecoverableError).wayOut(to: allowedStates) : Self.hints[code]
     }
 
     private static let sentences: [Code: String] = [

@@ -28,7 +28,7 @@ struct PeerClient: Sendable {
     }
 
     /// The maximum length of an answer, which is that of an enclave's reply.
-    static let answerLimit = Limits.replyBytes
+    static let answerLimit = max(Limits.replyBytes, UploadList.mostBytes)
 
     let endpoint: PeerEndpoint
     let requestIdentifier: String

@@ -40,6 +40,7 @@ extension Answer {
             object.write(ChangeMembers.answer.manifestHash, result.manifestHash)
             object.write(ChangeMembers.answer.shares, result.encryptedShares) { $1.write(to: &$0) }
             object.write(ChangeMembers.answer.commitments, result.commitments.json)
+            object.write(ChangeMembers.answer.signature, result.signature)
         }
     }
 }

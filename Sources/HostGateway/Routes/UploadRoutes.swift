@@ -17,7 +17,7 @@ struct UploadRoutes: RouteGroup {
         let seesAll = client?.role != .seed && client?.role != .monitor
         if seesAll, let answer = answer(toPoll: received) { return answer }
         let all = await uploads.listed(for: received)
-        let shown = all.filter { seesAll || $0.kind == .quorumFile || $0.sender == client?.name }
+        let shown = all.filter { seesAll || $0.kind.isQuorumData || $0.sender == client?.name }
         return .json { object in
             object.write(UploadCalls.uploads, shown) { $1.write(to: &$0) }
             object.write(UploadCalls.invited, seesAll ? uploads.invited : []) { $1.write(to: &$0) }

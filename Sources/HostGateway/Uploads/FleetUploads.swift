@@ -25,7 +25,7 @@ struct FleetUploads: Equatable, Sendable {
     /// The oldest first. Keys and wallets disappear with their sender's token. A quorum file stays, because it can be
     /// the only one with the new shares.
     func listed(tokens: Set<String>) -> [Upload] {
-        merged { $0.kind == .quorumFile || $0.sender.map(tokens.contains) ?? true }
+        merged { $0.kind.isQuorumData || $0.sender.map(tokens.contains) ?? true }
     }
 
     private func merged(where isWanted: (Upload) -> Bool) -> [Upload] {

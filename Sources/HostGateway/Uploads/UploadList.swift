@@ -15,6 +15,7 @@ struct UploadList: Equatable {
         init(for kind: Upload.Kind) {
             switch kind {
             case .quorumFile: (count, countPerSender, bytes) = (16, 1, 1 << 20)
+            case .quorumLink: (count, countPerSender, bytes) = (1024, 400, 2 << 20)
             case .memberKey: (count, countPerSender, bytes) = (256, 16, 1 << 18)
             case .callerKey, .wallet: (count, countPerSender, bytes) = (64, 16, 1 << 18)
             }
@@ -50,7 +51,8 @@ struct UploadList: Equatable {
     }
 
     /// Adds an upload, in place of its sender's earlier one with that kind and name. A sender who has too many loses
-    /// their oldest. If the room is full, the largest goes, so no one can push out the others with a few large ones.
+    /// their oldest. If the room is full, whoever uses most of it loses their largest, so no one can push out the
+    /// others.
     mutating func add(_ upload: Upload) {
         kept.removeAll { Key($0.upload) == Key(upload) }
         kept.append(Kept(upload: upload, byteCount: upload.json.count))
@@ -59,10 +61,13 @@ struct UploadList: Equatable {
         let own = places().filter { kept[$0].upload.sender == upload.sender }
         if own.count > room.countPerSender { kept.remove(at: own[0]) }
         if places().count > room.count { kept.remove(at: places()[0]) }
-        while places().map({ kept[$0].byteCount }).reduce(0, +) > room.bytes,
-            let largest = places().max(by: { kept[$0].byteCount < kept[$1].byteCount })
-        {
-            kept.remove(at: largest)
+        while places().map({ kept[$0].byteCount }).reduce(0, +) > room.bytes {
+            let use = Dictionary(places().map { (kept[$0].upload.sender, kept[$0].byteCount) }, uniquingKeysWith: +)
+            func weight(_ place: Int) -> (Int, Int) {
+                (use[kept[place].upload.sender, default: 0], kept[place].byteCount)
+            }
+            guard let heaviest = places().max(by: { weight($0) < weight($1) }) else { return }
+            kept.remove(at: heaviest)
         }
     }
 

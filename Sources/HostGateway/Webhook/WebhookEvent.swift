@@ -264,6 +264,7 @@ extension WebhookEvent {
         case .memberKey: head = "\(upload.name) has joined and is waiting to become a member."
         case .callerKey: head = "The caller \(upload.name) has joined and is waiting to be added to the rules."
         case .wallet: head = "The wallet \(upload.name) is waiting to be added to the rules."
+        case .quorumLink: return nil
         case .quorumFile:
             guard let notice else { return nil }
             head = notice

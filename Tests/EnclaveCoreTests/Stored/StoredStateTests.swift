@@ -215,6 +215,25 @@ struct StoredStateTests {
         #expect(try server.enclave.holdings.members?.nonce == 9)
     }
 
+    @Test("a manifest adds a machine only if it was proposed after the server's last change")
+    func rivalMachines() throws {
+        let genesis = try CheckedManifest(server.quorum.draft.manifest)
+        try tell {
+            $0.enclave.awsRootCertificate += [0x30, 0x82, 0, 1, 7]
+            $0.enclave.qosCommit = ManifestLink.text(release: "r", nonce: 8, after: genesis)
+        }
+        func add(after base: CheckedManifest) throws {
+            try tell {
+                $0.namespaceNonce += 1
+                $0.enclave.awsRootCertificate += [0x30, 0x82, 0, 1, 9]
+                $0.enclave.qosCommit = ManifestLink.text(release: "r", nonce: 9, after: base)
+            }
+        }
+        #expect(refusal { try add(after: genesis) } == .lowerNonce)
+        try add(after: #require(server.enclave.holdings.members).checked)
+        #expect(try server.enclave.holdings.members?.nonce == 9)
+    }
+
     @Test("a change of members without its approvals is not stored")
     func strippedApprovals() throws {
         let (before, after) = try (server.quorum, server.quorum.changed { $0.namespaceNonce += 1 })

@@ -128,6 +128,14 @@ package struct ShareCommitments: Sendable {
             && successions.enumerated().allSatisfy { Int($1.epoch) == $0 + 1 && $1.isSigned(by: key) }
     }
 
+    /// What the quorum key signs for the encrypted shares: purpose ‖ ``message()`` ‖ Borsh of their list.
+    package func message(withEncryptedShares shares: [[UInt8]]) -> [UInt8] {
+        var writer = BorshWriter()
+        writer.fixed(Array("renclave/encrypted-shares/v1\0".utf8) + message())
+        writer.array(shares) { $0.bytes($1) }
+        return writer.bytes
+    }
+
     /// The signed bytes: purpose ‖ Borsh of all fields except the signature and the successions.
     package func message() -> [UInt8] {
         var writer = BorshWriter()

@@ -52,7 +52,7 @@ struct CeremonyCommand: ParsableCommand {
             """,
         subcommands: [
             CeremonyStartCommand.self, CeremonyUpdateCommand.self, CeremonyMembersCommand.self,
-            CeremonyMachinesCommand.self, CeremonyForgetCommand.self,
+            CeremonyMachinesCommand.self, CeremonyForgetCommand.self, CeremonyChooseCommand.self,
         ]
     )
 }

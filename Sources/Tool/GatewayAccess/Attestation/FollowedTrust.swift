@@ -9,6 +9,12 @@ import Synchronization
 
 /// Finds later manifests that the members stand behind.
 package protocol ManifestFollower: Sendable {
+    /// The machines whose removal it has seen, even if it can't advance that far yet.
+    var removedMachines: [Machine] { get }
+
+    /// Looks for removed machines.
+    func refresh(at gateway: GatewayClient) async
+
     /// Trust in the enclaves of the newest wanted manifest that follows the present one; nil if there is none.
     func trust(
         after present: CheckedManifest, at gateway: GatewayClient, where isWanted: (CheckedManifest) -> Bool
@@ -32,6 +38,8 @@ package struct LaterTrust: Sendable {
 /// An ``EnclaveTrust`` that advances when the enclave shows a later release or later members. It never goes back.
 package final class FollowedTrust: Sendable {
     private let trust: Mutex<EnclaveTrust>
+    /// The root certificate behind each verified live key.
+    private let roots = Mutex<[[UInt8]: [UInt8]]>([:])
     private let follower: (any ManifestFollower)?
 
     /// - Parameter follower: nil to stay with this manifest.
@@ -49,6 +57,27 @@ package final class FollowedTrust: Sendable {
     package func liveKey(from gateway: GatewayClient) async throws(CommandFailure) -> VouchedKey {
         let nonce = try AttestationNonce.fresh()
         let document = try await gateway.attestation(nonce: nonce)
+        if manifest.level.isServer { await follower?.refresh(at: gateway) }
+        let vouched = try await liveKey(in: document, nonce: nonce, from: gateway)
+        guard let root = try? AttestationDocument(parsing: document).certificateBundle.first else { throw .forged }
+        roots.withLock { $0[vouched.key.bytes] = root }
+        if let machine = removedMachine(behind: vouched.key) {
+            throw .failed(
+                "The members have removed this machine, \(machine.name.quoted), so it's no longer trusted.",
+                hint: "Use the gateway of another machine.")
+        }
+        return vouched
+    }
+
+    /// The machine of a key from ``liveKey(from:)``, if it has been removed since.
+    func removedMachine(behind key: QuorumPublicKey) -> Machine? {
+        let root = roots.withLock { $0[key.bytes] }
+        return follower?.removedMachines.first { $0.certificate == root }
+    }
+
+    private func liveKey(
+        in document: [UInt8], nonce: [UInt8], from gateway: GatewayClient
+    ) async throws(CommandFailure) -> VouchedKey {
         do {
             return try await current.liveKey(in: document, nonce: nonce)
         } catch {

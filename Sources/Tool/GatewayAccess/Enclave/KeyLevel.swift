@@ -123,8 +123,12 @@ extension CheckedManifest {
         if level.isServer, other.level.isServer {
             enclave.awsRootCertificate = other.manifest.enclave.awsRootCertificate
         }
-        return enclave == other.manifest.enclave && manifest.pivot == other.manifest.pivot
+        enclave.qosCommit = other.manifest.enclave.qosCommit
+        return enclave == other.manifest.enclave && release == other.release && manifest.pivot == other.manifest.pivot
     }
+
+    /// Such as `renclave 0.2.0`.
+    package var release: String { ManifestLink(in: manifest)?.release ?? manifest.enclave.qosCommit }
 }
 
 extension CheckedMembers {

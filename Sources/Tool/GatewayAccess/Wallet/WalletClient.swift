@@ -89,7 +89,7 @@ package struct WalletClient: Sendable {
         let message = AnswerProof.message(requestDigest: SHA256.digest(exchange.request), text: text)
         if let proof = try exchange[WalletCalls.answer.proof] {
             func isProven(by key: QuorumPublicKey) -> Bool { (try? key.verify(proof, of: message)) != nil }
-            if attested.all.contains(where: isProven) { return }
+            if attested.all.contains(where: { isProven(by: $0) && trust.removedMachine(behind: $0) == nil }) { return }
             for _ in 0..<Self.attempts {
                 let key = try await trust.liveKey(from: gateway).key
                 attested.add(key)

@@ -69,24 +69,30 @@ package struct EnclaveMeeting: Sendable {
             ], cause: .gatewayRefusal(Reason(rawValue: reason)))
     }
 
-    /// Whether the enclave holds the file's key, and has split it more often than the file knows.
-    func isAhead(of file: QuorumFile) -> Bool {
-        standing.key?.fingerprint == Hex.encode(file.genesis.manifest.quorumKey.fingerprint)
-            && standing.memberChanges > file.epoch
+    /// How often the enclave says that the members of a key have changed; 0 if it doesn't hold that key.
+    func memberChanges(of key: QuorumPublicKey) -> UInt32 {
+        standing.key?.fingerprint == Hex.encode(key.fingerprint) ? UInt32(clamping: standing.memberChanges) : 0
     }
 
-    /// The enclave's last change of members, whose response may have been lost. The quorum key's signature proves it.
+    /// The enclave's last change of members, whose response may have been lost.
     ///
-    /// The enclave that made a change repeats its response before it looks at any approval. But the call requires one.
-    func lastChange() async throws(CommandFailure) -> (manifest: ManifestEnvelope, shares: SplitShares) {
-        let envelope = try await OfferedManifest.held(by: client, PresentMembers.call).envelope
-        let unused = ChangeMembersRequest.Approval(
-            role: 0, memberAlias: "none", signature: [UInt8](repeating: 0, count: 64))
+    /// - Parameter pending: changes with their approvals, which a gateway of an earlier release requires for a repeat.
+    func lastChange(among pending: [QuorumOffer.Change]) async throws(CommandFailure) -> QuorumOffer {
+        let held = try await OfferedManifest.held(by: client, PresentMembers.call)
+        let approvals = pending.filter { $0.change.change.after == held.hash }.flatMap(\.approvals)
         let request = ChangeMembersRequest(
-            manifestEnvelope: envelope.json.compact(), approvals: [unused], validUntil: 0, commitments: nil)
+            manifestEnvelope: held.envelope.json.compact(), approvals: Array(approvals.prefix(1)), validUntil: 0,
+            commitments: nil)
         let answer = try await client.call(ChangeMembers.call, request.json)
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
-        return (envelope, try SplitShares(answer.body))
+        return QuorumOffer(envelopes: [held.envelope], splits: [try SplitShares(answer.body)])
+    }
+
+    /// Which of several sets a waiting enclave accepts. The first member who unlocks it decides that.
+    func expectedShares(among sets: [ShareSet]) async throws(CommandFailure) -> ShareSet? {
+        guard sets.count > 1 else { return sets.first }
+        let held = try await OfferedManifest.held(by: client).answer?.commitments
+        return sets.first { $0.commitments.shares == held?.shares } ?? sets.first
     }
 
     /// Checks that an enclave with the key has the members of a file. One that is behind is told of the change.

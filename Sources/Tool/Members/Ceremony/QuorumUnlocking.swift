@@ -6,6 +6,7 @@ import Contract
 package import GatewayAccess
 import Protocol
 package import Quorum
+import SecretMemory
 package import Session
 import TextFormats
 
@@ -40,6 +41,8 @@ package struct QuorumUnlocking: Sendable {
         /// With the approvals that the enclave had, and its document.
         package var quorum: QuorumFile
         package let manifest: ApprovedManifest
+        /// The set that the enclave expects.
+        let shareSet: ShareSet?
         /// Verified: shares may be encrypted to it.
         package let key: QuorumPublicKey
         package let received: Int
@@ -48,7 +51,9 @@ package struct QuorumUnlocking: Sendable {
     }
 
     /// Boots the enclave if it is empty, adds approvals that it lacks, and verifies it.
-    package func prepare(_ quorum: QuorumFile) async throws -> Need {
+    ///
+    /// - Parameter opening: a set in which the member's share opens, for an enclave that doesn't expect another yet.
+    package func prepare(_ quorum: QuorumFile, opening: ShareSet? = nil) async throws -> Need {
         try await withClient { client in
             let meeting: EnclaveMeeting
             do throws(CommandFailure) {
@@ -66,7 +71,7 @@ package struct QuorumUnlocking: Sendable {
             }
             if let problem = meeting.standing.machine?.problem { session.reporter.remark("Warning: \(problem)") }
             guard let report = meeting.standing.key else {
-                return .waiting(try await place(in: meeting, client, quorum))
+                return .waiting(try await place(in: meeting, client, quorum, opening))
             }
             guard report.fingerprint == Hex.encode(quorum.genesis.manifest.quorumKey.fingerprint) else {
                 throw CommandFailure.failed(
@@ -83,15 +88,18 @@ package struct QuorumUnlocking: Sendable {
     }
 
     private func place(
-        in meeting: EnclaveMeeting, _ client: GatewayClient, _ quorum: QuorumFile
+        in meeting: EnclaveMeeting, _ client: GatewayClient, _ quorum: QuorumFile, _ opening: ShareSet?
     ) async throws -> Place {
         var quorum = quorum
         let hash = try quorum.manifest(for: meeting.standing, allowingFormerMembers: nonces.rollback).checked.hash
         try await meeting.complete(&quorum)
         guard let manifest = quorum.manifest(withHash: hash) else { throw CommandFailure.noQuorumFile }
         let trust = try trust(manifest, in: quorum)
+        let sets = quorum.shareSets(for: manifest.checked)
         if meeting.standing.sharesReceived == 0 {
-            guard let shares = quorum.shares(for: manifest.checked) else { throw CommandFailure.noShares }
+            guard let shares = sets.first(where: { $0.commitments == opening?.commitments }) ?? sets.first else {
+                throw CommandFailure.noShares
+            }
             try await meeting.load(manifest, commitments: shares.commitmentsText)
         }
         // A server would refuse the share. An enclave in a trial may accept it.
@@ -105,7 +113,8 @@ package struct QuorumUnlocking: Sendable {
         let vouched = try await trust.setupKey(in: document, under: manifest.checked, nonce: nonce)
         quorum.document = document
         return Place(
-            quorum: quorum, manifest: manifest, key: vouched.key, received: Int(meeting.standing.sharesReceived))
+            quorum: quorum, manifest: manifest, shareSet: try await meeting.expectedShares(among: sets),
+            key: vouched.key, received: Int(meeting.standing.sharesReceived))
     }
 
     /// Verifies the document that another member saved in the file.
@@ -115,7 +124,8 @@ package struct QuorumUnlocking: Sendable {
         else { throw CommandFailure.noQuorumFile }
         let key = try await trust(manifest, in: quorum).setupKey(in: document, under: manifest.checked, nonce: nil).key
         return Place(
-            quorum: quorum, manifest: manifest, key: key, received: 0, attestedAt: Int64(clamping: parsed.timestamp))
+            quorum: quorum, manifest: manifest, shareSet: quorum.shares(for: manifest.checked), key: key, received: 0,
+            attestedAt: Int64(clamping: parsed.timestamp))
     }
 
     /// A program that this member approved or used before is trusted as it is. Any other must be a trusted release: the
@@ -160,16 +170,25 @@ extension QuorumUnlocking.Place {
                 hint: "Send that member your current copy of the quorum file.")
         }
         guard let member else { return fitting }
-        guard let share = quorum.shares(for: manifest.checked)?.share(of: member.pair.publicKey) else {
-            throw .noShares
-        }
-        let plain = try share.open(with: member.pair)
+        let plain = try openShare(of: member)
         var memory = try nonces.check(manifest.checked, in: session)
         let own = try ShareSealing(
             plain, alias: member.alias, pair: member.pair, ephemeralKey: key, manifest: manifest.checked, in: session)
         try memory.remember(manifest.checked, in: session)
         try memory.levels(of: manifest.checked, in: session).rememberShare(under: manifest.checked, in: session)
         return [own] + fitting
+    }
+
+    private func openShare(of member: OwnKey) throws(CommandFailure) -> SecretBytes {
+        guard let shareSet, shareSet.hasShare(of: member.pair.publicKey) else { throw .noShares }
+        do {
+            return try shareSet.open(with: member.pair)
+        } catch {
+            guard !shareSet.isSigned else { throw error }
+            throw .failed(
+                "Your copy of the share that this enclave expects doesn't open. \(error.sentence)",
+                hint: "Have all members run renclave drill, which finds shares that open. Then restart the enclave.")
+        }
     }
 }
 
@@ -196,6 +215,11 @@ extension QuorumFile {
         if !allowingFormerMembers { try requirePlace(of: standing) }
         if let hash = standing.manifestHash {
             if let held = manifest(withHash: hash) { return held }
+            guard !abandoned.contains(where: { $0.hash == hash }) else {
+                throw .failed(
+                    "This enclave is using a change that your quorum file has abandoned.",
+                    hint: "Restart the enclave. If the members kept that change instead, run: renclave ceremony choose")
+            }
             throw .failed(
                 "This enclave is using a manifest that isn't in your quorum file.",
                 hint: "Pass another member's copy of the quorum file with --add, or restart the enclave.")

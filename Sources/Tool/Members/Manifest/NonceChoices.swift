@@ -24,6 +24,7 @@ extension StateChoice {
         var memory = try NonceMemory(
             directory: directory(in: session), allowing: .init(rollback: false, newQuorumKey: false), in: session)
         try memory.finishProposal(among: quorum.confirmed.map(\.checked), in: session)
+        try memory.forgetOutdatedProposal(in: quorum, session)
         return memory
     }
 

@@ -225,6 +225,25 @@ extension NonceMemory {
         try levels(of: present, in: session).forget(after: present, in: session)
     }
 
+    /// Goes back to a manifest that stays, if what this member last accepted is no longer in their chain.
+    mutating func leaveBranch(
+        at base: CheckedManifest, for file: QuorumFile, in session: any ToolSession
+    ) throws(CommandFailure) {
+        guard knowsKey(of: base), !file.manifests.contains(where: { knows($0.checked) }) else { return }
+        try change(Entry(base), in: session) { _, _ in Entry(base) }
+        try levels(of: base, in: session).forget(after: file.head.checked, in: session)
+    }
+
+    /// Forgets a proposal whose base has got another successor. It can no longer be completed on this branch.
+    mutating func forgetOutdatedProposal(in file: QuorumFile, _ session: any ToolSession) throws(CommandFailure) {
+        let head = file.head.checked
+        guard let entry = entries.first(where: { $0.isFor(Entry(head)) }), let baseNonce = entry.proposedAfter,
+            baseNonce < head.nonce, head.nonce <= entry.nonce,
+            let base = file.confirmed.last(where: { $0.checked.nonce == baseNonce })
+        else { return }
+        try leaveBranch(at: base.checked, for: file, in: session)
+    }
+
     /// Replaces the entry of a quorum key. Reads the record again under a lock, because another command may have
     /// changed it.
     private mutating func change(

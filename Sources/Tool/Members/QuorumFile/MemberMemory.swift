@@ -3,14 +3,14 @@
 
 import Primitives
 import Quorum
-package import Session
+import Session
 import TextFormats
 
 /// The last finished change of members that this user has seen for a quorum key. It keeps a member who stayed from
 /// helping one who left back in.
 ///
-/// The quorum key has signed each change, so every command may record one from any file. A record is an empty file
-/// with the name `NONCE-DIGEST`, so two commands at once lose nothing.
+/// Unlike ``ChainMemory``, it can judge a manifest that comes without a quorum file. A record is an empty file with
+/// the name `NONCE-DIGEST`, so two commands at once lose nothing.
 struct MemberMemory {
     private struct Record: Equatable {
         let nonce: UInt32
@@ -50,14 +50,19 @@ struct MemberMemory {
         return manifest.nonce < last || !records.contains(Record(nonce: last, digest: Self.digest(of: manifest)))
     }
 
-    /// Records the last change of a file. A command that only reads must work without a place to write, so it warns.
-    func remember(_ file: QuorumFile, in session: any ToolSession) {
-        guard let manifest = file.lastChange?.manifest.checked, let folder = folders.first else { return }
-        let name = "\(manifest.nonce)-\(Self.digest(of: manifest))"
-        do {
-            if try !folder.has(name) { try folder.write([], to: name) }
-        } catch {
-            session.reporter.remark("Warning: Couldn't record the change of members on this machine. \(error.sentence)")
+    /// The nonce of the last change; nil if none is recorded.
+    func lastNonce() throws(CommandFailure) -> UInt32? { try records().map(\.nonce).max() }
+
+    /// Records the last change of a file that ``ChainMemory`` has accepted.
+    ///
+    /// - Parameter base: if the user has left a branch, the last manifest that stays. Later records are removed.
+    func remember(_ file: QuorumFile, leavingAfter base: CheckedManifest? = nil) throws(CommandFailure) {
+        guard let folder = folders.first else { return }
+        let name = file.lastChange.map { "\($0.manifest.checked.nonce)-\(Self.digest(of: $0.manifest.checked))" }
+        if let name, try !folder.has(name) { try folder.write([], to: name) }
+        guard let base else { return }
+        for record in try records() where record.nonce > base.nonce && "\(record.nonce)-\(record.digest)" != name {
+            for folder in folders { try folder.remove("\(record.nonce)-\(record.digest)") }
         }
     }
 
@@ -66,31 +71,5 @@ struct MemberMemory {
             SHA256.digest([UInt8(clamping: members.threshold)] + members.keys.flatMap(\.bytes))
         }
         return Hex.encode(SHA256.digest(sets))
-    }
-}
-
-extension QuorumFile {
-    /// Reads the bytes of a file, and remembers its last change of members.
-    package init(_ bytes: [UInt8], in session: any ToolSession) throws(CommandFailure) {
-        try self.init(bytes)
-        rememberMembers(in: session)
-    }
-
-    /// - Parameter state: the directory of `--state`.
-    package func rememberMembers(state: String? = nil, in session: any ToolSession) {
-        MemberMemory(of: genesis.manifest.quorumKey, state: state, in: session).remember(self, in: session)
-    }
-
-    /// The present manifest, after a warning if the user has seen later members.
-    package func presentManifest(in session: any ToolSession) throws(CommandFailure) -> ApprovedManifest {
-        let manifest = present.manifest
-        if try MemberMemory(of: manifest.checked.quorumKey, in: session).isOutdated(manifest.checked) {
-            session.reporter.remark(
-                """
-                Warning: This quorum file predates a change of members that you have already seen. Use the latest \
-                quorum file.
-                """)
-        }
-        return manifest
     }
 }

@@ -32,7 +32,7 @@ extension QuorumFile {
         guard accepted.isEmpty || accepted.contains(where: { $0.fit(enclave) }) else {
             throw .failed(
                 """
-                The new manifest is for the release \(enclave.qosCommit.quoted), whose measurements don't match \
+                The new manifest is for the release \(manifest.checked.release.quoted), whose measurements don't match \
                 your installed tool's.
                 """,
                 hint: "Install that release of renclave, or pass its measurements with --policy.")
@@ -97,8 +97,20 @@ extension QuorumFile {
                     this manifest.
                     """)
         }
-        guard let before = pendingChange.flatMap({ manifest(withHash: $0.change.before) }) else { return }
+        guard let before = pendingChange.flatMap({ manifest(withHash: $0.change.before) }) else {
+            let isUpdate = proposal.hash != present.hash && proposal.hasMembers(of: present)
+            guard isUpdate, !proposal.continues(confirmed.map(\.checked)) else { return }
+            throw .failed(
+                "This change isn't based on manifest \(present.nonce), so it could undo an earlier change.",
+                hint: "Do not approve it. Prepare it again with this release of renclave.")
+        }
         try demandConfirmed(before)
+        // Otherwise its approvals could also be used for a change of release or machines, on another base.
+        guard proposal.manifest.enclave == before.checked.manifest.enclave else {
+            throw .failed(
+                "This change of members also changes the release or the machines.",
+                hint: "Do not approve it. Prepare it again with renclave ceremony members.")
+        }
         guard before.checked.hasMembers(of: present) else {
             throw .failed(
                 "This change is based on a set of members that has since been replaced.",
@@ -113,7 +125,7 @@ extension QuorumFile {
 
     /// The nonce for another manifest.
     package func nextNonce() throws(CommandFailure) -> UInt32 {
-        let (nonce, isOver) = newest.checked.manifest.namespace.nonce.addingReportingOverflow(1)
+        let (nonce, isOver) = highestNonce.addingReportingOverflow(1)
         guard !isOver else {
             throw .failed(
                 "Can't add a manifest because the quorum file already contains one with the highest possible number.",
@@ -122,9 +134,10 @@ extension QuorumFile {
         return nonce
     }
 
-    /// Checks that a member's key opens their share. The share stays in locked memory.
-    package func checkShare(of member: OwnKey) throws(CommandFailure) {
-        _ = try present.shares.share(of: member.pair.publicKey)?.open(with: member.pair)
+    /// A server may have stored an abandoned manifest, and accepts only a higher nonce.
+    var highestNonce: UInt32 {
+        let near = abandoned.map(\.checked.nonce).filter { Int($0) - Int(head.checked.nonce) <= 1000 }
+        return near.reduce(newest.checked.nonce, max)
     }
 }
 

@@ -13,6 +13,9 @@ extension QuorumFile {
     private static let version = 1
     private static let mark = "renclave_quorum"
     private static let members = [mark, "genesis", "manifests", "splits", "change", "drills", "document"]
+    /// Holds the abandoned branches and the choices. It's inside `genesis`, where earlier releases ignore it, because
+    /// a fork must not keep their tools from reading the file.
+    static let forksMember = "renclave_forks"
 
     /// Whether a JSON document claims to be a quorum file.
     package static func isOne(_ json: JSONValue) -> Bool { json.member(mark) != nil }
@@ -26,7 +29,7 @@ extension QuorumFile {
     package init(_ bytes: [UInt8]) throws(CommandFailure) {
         guard let json = try? JSONValue(parsing: bytes) else { throw .noQuorumFile }
         guard let version = json.member(Self.mark) else {
-            try self.init(StoredGenesis(bytes), [])
+            self.init(try StoredGenesis(bytes))
             isEarlier = true
             return
         }
@@ -38,23 +41,48 @@ extension QuorumFile {
                 hint: Self.upgradeHint(for: json))
         }
         do {
-            try self.init(
-                StoredGenesis(json.required("genesis").compact()),
-                json.required("manifests").elements().map { (envelope) throws(QuorumError) in
-                    try ManifestEnvelope.decode(envelope.compact())
-                })
-            if let change = try json.optional("change") {
-                let (change, approvals) = try ApprovedChange.read(change)
-                add(change, approvals)
-            }
-            for split in try json.optional("splits")?.elements() ?? [] { try add(SplitShares(split.compact())) }
-            for answer in try json.optional("drills")?.elements() ?? [] { try add(DrillAnswer(answer)) }
+            self.init(try Self.genesis(in: json))
+            try restore(QuorumOffer(json), forks: Self.forks(in: json))
             document = try json.optional("document").map { (text) throws(QuorumError) in try text.byteArray() }
         } catch let failure as CommandFailure {
             throw failure
         } catch {
             throw .noQuorumFile
         }
+    }
+
+    static func genesis(in json: JSONValue) throws -> StoredGenesis {
+        let members = try json.required("genesis").members().filter { $0.name != forksMember }
+        return try StoredGenesis(JSONValue.object(members).compact())
+    }
+
+    static func forks(in json: JSONValue) throws -> QuorumOffer {
+        try json.member("genesis")?.member(forksMember).map { try QuorumOffer($0) } ?? QuorumOffer()
+    }
+
+    /// Takes a file's word for the order of its completed changes, because earlier releases named no bases.
+    /// ``ChainMemory`` compares the result with what the user has seen before.
+    private mutating func restore(_ main: QuorumOffer, forks: QuorumOffer) throws(CommandFailure) {
+        var parts = VerifiedParts(of: self)
+        parts.add(main)
+        let (listed, splitBases) = (parts.manifests, parts.splitBases)
+        parts.add(forks)
+        if let rejection = parts.rejections.first { throw rejection }
+        confirmed = [listed[0]]
+        for candidate in listed.dropFirst().sorted(by: { $0.checked.nonce < $1.checked.nonce }) {
+            let (old, new) = (head.checked, candidate.checked)
+            let isSplit = splitBases[new.hash] != nil && old.place.mayMove(to: new.place)
+            let passesOver = new.link.map { $0.baseNonce <= old.nonce && $0.baseHash != old.hash } == true
+            if isSplit || candidate.isUpdate(of: old) && !passesOver && !parts.awaitsSplit(candidate) {
+                confirmed.append(candidate)
+            } else {
+                proposed.append(candidate)
+            }
+        }
+        abandoned = Array(parts.manifests.dropFirst(listed.count))
+        shareSets = parts.shareSets
+        choices = forks.choices
+        for (change, approvals) in main.changes { add(change, approvals) }
     }
 
     /// Nothing in a file of a newer format is verified, so its release is only quoted.
@@ -70,7 +98,8 @@ extension QuorumFile {
         _ directory: CeremonyDirectory, in session: any ToolSession
     ) throws(CommandFailure) -> QuorumFile {
         let answer = try MemberFiles.read(directory.genesisPath, "genesis", in: session)
-        var file = try QuorumFile(StoredGenesis(answer), [directory.read(in: session).manifest.envelope])
+        var file = QuorumFile(try StoredGenesis(answer))
+        try file.restore(QuorumOffer(envelopes: [directory.read(in: session).manifest.envelope]), forks: QuorumOffer())
         file.isEarlier = true
         return file
     }
@@ -80,16 +109,23 @@ extension QuorumFile {
 
 extension QuorumFile {
     /// One line of JSON.
-    package var text: [UInt8] {
-        JSONValue.fields([
-            Self.mark: .number(Self.version),
-            "genesis": genesis.json,
-            "manifests": .array(manifests.map(\.envelope.json)),
-            "splits": splits.count == 1 ? nil : .array(splits.compactMap(\.json)),
-            "change": change?.json,
-            "drills": drills.isEmpty ? nil : .array(drills.map(\.json)),
-            "document": document.map { .string(ByteText.mark + Base64.encode($0)) },
-        ]).compact() + [UInt8(ascii: "\n")]
+    package var text: [UInt8] { text(of: manifests, abandoned: abandoned) }
+
+    /// The same with only some of the manifests.
+    func text(of manifests: [ApprovedManifest], abandoned: [ApprovedManifest]) -> [UInt8] {
+        var first = genesis.json
+        if !abandoned.isEmpty || !choices.isEmpty, case .object(let members) = first {
+            let forks = offer(of: abandoned) + QuorumOffer(choices: choices)
+            first = .object(members + [JSONMember(name: Self.forksMember, value: .object(forks.members))])
+        }
+        var members = [
+            JSONMember(name: Self.mark, value: .number(Self.version)), JSONMember(name: "genesis", value: first),
+        ]
+        members += offer(of: manifests).members
+        if let document {
+            members.append(JSONMember(name: "document", value: .string(ByteText.mark + Base64.encode(document))))
+        }
+        return JSONValue.object(members).compact() + [UInt8(ascii: "\n")]
     }
 
     /// Saves what was added since the file was read, and keeps what others added meanwhile. A ceremony of an earlier
@@ -110,7 +146,14 @@ extension QuorumFile {
         var merged = self
         if MemberFiles.exists(path) {
             let stored = try QuorumFile.read(path, in: session)
-            try merged.add(keepingProposals ? stored : stored.settled)
+            let other = keepingProposals ? stored : stored.settled
+            if (confirmed + abandoned).contains(where: { $0.hash == stored.head.hash }) {
+                try merged.add(other)
+            } else {
+                // Another command has moved the file meanwhile, and its branch stays.
+                merged = other
+                try merged.add(self)
+            }
         }
         merged.document = document
         try StagedFile(merged.text.span, for: path, mode: 0o644).publish(replacing: MemberFiles.exists(path))

@@ -17,6 +17,8 @@ package struct QuorumCopy: Sendable {
     package private(set) var uploads: Result<Uploads, CommandFailure>
     /// The same file with each of the open proposals.
     package private(set) var proposals: [QuorumFile] = []
+    /// What the gateway's copies have led to; nil without the gateway.
+    package private(set) var following: Following?
     /// Whether the enclave has changed its members, and no one has its new shares to give.
     package private(set) var lacksNewShares = false
     private let address: GatewayAddress
@@ -24,51 +26,62 @@ package struct QuorumCopy: Sendable {
 
     /// Reads the file, saves what follows from the gateway's copies, and uploads what those lack. It also works without
     /// the gateway.
-    package init(at path: String, through address: GatewayAddress, in session: any ToolSession) async throws {
+    ///
+    /// - Parameter warns: false if the command has already warned of forks, or shows them itself.
+    package init(
+        at path: String, through address: GatewayAddress, warns: Bool = true, in session: any ToolSession
+    ) async throws {
         let stored = try QuorumFile.read(path, in: session)
         await self.init(stored, at: path, through: address, in: session)
         guard case .success(let uploads) = uploads else { return }
-        let (copies, profiles) = (uploads.quorumFiles, Profiles(in: session))
-        file.follow(copies)
+        let (offer, profiles) = (uploads.quorumOffer, Profiles(in: session))
+        follow(offer, from: stored)
         // A caller's file advances only when its enclave does: see `QuorumFollower`.
-        if (try? profiles.invitation(for: address))?.role != Role.seed.rawValue {
-            await fetchLostShares()
-            if let warning = file.warning(ifOvertaken: stored.present.manifest.checked) {
-                session.reporter.remark(warning)
-            }
-            if file.text != stored.text { saveOrWarn() }
-            // That restores what a gateway has lost, and what an interrupted command hasn't sent.
-            let isOwn = (try? profiles.current())?.quorum?.path == path
-            if isOwn, !uploads.all.map(\.content).contains(content) { try? await upload(notice: nil) }
+        if try profiles.invitation(for: address)?.role == Role.seed.rawValue {
+            RemovalRecord(for: stored, in: session).keepRemovals(in: file)
+        } else {
+            await fetchLostShares(beside: offer, from: stored)
+            if file.text != stored.text { saveOrWarn(after: stored) }
+            // That restores what a gateway has lost, and what an interrupted command hasn't sent. If it fails, the
+            // next command tries again.
+            if try profiles.current()?.quorum?.path == path, !uploads.has(file) { try? await upload(notice: nil) }
         }
-        proposals = file.proposals(among: copies, at: session.clock())
+        if warns { following?.warnings.forEach(session.reporter.remark) }
+        proposals = file.proposals(in: offer, at: session.clock())
     }
 
-    private mutating func fetchLostShares() async {
-        let isBehind = try? await GatewayClient.withClient(of: address, in: session) { [file] in
-            try await EnclaveMeeting.begin(with: $0).isAhead(of: file)
-        }
-        guard isBehind == true else { return }
-        let epoch = file.epoch
-        if let change = await lastChange() {
-            var offered = file.settled
-            try? offered.add(change.manifest)
-            try? offered.add(change.shares)
-            file.follow([offered])
-        }
-        lacksNewShares = file.epoch == epoch
+    private mutating func follow(_ offer: QuorumOffer, from stored: QuorumFile) {
+        let result = Following(stored, offer, by: .gateway)
+        following = result
+        file = result.file
     }
 
-    private func lastChange() async -> (manifest: ManifestEnvelope, shares: SplitShares)? {
+    /// An enclave that doesn't respond is reported by whatever the command does next.
+    private mutating func fetchLostShares(beside offer: QuorumOffer, from stored: QuorumFile) async {
+        let key = file.genesis.manifest.quorumKey
+        let changes = try? await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveMeeting.begin(with: $0).memberChanges(of: key)
+        }
+        func isKnown(_ epoch: UInt32) -> Bool {
+            following?.offeredShareSets.contains { $0.commitments.epoch >= epoch } == true
+        }
+        guard let changes, !isKnown(changes) else { return }
+        if let last = await lastChange(among: stored.offer + offer) { follow(offer + last, from: stored) }
+        lacksNewShares = !isKnown(changes)
+    }
+
+    /// nil if the enclave is locked or down, or didn't make the change.
+    private func lastChange(among offer: QuorumOffer) async -> QuorumOffer? {
         try? await GatewayClient.withClient(of: address, in: session) {
-            try await EnclaveMeeting.begin(with: $0).lastChange()
+            try await EnclaveMeeting.begin(with: $0).lastChange(among: offer.changes)
         }
     }
 
     /// The number for a new manifest: above the open proposals, unless a member has chosen an absurd one.
     package var nextNonce: UInt32 {
         let present = file.present.manifest.checked.nonce
-        let taken = ([file] + proposals).map(\.newest.checked.nonce)
+        let taken =
+            proposals.map(\.newest.checked.nonce) + [file.highestNonce] + (following?.branches ?? []).map(\.nonce)
         var next = taken.filter { $0 >= present && $0 - present <= 1000 }.max() ?? present
         repeat { next = min(next, .max - 1) + 1 } while taken.contains(next) && next < .max
         return next
@@ -90,8 +103,8 @@ package struct QuorumCopy: Sendable {
     }
 
     /// A command that only reads must work without a place to write.
-    private mutating func saveOrWarn() {
-        file.rememberMembers(in: session)
+    private mutating func saveOrWarn(after stored: QuorumFile) {
+        file.remember(followedFrom: stored, in: session)
         do {
             _ = try file.save(to: path, in: session)
         } catch {
@@ -99,22 +112,31 @@ package struct QuorumCopy: Sendable {
         }
     }
 
-    /// The document of a waiting enclave is only for members who don't reach the gateway.
-    private var content: String {
-        var shared = file
-        shared.document = nil
-        return String(decoding: shared.text, as: UTF8.self)
-    }
-
     /// Leaves the file with the gateway.
     ///
     /// - Parameter notice: for the chat.
     package func upload(notice: String?) async throws {
-        let (name, content) = (file.genesis.manifest.manifest.namespace.name, content)
+        let name = file.genesis.manifest.manifest.namespace.name
         let notice = notice.map { TerminalText.printable($0).cut(toBytes: 256) }
-        try await GatewayClient.withClient(of: address, in: session) {
-            try await $0.upload(.quorumFile, named: name, content, notice: notice)
+        try await GatewayClient.withClients(of: [address], in: session) { clients in
+            let content = file.upload(without: try await uploadLinks(with: clients[0]))
+            try await clients[0].upload(.quorumFile, named: name, content, notice: notice)
         }
+    }
+
+    /// - Returns: the manifests that the gateway has as links. One of an earlier release refuses them.
+    private func uploadLinks(with client: GatewayClient) async throws(CommandFailure) -> [ApprovedManifest] {
+        let linked = file.linkedManifests
+        guard !linked.isEmpty else { return [] }
+        for link in try await client.uploads().missingLinks(of: file) {
+            do {
+                try await client.upload(.quorumLink, named: link.name, link.content)
+            } catch {
+                guard error.isGatewayRefusal else { throw error }
+                return []
+            }
+        }
+        return linked
     }
 
     /// The same after the user's own change is saved, which a failure must not undo.
@@ -140,17 +162,16 @@ package struct QuorumCopy: Sendable {
         try await share(notice: nil)
     }
 
-    /// Records that a member's key opens their present share. If this copy of the share is damaged, it takes one from
-    /// the gateway or the enclave that opens.
+    /// Records that a member's key opens their present share. Unless the shares are signed, it also tries all copies
+    /// that the gateway and the enclave have.
     package mutating func drill(as member: OwnKey) async throws {
-        var splits = ((try? uploads.get())?.quorumFiles ?? []).flatMap(\.splits)
-        if (try? file.checkShare(of: member)) == nil, let change = await lastChange() { splits.append(change.shares) }
-        for split in splits where (try? file.checkShare(of: member)) == nil {
-            var repaired = file
-            repaired.replace(split)
-            if (try? repaired.checkShare(of: member)) != nil { file = repaired }
+        var trial = file
+        if !file.present.shares.isSigned, case .success(let uploads) = uploads {
+            let offer = await uploads.quorumOffer + (lastChange(among: QuorumOffer()) ?? QuorumOffer())
+            trial = Following(file, QuorumOffer(splits: offer.splits), by: .file).file
         }
-        _ = try file.drill(as: member, at: session.clock())
+        try trial.drill(as: member, at: session.clock())
+        file = Following(file, trial.offer(of: trial.confirmed), by: .gateway).file
         _ = try file.save(to: path, in: session)
         try await share(notice: nil)
     }

@@ -27,13 +27,6 @@ package struct Uploads: Sendable {
         self = try await GatewayClient.withClient(of: address, in: session) { try await $0.uploads() }
     }
 
-    /// Those that can be read. Anyone with a member's token can have left a damaged one.
-    package var quorumFiles: [QuorumFile] {
-        var seen: Set<String> = []
-        let distinct = all.reversed().filter { $0.kind == .quorumFile && seen.insert($0.content).inserted }
-        return distinct.reversed().compactMap { try? QuorumFile(Array($0.content.utf8)) }
-    }
-
     /// The names that have a token with this role.
     package func names(invitedAs role: Role) -> [String] { invited.filter { $0.role == role }.map(\.name) }
 

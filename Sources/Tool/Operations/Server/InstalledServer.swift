@@ -58,7 +58,7 @@ package struct InstalledServer {
     package func quorumName() async -> String? {
         let local = session.withoutEnvironment
         guard let address = try? Profiles(in: local).invitedAddress(),
-            let file = try? await Uploads(at: address, in: local).quorumFiles.last
+            let file = try? await Uploads(at: address, in: local).unconfirmedFiles.first
         else { return nil }
         return file.genesis.manifest.manifest.namespace.name.shellWord
     }

@@ -23,7 +23,8 @@ extension Situation {
             let members = OpenTask.Owner.member(among: quorum.present.manifest.checked.memberNames)
             return [OpenTask(members, "fetch the new key shares", "renclave status", note: note)]
         }
-        let deciding = verifying(quorum) + awaiting(quorum).flatMap(approving) + admitting(to: quorum)
+        let deciding =
+            resolvingForks(of: quorum) + verifying(quorum) + awaiting(quorum).flatMap(approving) + admitting(to: quorum)
         guard enclave.key != nil else { return deciding + unlocking(quorum) + revoking(after: quorum) }
         let ruling = rulesTasks(under: quorum)
         // A restart drops rules that the present members haven't approved, and approving them counts as a drill.
@@ -32,7 +33,8 @@ extension Situation {
     }
 
     var lacksNewShares: Bool {
-        guard let quorum, enclave.memberChanges > quorum.epoch else { return false }
+        guard let quorum, forks.isEmpty, quorum.shareSets.allSatisfy({ enclave.memberChanges > $0.commitments.epoch })
+        else { return false }
         return enclave.key?.fingerprint == Hex.encode(quorum.genesis.manifest.quorumKey.fingerprint)
     }
 
@@ -58,6 +60,28 @@ extension Situation {
     }
 
     func joining(_ names: [String]) -> OpenTask { OpenTask(.people(names), "join", "renclave join \(quorumName)") }
+
+    private func resolvingForks(of quorum: QuorumFile) -> [OpenTask] {
+        if let fork = forks.first {
+            let people = Set(fork.remaining + [user.name]).subtracting(fork.supporters).sorted()
+            return people.isEmpty
+                ? [] : [OpenTask(.people(people), "choose between two conflicting changes", "renclave ceremony choose")]
+        }
+        // A server keeps the members and machines that it has stored, whichever manifest unlocks it.
+        let present = quorum.head.checked
+        guard
+            let stored = quorum.abandoned.map(\.checked).first(where: {
+                $0.hash == enclave.machine?.stored?.manifestHash
+            }),
+            !stored.hasMembers(of: present) || !stored.hasPlace(of: present)
+        else { return [] }
+        let note = "First check with renclave drill that the members can unlock the key again."
+        return [
+            OpenTask(
+                .administrator, "erase the abandoned change from this server", "sudo renclave server forget", note: note
+            )
+        ]
+    }
 
     /// A member or a caller who has no file of their own must compare its words first.
     private func verifying(_ quorum: QuorumFile) -> [OpenTask] {
@@ -90,9 +114,13 @@ extension Situation {
         guard changes.isEmpty else { return [] }
         let members = quorum.present.manifest.checked.memberNames
         let known = quorum.confirmed.flatMap(\.checked.shareSet.keys)
+        // Until their token is revoked, someone who has left can upload a new key, under any name.
+        let departed = quorum.departedNames
         let waiting = uploads.names(of: .memberKey).filter { name in
-            uploads.upload(.memberKey, named: name).flatMap { try? JoinedMember($0) }.map { !known.contains($0.key) }
-                ?? false
+            guard let upload = uploads.upload(.memberKey, named: name), let joined = try? JoinedMember(upload) else {
+                return false
+            }
+            return !known.contains(joined.key) && !departed.contains(name) && !departed.contains(upload.sender ?? name)
         }
         var tasks = waiting.map { name in
             OpenTask(
@@ -134,14 +162,8 @@ extension Situation {
     }
 
     private func revoking(after quorum: QuorumFile) -> [OpenTask] {
-        let former = quorum.confirmed.flatMap(\.checked.memberNames)
-        let present = quorum.present.manifest.checked.memberNames
-        // Someone who is invited back has a new key.
-        return uploads.names(invitedAs: .member).filter { former.contains($0) && !present.contains($0) }
-            .filter { name in
-                uploads.upload(.memberKey, named: name).flatMap { try? JoinedMember($0) }.map { quorum.knows($0.key) }
-                    ?? true
-            }
+        let returning = changes.flatMap(\.newest.checked.memberNames)
+        return uploads.names(invitedAs: .member).filter { quorum.departedNames.contains($0) && !returning.contains($0) }
             .map { name in
                 OpenTask(
                     .administrator, "revoke the token of \(name), who has left",
@@ -191,4 +213,10 @@ extension Situation {
 extension CheckedManifest {
     /// The names of those who hold shares.
     var memberNames: [String] { shareSet.set.members.map(\.alias) }
+}
+
+extension QuorumFile {
+    fileprivate var departedNames: Set<String> {
+        Set(confirmed.flatMap(\.checked.memberNames)).subtracting(head.checked.memberNames)
+    }
 }

@@ -30,6 +30,8 @@ package struct Situation: Sendable {
     let quorum: QuorumFile?
     /// The same file with each of the open proposals.
     let changes: [QuorumFile]
+    /// Completed changes that conflict with the user's own file.
+    let forks: [QuorumFork]
     /// Whether the user has verified that file. Otherwise it is the gateway's.
     let isQuorumOwn: Bool
     let enclave: EnclaveReport
@@ -58,11 +60,12 @@ package struct Situation: Sendable {
         self.uploads = uploads
         self.enclave = enclave
         isQuorumOwn = own != nil
-        let reported = own == nil ? QuorumFile.unconfirmed(in: uploads.quorumFiles) : []
+        forks = own?.following?.openForks ?? []
+        let reported = own == nil ? uploads.unconfirmedFiles : []
         quorum =
             own?.file.settled ?? reported.first { enclave.manifestHash.flatMap($0.manifest(withHash:)) != nil }
             ?? reported.first
-        changes = own?.proposals ?? quorum?.proposals(among: uploads.quorumFiles, at: now) ?? []
+        changes = own?.proposals ?? quorum?.proposals(in: uploads.quorumOffer, at: now) ?? []
         let people = quorum?.manifests.flatMap(\.checked.shareSet.people) ?? []
         let alias = (try? MemberKeyring(in: session))?.entries(of: people, in: session).last?.alias
         user = User(

@@ -27,10 +27,10 @@ package enum ChangeMembers {
             "The manifest with the new members, a higher nonce, and approvals from its own manifest set. Every "
                 + "new member must approve it.")
         let approvals = Field(
-            "approvals", List(Object(Approval.keys), 1...4 * Limits.members),
+            "approvals", List(Object(Approval.keys), 0...4 * Limits.members),
             """
             Approvals from the current members: enough to meet the thresholds of both the manifest set and the \
-            share set.
+            share set. None are required to get the response to the enclave's last change again.
             """)
         let validUntil = Field(
             "valid_until_ms", Whole<Int64>(),
@@ -62,6 +62,9 @@ package enum ChangeMembers {
             "encrypted_shares", List(Object(GenesisBoot.Share.keys)), "One for each new member of the share set.")
         package let commitments = Field(
             "share_commitments", Sealed(), "The commitments to the new shares, needed for every later boot.")
+        package let signature = Field(
+            "shares_signature", Bytes("a signature", 64).optional,
+            "The quorum key's signature over the commitments and the encrypted shares.")
     }
 }
 

@@ -14,9 +14,14 @@ package struct Upload: Equatable, Sendable {
         case callerKey = "caller_key"
         case wallet
         case quorumFile = "quorum_file"
+        /// One earlier change of a quorum file that has become too long to upload whole.
+        case quorumLink = "quorum_link"
+
+        /// Whether it's all or part of a quorum file, which every role may read and which outlives its sender's token.
+        package var isQuorumData: Bool { self == .quorumFile || self == .quorumLink }
 
         /// The size limit for the content, in bytes.
-        package var mostBytes: Int { self == .quorumFile ? 1 << 18 : 1 << 11 }
+        package var mostBytes: Int { isQuorumData ? 1 << 18 : 1 << 11 }
     }
 
     package let kind: Kind
@@ -61,7 +66,7 @@ package struct Upload: Equatable, Sendable {
             "name", Text(Limits.aliasBytes, isVisible: true), "The name of the member, caller, wallet or quorum.")
         package let content = Field(
             "content", Text(1...Kind.quorumFile.mostBytes),
-            "JSON, which the gateway doesn't read. Only a quorum file can exceed \(Kind.wallet.mostBytes) bytes.")
+            "JSON, which the gateway doesn't read. Only quorum data can exceed \(Kind.wallet.mostBytes) bytes.")
         let sender = Field(
             "sender", Text(Limits.aliasBytes, isVisible: true).optional, "The name of the token that uploaded it.")
         let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When it arrived, in milliseconds since 1970.")

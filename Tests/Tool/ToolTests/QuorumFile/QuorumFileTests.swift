@@ -28,15 +28,14 @@ struct QuorumFileTests {
         var file = file
         try file.add(quorum.approval("bob"))
         try file.add(ManifestEnvelope(manifest: quorum.manifest(nonce: 8)))
-        let hash = file.genesis.record.shares[0].shareHash
-        try file.add(DrillAnswer(alias: "alice", at: TrialModule.moment, shareHash: hash, by: member("alice").pair))
+        try file.drill(as: member("alice"), at: TrialModule.moment)
         file.document = [1, 2, 3]
         let again = try QuorumFile(file.text)
         #expect(again.text == file.text)
         #expect(again.manifests == file.manifests)
         #expect(again.newest.checked.manifest.namespace.nonce == 8)
         #expect(again.manifests.map(\.approvals.count) == [1, 0])
-        #expect(again.drills == file.drills)
+        #expect(again.lastDrills == file.lastDrills && again.membersWithoutDrill == ["bob", "carol"])
         #expect(again.document == [1, 2, 3])
     }
 
@@ -60,7 +59,8 @@ struct QuorumFileTests {
         #expect(throws: CommandFailure.otherQuorum) { try file.add(ManifestEnvelope(manifest: other.manifest)) }
         #expect(throws: CommandFailure.self) { try file.add(QuorumFile(Array(other.answer.line.utf8))) }
         let bobs = try DrillAnswer(
-            alias: "alice", at: TrialModule.moment, shareHash: file.genesis.record.shares[0].shareHash,
+            opening: file.genesis.record.shares[0].encryptedShare, of: file.present.shares.commitments.shares[0],
+            at: TrialModule.moment,
             by: member("bob").pair)
         #expect(throws: CommandFailure.self) { try file.add(bobs) }
         #expect(file.text == self.file.text)

@@ -39,6 +39,7 @@ package struct AdditionOptions: ParsableArguments {
             case .share(let share): shares.append(share)
             }
         }
+        if !add.isEmpty { file.remember(in: session) }
         return shares
     }
 
@@ -56,7 +57,7 @@ package struct AdditionOptions: ParsableArguments {
             return try MemberMessage(line: line)
         }
         if let approval = try? Approval.decode(bytes) { return .approval(approval) }
-        try file.add(QuorumFile(bytes, in: session))
+        try file.add(QuorumFile(bytes)).warnings.forEach(session.output.remark)
         return nil
     }
 

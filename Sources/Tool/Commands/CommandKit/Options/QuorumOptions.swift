@@ -84,12 +84,12 @@ package struct QuorumOptions: ParsableArguments {
     /// For a paying program, which follows changes only as its enclave does; nil unless the file is a quorum file.
     package func follower(
         accepting accepted: AttestationOptions, in session: CommandSession
-    ) -> QuorumFollower<AttestationOptions>? {
+    ) throws(CommandFailure) -> QuorumFollower<AttestationOptions>? {
         guard let path = path(in: session), MemberFiles.isRegular(path),
             let file = try? QuorumFile.read(path, in: session)
         else { return nil }
         let isOwn = namedPath(in: session) == nil
-        return QuorumFollower(file, savedAt: isOwn ? path : nil, accepted: accepted, in: session)
+        return try QuorumFollower(file, savedAt: isOwn ? path : nil, accepted: accepted, in: session)
     }
 
     private func namedPath(in session: CommandSession) -> String? { quorum ?? session.environment(Self.variable) }

@@ -69,7 +69,7 @@ package struct ManifestDifference {
         lines += old.machines.except(new.machines).map { "the machine \($0.name.quoted) is removed" }
         lines += new.machines.except(old.machines).map { "the machine \($0.name.quoted) is added" }
         if before.registers.prefix(3) != after.registers.prefix(3) || old.manifest.pivot != new.manifest.pivot {
-            lines.append("the enclave gets a different build. Before: \(before.qosCommit.quoted)")
+            lines.append("the enclave gets a different build. Before: \(old.release.quoted)")
         }
         if old.manifestSet.set != new.manifestSet.set, new.manifestSet.set != new.shareSet.set {
             lines.append(

@@ -72,7 +72,7 @@ package struct QuorumPage {
         addChange(to: &rows)
         rows.add("Recovery key", recoveryKey)
         rows.add(
-            "Release", "\(checked.manifest.enclave.qosCommit.quoted), revision \(checked.manifest.namespace.nonce)")
+            "Release", "\(checked.release.quoted), revision \(checked.manifest.namespace.nonce)")
         if !checked.level.isServer { rows.add("Role", role) }
         if !manifest.approvals.isEmpty {
             rows.add("Approved by", manifest.approvals.map(\.member.alias.quoted).joined(separator: ", "))

@@ -120,8 +120,8 @@ extension ApproveCommand {
             throw CommandFailure.misuse(
                 "Specify the quorum file.", hint: "Or first run renclave join with --invitation NAME.invitation.")
         }
-        let copies = try await Uploads(at: address, in: session).quorumFiles
-        let offered = QuorumFile.unconfirmed(in: copies)
+        let uploads = try await Uploads(at: address, in: session)
+        let offered = uploads.unconfirmedFiles
         guard !offered.isEmpty else {
             throw CommandFailure.failed(
                 "The gateway has no quorum file yet.", hint: "To see whom you are waiting for, run: renclave status")
@@ -131,7 +131,7 @@ extension ApproveCommand {
             own.key != nil || !keyring.entries(of: file.approvers.flatMap(\.people), in: session).isEmpty
         }
         let files = offered.flatMap { base in
-            let proposals = base.proposals(among: copies, at: session.clock()).filter(hasOwnKey)
+            let proposals = base.proposals(in: uploads.quorumOffer, at: session.clock()).filter(hasOwnKey)
             return proposals.isEmpty ? [base].filter(hasOwnKey) : proposals
         }
         // A damaged genesis in one upload must not hide the whole one.

@@ -46,7 +46,7 @@ struct CallerJoining {
 
     /// - Returns: false if the members have approved none yet.
     private func takeQuorumFile(from uploads: Uploads) throws -> Bool {
-        let files = QuorumFile.unconfirmed(in: uploads.quorumFiles).filter { $0.present.manifest.missing == 0 }
+        let files = uploads.unconfirmedFiles.filter { $0.present.manifest.missing == 0 }
         guard var file = files.first else { return false }
         for other in files.dropFirst() where !comparison.words.isEmpty {
             if comparison.words.contains(where: try SpokenWords(of: other.newest.checked).match) { file = other }

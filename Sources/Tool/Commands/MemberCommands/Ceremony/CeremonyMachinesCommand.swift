@@ -124,8 +124,12 @@ extension CheckedManifest {
 }
 
 extension QuorumFile {
-    /// Adds a manifest for the members to approve.
-    mutating func propose(_ manifest: Manifest, in session: CommandSession) throws(CommandFailure) -> CheckedManifest {
+    /// Adds a manifest for the members to approve, which names the present one as its base.
+    mutating func propose(_ draft: Manifest, in session: CommandSession) throws(CommandFailure) -> CheckedManifest {
+        var manifest = draft
+        let release = ManifestLink(in: draft)?.release ?? draft.enclave.qosCommit
+        manifest.enclave.qosCommit = ManifestLink.text(
+            release: release, nonce: draft.namespace.nonce, after: head.checked)
         let envelope = ManifestEnvelope(manifest: manifest)
         let checked = try OfferedManifest(envelope).checked()
         try requireLevel(of: checked)

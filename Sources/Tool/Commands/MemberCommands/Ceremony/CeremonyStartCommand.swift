@@ -282,7 +282,7 @@ extension CeremonyStartCommand {
                 """,
                 hint: "Do not trust this gateway. Contact its operators.")
         }
-        let file = try QuorumFile(genesis.stored, [])
+        let file = QuorumFile(genesis.stored)
         try StagedFile(file.text.span, for: path, mode: 0o644).publish(
             replacing: false, conflict: CommandFailure.alreadyThere)
         return file

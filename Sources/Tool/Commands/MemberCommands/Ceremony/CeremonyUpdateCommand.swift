@@ -90,7 +90,7 @@ struct CeremonyUpdateCommand: ToolCommand {
     private func say(_ old: CheckedManifest, _ next: CheckedManifest, _ path: String, to output: CommandOutput) throws {
         let change =
             next.level == old.level
-            ? "\(old.manifest.enclave.qosCommit.quoted) to \(next.manifest.enclave.qosCommit.quoted)"
+            ? "\(old.release.quoted) to \(next.release.quoted)"
             : "\(old.level.words.quoted) to \(next.level.words.quoted)"
         let proposal = try Proposal(next, in: path)
         let added = "Added: manifest \(next.nonce) in \(path), for the change from \(change)"

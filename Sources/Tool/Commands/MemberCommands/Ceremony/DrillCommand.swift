@@ -51,13 +51,13 @@ struct DrillCommand: ToolCommand {
         let present = try quorum.presentManifest(in: session)
         if !reportOnly {
             let member = try own.read(for: present.checked.shareSet, in: session)
-            let answer = try quorum.drill(as: member, at: session.clock())
+            let answers = try quorum.drill(as: member, at: session.clock())
             session.output.remark(
                 """
                 Your key opens your share. If the other members keep their own copies of the file, send them this \
                 line:
                 """)
-            session.output.remark(MemberMessage.drill(answer).line)
+            for answer in answers { session.output.remark(MemberMessage.drill(answer).line) }
         }
         _ = try quorum.save(to: file, in: session)
         return try report(quorum, to: session)

@@ -30,7 +30,8 @@ struct QuorumApproval {
         try quorum.requireLevel(of: manifest.checked)
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
         let before = quorum.pendingChange.flatMap { quorum.manifest(withHash: $0.change.before) }?.checked
-        quorum.rememberMembers(state: nonces.state, in: session)
+        try nonces.requireOwnBranch(quorum, toApprove: true, in: session)
+        _ = try nonces.memory(after: quorum, in: session)
         var memory = try nonces.check(manifest.checked, replacing: before, in: session)
         try quorum.requireSoundProposal()
         try await quorum.verify(manifest, trust, isKeyKnown: memory.knowsKey(of: manifest.checked))
@@ -52,6 +53,7 @@ struct QuorumApproval {
             try memory.remember(manifest.checked, proposedAfter: quorum.nonceBeforeProposal, in: session)
         }
         try levels.rememberApproval(of: manifest.checked, in: session)
+        quorum.remember(state: nonces.state, in: session)
         return (keys, messages)
     }
 
@@ -61,7 +63,7 @@ struct QuorumApproval {
         if let split = delivery.split {
             try quorum.add(split)
             _ = try quorum.save(to: path, in: session)
-            quorum.rememberMembers(state: nonces.state, in: session)
+            quorum.remember(state: nonces.state, in: session)
         }
         return delivery
     }
@@ -84,7 +86,7 @@ extension QuorumApproval {
         try await copy.share(notice: copy.file.notice)
 
         // Members in a call approve at the same time. Each uploads before they look, so one of them sees all approvals.
-        let latest = try await QuorumCopy(at: copy.path, through: address, in: session)
+        let latest = try await QuorumCopy(at: copy.path, through: address, warns: false, in: session)
         if let same = (latest.proposals + [latest.file.settled]).first(where: { $0.newest.checked == approved }) {
             copy.file = same
         }
@@ -114,7 +116,7 @@ extension QuorumApproval {
 
     /// An approval has shown that the key opens the share, so it counts as a drill.
     private func recordDrill(of keys: [OwnKey], in quorum: inout QuorumFile) throws(CommandFailure) {
-        for key in keys where quorum.present.shares.share(of: key.pair.publicKey) != nil {
+        for key in keys where quorum.present.shares.hasShare(of: key.pair.publicKey) {
             _ = try quorum.drill(as: key, at: session.clock())
         }
     }

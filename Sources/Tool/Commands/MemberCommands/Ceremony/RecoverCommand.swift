@@ -212,7 +212,7 @@ extension QuorumFile {
                     try QuorumKeyPair(seed: seed)
                 }
             } else {
-                pair = try combined(keys)
+                pair = try combineShares(of: keys)
             }
         } catch let failure as CommandFailure {
             throw failure
@@ -224,37 +224,5 @@ extension QuorumFile {
                 "These keys decrypt a quorum key that doesn't match the one in the quorum file. Do not use this file.")
         }
         return pair
-    }
-
-    private func combined(_ keys: [MemberKey]) throws -> QuorumKeyPair {
-        // Keys of members who have left still open the shares of their time.
-        let found = splits.reversed().map { split in
-            (
-                split,
-                split.commitments.shares.compactMap { share in
-                    keys.first { $0.publicKey.bytes == share.member.publicKey }
-                }
-            )
-        }
-        guard let (split, owners) = found.first(where: { $1.count >= $0.commitments.threshold }) else {
-            let members = present.manifest.checked.shareSet
-            throw CommandFailure.failed(
-                """
-                Not enough member keys: you provided \(found.first?.1.count ?? 0), but \(members.threshold) are \
-                required.
-                """,
-                hint: genesis.recoveryKey == nil
-                    ? "Pass more members' keys with --key."
-                    : "Pass more members' keys with --key, or use the recovery key on its own.")
-        }
-        var shares = try ShareCollection(capacity: owners.count, shareBytes: ShareCollection.seedShareBytes)
-        for owner in owners {
-            try split.share(of: owner.publicKey)?.open(with: owner).withBytes { share throws(QuorumError) in
-                try shares.append(share)
-            }
-        }
-        return try shares.combined(memory: .guarded).withBytes { seed throws(QuorumError) in
-            try QuorumKeyPair(seed: seed)
-        }
     }
 }

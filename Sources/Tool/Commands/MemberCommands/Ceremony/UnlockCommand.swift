@@ -71,7 +71,7 @@ struct UnlockCommand: ToolCommand {
         try nonces.demandDirectory(in: session)
         var quorum = try await source.read(through: address, in: session)
         let added = try additions.apply(to: &quorum, in: session)
-        quorum.rememberMembers(state: nonces.state, in: session)
+        try nonces.requireOwnBranch(quorum, in: session)
         if quorum.pendingChange != nil {
             session.output.remark("Note: This quorum file contains an unfinished change of members.")
             session.output.remark(
@@ -92,7 +92,10 @@ struct UnlockCommand: ToolCommand {
                 address: address, manifest: quorum.present.manifest.checked, among: quorum.confirmed.map(\.checked),
                 session: session),
             session: session, own: own, lost: lost, accepted: accepted)
-        switch try await unlocking.prepare(quorum) {
+        // The first member decides which set an enclave expects, so it must be one in which their share opens.
+        let hasChoice = quorum.shareSets(for: quorum.head.checked).count > 1 && !nonces.rollback
+        let member = hasChoice ? try own.find(for: quorum.head.checked.shareSet, in: session) : nil
+        switch try await unlocking.prepare(quorum, opening: member.flatMap { try quorum.checkShare(of: $0) }) {
         case .loaded(let report):
             try say(report, to: session.output)
             _ = try await OpenProposals(at: address, under: quorum.present.manifest.checked, in: session)
@@ -102,7 +105,7 @@ struct UnlockCommand: ToolCommand {
             let isFrozen = await rules.load(under: quorum.present.manifest.checked)
             if !isFrozen { await grant.complete(by: nil, beside: added.compactMap(\.grant)) }
         case .waiting(let place):
-            return try await give(at: place, beside: added, unlocking, rules, grant)
+            return try await give(at: place, as: member, beside: added, unlocking, rules, grant)
         case .remote(let place):
             try await send(for: place, rules, grant)
         }
@@ -110,12 +113,11 @@ struct UnlockCommand: ToolCommand {
     }
 
     private func give(
-        at place: QuorumUnlocking.Place, beside added: [RemoteShare], _ unlocking: QuorumUnlocking,
-        _ rules: RulesRestoring,
-        _ grant: GrantAtUnlock
+        at place: QuorumUnlocking.Place, as known: OwnKey?, beside added: [RemoteShare],
+        _ unlocking: QuorumUnlocking, _ rules: RulesRestoring, _ grant: GrantAtUnlock
     ) async throws -> CommandStatus {
         let session = grant.session
-        let member = try own.find(for: place.manifest.checked.shareSet, in: session)
+        let member = try known ?? own.find(for: place.manifest.checked.shareSet, in: session)
         if member == nil {
             session.output.remark("No share will be sent, because this machine doesn't have a member's key.")
         }

@@ -16,8 +16,9 @@ struct KeyRetireCommand: ToolCommand {
         abstract: "Destroy your old keys, which open only outdated shares of a quorum key.",
         discussion: """
             After a change of members, old shares stay valid for as long as the keys that open them exist. The command \
-            checks that your current key opens your current share, and then destroys the old keys on this machine. You \
-            must destroy all other copies yourself, including old keys on a hardware token.
+            checks that your current key opens your current share, and that enough members have opened theirs. It \
+            then destroys the old keys on this machine. You must destroy all other copies yourself, including old keys \
+            on a hardware token.
             """
     )
 
@@ -26,9 +27,18 @@ struct KeyRetireCommand: ToolCommand {
     @Flag(help: "Destroy without asking.")
     var yes = false
 
+    @OptionGroup var gateway: GatewayOptions
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let quorum = try QuorumFile.read(source.path(in: session), in: session)
+        let copy =
+            source.file == nil ? try await source.ownCopy(through: gateway.address(in: session), in: session) : nil
+        var quorum = try QuorumFile.read(source.path(in: session), in: session)
+        guard copy?.following?.openForks.first == nil, try !quorum.isOnOtherBranch(in: session) else {
+            throw CommandFailure.failed(
+                "Two completed changes conflict, and the other one may need your old keys. Nothing was destroyed.",
+                hint: "Agree on one with the members, then run: renclave ceremony choose\(source.word)")
+        }
         let present = quorum.present.manifest.checked.shareSet
         let keyring = try MemberKeyring(in: session)
         // The keys of a change that is not finished, or not in this copy of the file, are no old ones.
@@ -44,9 +54,22 @@ struct KeyRetireCommand: ToolCommand {
                     hint: "Run this command on the machine that has that key, so that it can be tested first.")
             }
             let pair = try KeyFile.read(kept.path, passphraseFile: nil, in: session)
-            try quorum.checkShare(of: OwnKey(alias: alias, pair: pair))
+            try quorum.drill(as: OwnKey(alias: alias, pair: pair), at: session.clock())
             session.output.remark("The current key for \(alias.quoted) opens its share.")
         }
+        guard quorum.present.shares.isKnownToWork else {
+            throw CommandFailure.failed(
+                "Only \(quorum.present.shares.openers.count) of the \(present.threshold) required new shares are known to "
+                    + "open, so the old ones may still be needed. Nothing was destroyed.",
+                hint:
+                    "Ask \(quorum.membersWithoutDrill.map(\.quoted).joined(separator: ", ")) to run: renclave drill\(source.word)"
+            )
+        }
+        try destroy(old, in: keyring, session)
+        return .done
+    }
+
+    private func destroy(_ old: [MemberKeyring.Entry], in keyring: MemberKeyring, _ session: CommandSession) throws {
         let onTokens = old.compactMap { KeyFile.onToken($0.path, in: session) }
         for entry in old { session.output.remark("Old key: \(entry.path)") }
         try Confirmation.ask("Destroy \(old.count == 1 ? "this key" : "these keys")?", isGiven: yes, in: session)
@@ -64,7 +87,6 @@ struct KeyRetireCommand: ToolCommand {
         try session.output.lines(
             ["Destroyed: \(count) old \(count == 1 ? "key" : "keys")"]
                 + unused.map { "Use the manufacturer's tool to delete the keys \($0.ids) from the token \($0.token)" })
-        return .done
     }
 }
 

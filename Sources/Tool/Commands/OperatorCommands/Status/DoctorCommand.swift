@@ -41,8 +41,13 @@ struct DoctorCommand: ToolCommand {
         let address = try gateway.address(in: session)
         // Without the session, the file leaves no record.
         var quorum = try own.bytes(in: session).map { try QuorumFile($0) }
-        if quorum != nil, let uploads = try? await Uploads(at: address, in: session) {
-            quorum?.follow(uploads.quorumFiles)
+        if let stored = quorum, let uploads = try? await Uploads(at: address, in: session) {
+            let following = Following(stored, uploads.quorumOffer, by: .gateway)
+            following.warnings.forEach(session.output.remark)
+            for rejection in Set(following.rejections.map(\.sentence)).sorted() {
+                session.output.remark("Warning: An upload at the gateway was ignored. \(rejection)")
+            }
+            quorum = following.file
         }
         let findings = try await GatewayClient.withClients(of: [address], in: session) { clients in
             try await Examination(of: clients[0], under: quorum, in: session)

@@ -64,7 +64,7 @@ struct WalletClientOptions: ParsableArguments {
             do throws(CommandFailure) {
                 return try await clients[0].rulesInForce(under: manifest, in: session)
             } catch {
-                guard let manifest, let follower = own.follower(accepting: accepted, in: session),
+                guard let manifest, let follower = try own.follower(accepting: accepted, in: session),
                     let later = await follower.file(after: manifest, at: clients[0], where: { _ in true })
                 else { throw error }
                 return try await clients[0].rulesInForce(under: later.present.manifest.checked, in: session)
@@ -82,7 +82,7 @@ struct WalletClientOptions: ParsableArguments {
         let release = try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output)
         return FollowedTrust(
             EnclaveTrust(release.vouchingForCallers(accepted), manifest: manifest, confirmed: manifests),
-            follower: own.follower(accepting: accepted, in: session))
+            follower: try own.follower(accepting: accepted, in: session))
     }
 }
 
