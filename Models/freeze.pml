@@ -8,6 +8,14 @@
 #ifndef STEPS
 #define STEPS 5
 #endif
+/* Whether the members can change, and can approve rules with --keep-frozen. */
+#ifndef CHANGES
+#define CHANGES 0
+#endif
+/* 1: both servers start frozen. 2: members 0 and 2 have also signed resumptions, which the gateway holds back. */
+#ifndef START
+#define START 0
+#endif
 #ifndef FAULT
 #define FAULT 0
 #endif
@@ -28,56 +36,14 @@
 #define BASES_ADD_UP            (FAULT == 14)
 #define OLD_BASE_LOADS          (FAULT == 15)
 #define FREEZE_BLOCKS_RULES     (FAULT == 16)
+#define OLDER_RULES_ADD_UP      (FAULT == 17)
+#define ANY_MEMBERS_END         (FAULT == 18)
+#define LONGER_LINE_ENDS        (FAULT == 19)
+#define RECORD_TAKES_ANY_END    (FAULT == 20)
+#define CHANGE_ADOPTS_ENDS      (FAULT == 21)
+#define RIVALS_REOPEN           (FAULT == 22)
 
-/* Sets of freezes are bits. Member 0 can freeze twice, and the approver once. */
-#define FIRST 0
-#define SECOND 1
-#define BY_APPROVER 2
-#define BIT(n) (1 << (n))
-#define MAX(a, b) ((a) > (b) -> (a) : (b))
-
-/* Version 1 is active at the start. Members can approve 2 and 4, and 6 during the recovery. */
-#define SLOT(p, version) (3 * (p) + (version) / 2 - 1)
-#define IN_FILE 7
-
-typedef Log { byte open; byte ended; byte resumedUnder }
-
-/* A server. While it is locked, log, lastActive and stored are what its disk has. */
-Log log[2];
-bit hasKey[2] = 1, hasState[2] = 1;
-byte held[2] = 1, floor[2] = 1, lastActive[2] = 1, stored[2] = 1;
-
-/* A backup of server 0. The first one is from the start. */
-Log backup;
-byte backupActive = 1, backupStored = 1, backupOwed;
-
-/* A member's record. Member 0 has never approved rules. */
-Log record[3];
-byte highest[3] = { 0, 1, 1 };
-
-/* What the gateway has, and can deliver at any time, in any order, or never. */
-byte orders;
-Log status;            /* one old status */
-byte resumption[9];    /* for each member and freeze: the lowest version named; 0 if none */
-byte approval[9];      /* for each member and version: the set of bases, with IN_FILE for none */
-
-/* What should be known, whatever the code remembers. Only the checks read these. */
-byte told[3];          /* the freezes that a member has made or seen open */
-byte owed[2];          /* the freezes that a server must keep */
-byte owedByRun[2];     /* the same, until it restarts */
-byte hasHeld[2] = 1;   /* the newest rules that a server has held since it lost its disk */
-
-byte steps;
-byte M, P, V, F;       /* the server, member, version and freeze of a step */
-hidden byte f, newer, ending, under, other, base, isRefused, claim, one, two;
-
-#define SIGNS(m) (hasKey[m] && held[m] && !log[m].open)
-#define NAMES(p, f, m) (resumption[3 * (p) + (f)] && resumption[3 * (p) + (f)] <= held[m])
-#define IS_RESUMED(f, m) (NAMES(0, f, m) + NAMES(1, f, m) + NAMES(2, f, m) >= 2)
-#define HOLDS(f, m) (!((owed[m] | owedByRun[m]) & BIT(f)) || IS_RESUMED(f, m))
-
-/* A server signs only if two members have resumed each freeze that it should know, under its rules. */
-#define FREEZES_HOLD(m) (!SIGNS(m) || (HOLDS(FIRST, m) && HOLDS(SECOND, m) && HOLDS(BY_APPROVER, m)))
+#include "freeze-state.pml"
 
 #ifdef TRACE
 #define SAY(name, a, b, c) printf("step "); printf(name); printf(" %d %d %d\n", a, b, c)
@@ -90,16 +56,25 @@ hidden byte f, newer, ending, under, other, base, isRefused, claim, one, two;
 
 #define STEP(guard, name, a, b, c, action) \
   d_step { (guard) -> steps++; SAY(name, a, b, c); action; SHOW(0); SHOW(1); \
+           oweLater(0, log[0].open); oweLater(1, log[1].open); \
            assert(FREEZES_HOLD(0) && FREEZES_HOLD(1)) }
 
+#define OPEN_LATER(at) (at.members == LATER -> at.open : 0)
+#define oweLater(m, freezes) owedLater[m] = owedLater[m] | (log[m].members == LATER -> (freezes) : 0)
+#define keepOpen(at, freezes) at.open = (at.open | (freezes)) & ~at.settled; at.ended = at.ended & ~at.open
+
 inline merge(into, from) {
+  isSame = (into.members == from.members || (LONGER_LINE_ENDS && from.members == RIVAL));
   into.ended = into.ended | from.ended;
-  into.open = (into.open | from.open) & ~into.ended;
+  into.settled = (into.members == ORIGINAL || ANY_MEMBERS_END -> into.ended : into.settled);
+  into.settled = into.settled | (isSame -> from.settled : 0);
+  if :: RIVALS_REOPEN && from.members == RIVAL -> into.settled = into.settled & ~from.open; isSame = 1 :: else fi;
+  keepOpen(into, (isSame -> from.open : from.open & ~into.ended));
   into.resumedUnder = MAX(into.resumedUnder, from.resumedUnder)
 }
 
-inline clear(what) { what.open = 0; what.ended = 0; what.resumedUnder = 0 }
-inline copy(into, from) { clear(into); merge(into, from) }
+inline clear(what) { what.open = 0; what.ended = 0; what.settled = 0; what.resumedUnder = 0 }
+inline copy(into, from) { clear(into); into.members = from.members; merge(into, from) }
 
 /* ---- The enclave ---- */
 
@@ -115,51 +90,56 @@ inline learn(m, from) {
   if :: !STATUS_OMITS_FLOOR -> learnActive(m, log[m].resumedUnder) :: else fi
 }
 
-inline acceptStatus(m, from) { learn(m, from); owed[m] = owed[m] | from.open }
+inline acceptStatus(m, from) { learn(m, from); owed[m] = owed[m] | from.open; oweLater(m, OPEN_LATER(from)) }
+
+/* The server makes a change of members, or is told of one. */
+inline changeMembers(m, set) { log[m].members = set; log[m].settled = (CHANGE_ADOPTS_ENDS -> log[m].ended : 0) }
 
 inline acceptOrder(m, freeze) {
   log[m].open = (log[m].open | BIT(freeze)) & ~log[m].ended;
   owed[m] = owed[m] | BIT(freeze)
 }
 
-#define COUNTS(p, f, m) (resumption[3 * (p) + (f)] && (RESUMES_WITHOUT_RULES || NAMES(p, f, m)))
+#define NAMES(p, f, m, versions) (IS_MEMBER(p, m) && (NAMED(p, f) & (versions)))
+#define NAMING(f, m, versions) (NAMES(0, f, m, versions) + NAMES(1, f, m, versions) + NAMES(2, f, m, versions))
+#define COUNTED(m) (RESUMES_WITHOUT_RULES -> 255 : (OLDER_RULES_ADD_UP -> UP_TO(held[m]) : BIT(held[m])))
 
 inline resume(m) {
-  ending = 0; under = 0;
+  ending = 0;
   for (f : 0 .. 2) {
     if
-    :: COUNTS(0, f, m) + COUNTS(1, f, m) + COUNTS(2, f, m) >= (ONE_MEMBER_RESUMES -> 1 : 2) ->
-       ending = ending | BIT(f);
-       for (other : 0 .. 2) {
-         under = (NAMES(other, f, m) && !(log[m].ended & BIT(f)) -> MAX(under, resumption[3 * other + f]) : under)
-       }
+    :: !(log[m].settled & BIT(f)) && NAMING(f, m, COUNTED(m)) >= (ONE_MEMBER_RESUMES -> 1 : 2) ->
+       /* A freeze ends under rules with the thief only if two members have chosen such rules. */
+       assert(!(BIT(held[m]) & WITH_THIEF) || NAMING(f, m, WITH_THIEF) >= 2);
+       ending = ending | BIT(f)
     :: else
     fi
   };
-  log[m].ended = log[m].ended | ending | (RESUMPTION_ENDS_ALL && ending -> log[m].open : 0);
-  log[m].open = log[m].open & ~log[m].ended;
-  log[m].resumedUnder = MAX(log[m].resumedUnder, under);
-  learnActive(m, under)
+  ending = ending | (RESUMPTION_ENDS_ALL && ending -> log[m].open : 0);
+  log[m].ended = log[m].ended | ending;
+  log[m].settled = log[m].settled | ending;
+  log[m].open = log[m].open & ~ending;
+  log[m].resumedUnder = (ending -> MAX(log[m].resumedUnder, held[m]) : log[m].resumedUnder)
 }
 
-#define APPROVED(p, version, bases) ((approval[SLOT(p, version)] & (bases)) != 0)
-#define TWO_APPROVED(version, bases) \
-  (APPROVED(0, version, bases) + APPROVED(1, version, bases) + APPROVED(2, version, bases) >= 2)
+#define APPROVED(p, m, version, bases) (IS_MEMBER(p, m) && (approval[SLOT(p, version)] & (bases)))
+#define TWO_APPROVED(m, version, bases) \
+  (APPROVED(0, m, version, bases) + APPROVED(1, m, version, bases) + APPROVED(2, m, version, bases) >= 2)
 #define IS_CURRENT(m, version, b) (b == IN_FILE || b >= lastActive[m] || lastActive[m] == version || OLD_BASE_LOADS)
-#define ARE_ENOUGH(version, b) \
-  (TWO_APPROVED(version, BIT(b)) || (BASES_ADD_UP && TWO_APPROVED(version, 255)))
+#define ARE_ENOUGH(m, version, b) \
+  (TWO_APPROVED(m, version, BIT(b)) || (BASES_ADD_UP && TWO_APPROVED(m, version, 255)))
 
 /* The gateway offers all approvals that it has. */
 inline load(m, version) {
   isRefused = 1;
   for (base : 0 .. IN_FILE) {
-    isRefused = isRefused && !(IS_CURRENT(m, version, base) && ARE_ENOUGH(version, base))
+    isRefused = isRefused && !(IS_CURRENT(m, version, base) && ARE_ENOUGH(m, version, base))
   };
   if
   :: !isRefused && version >= floor[m] && version > held[m] && !(FREEZE_BLOCKS_RULES && log[m].open) ->
      /* Two members were shown the changes against the newest rules that this server has held, unless it
         knows that these very rules have been active. */
-     assert(lastActive[m] == version || TWO_APPROVED(version, 255 << hasHeld[m]));
+     assert(lastActive[m] == version || TWO_APPROVED(m, version, 255 << hasHeld[m]));
      held[m] = version; stored[m] = version; hasHeld[m] = version;
      learnActive(m, version);
      log[m].open = (RULES_END_FREEZE -> 0 : log[m].open)
@@ -181,10 +161,17 @@ inline takeOver(m, omitsFreezes) {
   if :: !omitsFreezes -> learn(m, log[1 - m]) :: else fi;
   if :: floor[1 - m] == lastActive[1 - m] -> learnActive(m, floor[1 - m]) :: else -> raiseFloor(m, floor[1 - m]) fi;
   owed[m] = owed[m] | owed[1 - m];
+  oweLater(m, owedLater[1 - m]);
   owedByRun[m] = owedByRun[m] | owedByRun[1 - m]
 }
 
-inline forwardKey(m) { hasKey[m] = 1; held[m] = held[1 - m]; takeOver(m, KEY_OMITS_FREEZES); restore(m) }
+inline forwardKey(m) {
+  hasKey[m] = 1; held[m] = held[1 - m];
+  takeOver(m, KEY_OMITS_FREEZES);
+  keepOpen(log[m], (KEY_OMITS_FREEZES -> 0 : log[1 - m].open));
+  restore(m)
+}
+
 inline handOverGrant(m) { takeOver(m, GRANT_OMITS_FREEZES); learnActive(m, lastActive[1 - m]) }
 
 inline restart(m) {
@@ -192,19 +179,21 @@ inline restart(m) {
   log[m].open = (STATE_OMITS_FREEZES -> 0 : log[m].open)
 }
 
+/* The server boots with the same members again. */
 inline eraseDisk(m) {
   restart(m); clear(log[m]);
-  hasState[m] = 0; lastActive[m] = 0; stored[m] = 0; owed[m] = 0; hasHeld[m] = 0
+  hasState[m] = 0; lastActive[m] = 0; stored[m] = 0; owed[m] = 0; owedLater[m] = 0; hasHeld[m] = 0
 }
 
 inline takeBackup() {
-  copy(backup, log[0]); backupActive = lastActive[0]; backupStored = stored[0]; backupOwed = owed[0]
+  copy(backup, log[0]); backupActive = lastActive[0]; backupStored = stored[0]; backupOwed = owed[0];
+  backupOwedLater = owedLater[0]
 }
 
 inline restoreBackup() {
   restart(0); copy(log[0], backup);
   hasState[0] = 1; lastActive[0] = backupActive; stored[0] = backupStored;
-  owed[0] = backupOwed; hasHeld[0] = backupStored
+  owed[0] = backupOwed; owedLater[0] = backupOwedLater; hasHeld[0] = backupStored
 }
 
 /* ---- The members' tool ---- */
@@ -212,7 +201,7 @@ inline restoreBackup() {
 inline freeze(which) {
   orders = orders | BIT(which);
   told[0] = told[0] | BIT(which);
-  record[0].open = record[0].open | (TOOL_SAVES_NOTHING -> 0 : BIT(which))
+  record[0].open[ORIGINAL] = record[0].open[ORIGINAL] | (TOOL_SAVES_NOTHING -> 0 : BIT(which))
 }
 
 #define HAS_STORED(m, which) ((log[m].open & BIT(which)) || (EMPTY_MACHINE_CONFIRMS && !hasState[m]))
@@ -221,38 +210,41 @@ inline freeze(which) {
 /* `renclave freeze` reports success, so its member relies on both servers. */
 inline confirm(which) { owed[0] = owed[0] | BIT(which); owed[1] = owed[1] | BIT(which) }
 
-inline look(p, at) { merge(record[p], at); told[p] = told[p] | at.open }
-
-inline signResumption(p, version) {
-  for (f : 0 .. 2) {
-    if
-    :: (record[p].open & BIT(f)) && (!resumption[3 * p + f] || version < resumption[3 * p + f]) ->
-       resumption[3 * p + f] = version
-    :: else
-    fi
-  }
+inline look(p, at) {
+  record[p].settled[ORIGINAL] = record[p].settled[ORIGINAL] | at.ended;
+  record[p].settled[at.members] = record[p].settled[at.members] | at.settled;
+  record[p].open[at.members] = (record[p].open[at.members] | at.open) & ~record[p].settled[at.members];
+  record[p].resumedUnder = MAX(record[p].resumedUnder, at.resumedUnder);
+  told[p] = told[p] | at.open;
+  toldLater[p] = toldLater[p] | OPEN_LATER(at)
 }
 
-inline unfreeze(p, m) { look(p, log[m]); signResumption(p, held[m]) }
+#define signResumption(p, freezes, version) \
+  known = (freezes); for (f : 0 .. 2) { NAMED(p, f) = NAMED(p, f) | (known & BIT(f) -> BIT(version) : 0) }
 
-inline approveProposal(p, version, m) {
+inline unfreeze(p, m) { look(p, log[m]); signResumption(p, OPEN_FOR(p) | log[m].open, held[m]) }
+
+/* With --keep-frozen. */
+inline approveOnly(p, version, m) {
   look(p, log[m]);
   highest[p] = MAX(highest[p], held[m]);
-  approval[SLOT(p, version)] = approval[SLOT(p, version)] | BIT(lastActive[m]);
-  signResumption(p, version)
+  approval[SLOT(p, version)] = approval[SLOT(p, version)] | BIT(lastActive[m])
 }
+
+inline approveProposal(p, version, m) { approveOnly(p, version, m); signResumption(p, OPEN_FOR(p), version) }
 
 inline approveFile(p, version) {
   highest[p] = version;
   approval[SLOT(p, version)] = approval[SLOT(p, version)] | BIT(IN_FILE);
-  signResumption(p, version)
+  signResumption(p, OPEN_FOR(p), version)
 }
 
 inline giveShare(p, m) {
   claim = MAX(highest[p], (SHARE_OMITS_FLOOR -> 0 : record[p].resumedUnder));
   raiseFloor(m, claim);
-  log[m].open = (log[m].open | (SHARE_OMITS_FREEZES -> 0 : record[p].open)) & ~log[m].ended;
-  owed[m] = owed[m] | (told[p] & ~record[p].ended);
+  keepOpen(log[m], (SHARE_OMITS_FREEZES -> 0 : OPEN_FOR(p)));
+  owed[m] = owed[m] | (told[p] & ~record[p].settled[ORIGINAL]);
+  oweLater(m, toldLater[p]);
   owedByRun[m] = owedByRun[m] | told[p]
 }
 
@@ -260,7 +252,10 @@ inline giveShare(p, m) {
 inline choose(absent) { one = (absent + 1) % 3; two = (absent + 2) % 3 }
 inline unlock(m, absent) { choose(absent); hasKey[m] = 1; giveShare(one, m); giveShare(two, m); restore(m) }
 
-inline loseRecord(p) { clear(record[p]); highest[p] = 0; told[p] = 0 }
+inline loseRecord(p) {
+  for (base : ORIGINAL .. RIVAL) { record[p].open[base] = 0; record[p].settled[base] = 0 };
+  record[p].resumedUnder = 0; highest[p] = 0; told[p] = 0; toldLater[p] = 0
+}
 
 /* ---- Recovery: the gateways become honest, and two members follow the hints ---- */
 
@@ -276,11 +271,15 @@ inline recover(absent) {
      load(0, 6); load(1, 6)
   :: else
   fi;
-  unfreeze(one, 0); unfreeze(two, 0);
-  resume(0); learn(1, log[0]);
+  unfreeze(one, 0); unfreeze(two, 0); unfreeze(one, 1); unfreeze(two, 1);
+  /* A server resumes even if its peer doesn't. The peer needs the resumptions only if it has other members. */
+  resume(0); learn(0, log[1]); learn(1, log[0]);
+  assert(SIGNS(0));
+  if :: log[0].members != log[1].members -> resume(1) :: else fi;
   assert(SIGNS(0) && SIGNS(1) && FREEZES_HOLD(0) && FREEZES_HOLD(1));
 
   /* All recoveries end in one state, so that none is stored. */
+  log[0].members = ORIGINAL; log[1].members = ORIGINAL; status.members = ORIGINAL;
   eraseDisk(0); eraseDisk(1); takeBackup(); clear(status);
   for (f : 0 .. 2) { loseRecord(f) };
   for (f : 0 .. 8) { resumption[f] = 0; approval[f] = 0 };
@@ -290,10 +289,23 @@ inline recover(absent) {
 /* ---- All steps ---- */
 
 #define MAY_APPROVE (V >= highest[P] && V >= record[P].resumedUnder)
+#define MAY_PROPOSE (hasKey[M] && V > lastActive[M] && MAY_APPROVE)
+#define MAY_CHANGE (CHANGES && hasState[M] && log[M].members == ORIGINAL)
 #define IS_ORDERED (orders & BIT(F))
 
 /* A choice without a possible step leaves the state as it was. */
 active proctype World() {
+#if START
+  atomic {
+    STEP(true, "approver_freezes", 0, 0, 0, acceptOrder(0, BY_APPROVER));
+    STEP(true, "approver_freezes", 1, 0, 0, acceptOrder(1, BY_APPROVER));
+#if START == 2
+    STEP(true, "unfreeze", 0, 0, 0, unfreeze(0, 0));
+    STEP(true, "unfreeze", 2, 0, 0, unfreeze(2, 0));
+#endif
+    steps = 0
+  };
+#endif
 end:
   do
   :: atomic {
@@ -311,6 +323,8 @@ end:
        :: STEP(!hasKey[M] && hasState[M], "unlock_itself", M, 0, 0, restore(M))
        :: STEP(hasKey[M], "restart", M, 0, 0, restart(M))
        :: STEP(hasState[M], "erase_disk", M, 0, 0, eraseDisk(M))
+       :: STEP(MAY_CHANGE, "change_members", M, LATER, 0, changeMembers(M, LATER))
+       :: STEP(MAY_CHANGE && M == 1, "change_members", M, RIVAL, 0, changeMembers(M, RIVAL))
        :: STEP(M == 0 && hasState[0], "take_backup", 0, 0, 0, takeBackup())
        :: STEP(M == 0, "restore_backup", 0, 0, 0, restoreBackup())
        :: else
@@ -323,8 +337,9 @@ end:
        if
        :: STEP(V == 2 && hasKey[M], "look", P, M, 0, look(P, log[M]))
        :: STEP(held[M] && log[M].open, "unfreeze", P, M, 0, unfreeze(P, M))
-       :: STEP(hasKey[M] && V > lastActive[M] && MAY_APPROVE, "approve_proposal", P, M, V, approveProposal(P, V, M))
-       :: STEP(!hasKey[M], "unlock", M, P, 0, unlock(M, P))
+       :: STEP(MAY_PROPOSE, "approve_proposal", P, M, V, approveProposal(P, V, M))
+       :: STEP(CHANGES && MAY_PROPOSE && log[M].open, "keep_frozen", P, M, V, approveOnly(P, V, M))
+       :: STEP(!hasKey[M] && (P == 2 || IS_MEMBER(2, M)), "unlock", M, P, 0, unlock(M, P))
        :: STEP(M == 0 && MAY_APPROVE, "approve_file", P, V, 0, approveFile(P, V))
        :: STEP(M == 1 && V == 2, "look_at_old_status", P, 0, 0, look(P, status))
        :: STEP(M == 1 && V == 4, "lose_record", P, 0, 0, loseRecord(P))
@@ -343,7 +358,11 @@ end:
        M = 0; F = 0
      }
 #ifndef TRACE
-  :: atomic { steps <= STEPS -> select (P : 0 .. 2); d_step { recover(P); P = 0 } }
+  :: atomic {
+       steps <= STEPS -> select (P : 0 .. 2);
+       if :: d_step { P == 2 || (IS_MEMBER(2, 0) && IS_MEMBER(2, 1)) -> recover(P) } :: else fi;
+       P = 0
+     }
 #endif
   od
 }

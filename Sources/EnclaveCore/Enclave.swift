@@ -147,6 +147,7 @@ package final class Enclave: Sendable {
                 if before.holdings.key == nil, next.holdings.key != nil {
                     try store?.restore(into: &next.holdings, clocks)
                 }
+                next.holdings.holdFreezesUnderMembers()
                 state = next
                 return next
             }
@@ -169,6 +170,7 @@ package final class Enclave: Sendable {
         try change.withLock { _ in
             var next = holdings
             try work(&next)
+            next.holdFreezesUnderMembers()
             state.withLock { $0.holdings = next }
             try store?.store(next)
         }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import FoundationEssentials
 import Testing
 
 @Suite("the log of freezes")
@@ -14,7 +15,7 @@ struct FreezeLogTests {
         RulesMark(version: version, hash: [UInt8](repeating: document, count: 32))
     }
 
-    private static func resumption(_ member: String, _ numbers: [Int], _ rules: RulesMark = rules(1)) -> Resumption {
+    private static func resumption(_ member: String, _ numbers: [Int], _ rules: RulesMark = rules(2)) -> Resumption {
         Resumption(member: member, freezes: numbers.map { freeze($0) }, rules: rules)
     }
 
@@ -26,22 +27,73 @@ struct FreezeLogTests {
     }
 
     @Test(
-        "with version 2 held, a freeze ends if two members name it under those rules or older ones",
+        "with version 2 held, a freeze ends if two members name it under exactly those rules",
         arguments: [
-            ([resumption("alice", [1, 2]), resumption("bob", [1, 2])], [], 1),
-            ([resumption("alice", [1, 2]), resumption("bob", [1])], [2], 1),
+            ([resumption("alice", [1, 2]), resumption("bob", [1, 2])], [], 2),
+            ([resumption("alice", [1, 2]), resumption("bob", [1])], [2], 2),
             ([resumption("alice", [1]), resumption("bob", [2])], [1, 2], 0),
-            ([resumption("alice", [1, 2]), resumption("alice", [1, 2], rules(2))], [1, 2], 0),
-            ([resumption("alice", [1, 2]), resumption("bob", [1, 2], rules(2))], [], 2),
+            ([resumption("alice", [1, 2]), resumption("alice", [1, 2])], [1, 2], 0),
+            ([resumption("alice", [1, 2]), resumption("bob", [1, 2], rules(1))], [1, 2], 0),
+            ([resumption("alice", [1, 2], rules(1)), resumption("bob", [1, 2], rules(1))], [1, 2], 0),
             ([resumption("alice", [1, 2]), resumption("bob", [1, 2], rules(3))], [1, 2], 0),
             ([resumption("alice", [1, 2]), resumption("bob", [1, 2], rules(2, 9))], [1, 2], 0),
-            ([resumption("alice", [3]), resumption("bob", [3])], [1, 2], 1),
+            ([resumption("alice", [3]), resumption("bob", [3])], [1, 2], 2),
         ] as [([Resumption], [Int], UInt64)])
     func resuming(_ resumptions: [Resumption], open: [Int], lowestVersion: UInt64) {
         var log = FreezeLog(open: [Self.freeze(1), Self.freeze(2)])
         _ = log.resume(by: resumptions, threshold: 2, holding: Self.rules(2), at: 5)
         #expect(log.open == open.map { Self.freeze($0) } && log.lowestVersion == lowestVersion)
         #expect(log.isFrozen == !open.isEmpty)
+    }
+
+    private static func lineage(_ changes: String) -> FreezeLog.Lineage {
+        changes.utf8.map { [UInt8](repeating: $0, count: 32) }
+    }
+
+    private static func ended(by changes: String) -> FreezeLog {
+        var log = FreezeLog().under(lineage(changes))
+        _ = log.resume(by: [resumption("alice", [1])], threshold: 1, holding: rules(2), at: 5)
+        return log
+    }
+
+    @Test(
+        "an open freeze is ended only by the same members or their successors, however long a rival line is",
+        arguments: [
+            ("", "", true), ("", "a", true), ("a", "a", true), ("a", "ab", true), ("a", "", false), ("ab", "a", false),
+            ("a", "r", false), ("a", "rst", false), ("ab", "ars", false),
+        ])
+    func endsOfOtherMembers(holder: String, ender: String, ends: Bool) throws {
+        let (frozen, end) = (FreezeLog(open: [Self.freeze(1)]).under(Self.lineage(holder)), Self.ended(by: ender))
+        #expect(try FreezeLog(text: end.text) == end)
+        #expect(frozen.merging(end).isFrozen == !ends)
+        // The end gains nothing by arriving first, or by passing through an enclave that is told of the change later.
+        let relayed = end.under(frozen.members)
+        #expect(relayed.merging(frozen).isFrozen == !ends && frozen.merging(relayed).isFrozen == !ends)
+        #expect(!end.merging(frozen).isFrozen)
+    }
+
+    @Test("a change of members lets no old status or order reopen a freeze that had ended")
+    func endBeforeChange() {
+        var log = Self.ended(by: "a").under(Self.lineage("ab"))
+        log.merge(FreezeLog(open: [Self.freeze(1)]).under(Self.lineage("a")))
+        _ = log.accept(Self.freeze(1))
+        #expect(!log.isFrozen)
+    }
+
+    @Test("a server's stored end counts for its members if an earlier release named none")
+    func storedEnds() {
+        let members = Self.lineage("a")
+        #expect(Self.ended(by: "").restored(under: members) == Self.ended(by: "a"))
+        #expect(!Self.ended(by: "").under(members).restored(under: members).hasEnded(Self.freeze(1), since: 1))
+    }
+
+    @Test("the sample of version 24 keeps its members, and who ended its freeze")
+    func storedSample() throws {
+        let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        let text = Array(try Data(contentsOf: tests.appending(path: "Vectors/files/24/freeze-log.json")))
+        let log = try FreezeLog(text: text)
+        #expect(log.text == text && log.members.count == 1)
+        #expect(log.ended.keys.map { log.hasEnded($0, since: 1) } == [true])
     }
 
     @Test("logs merge in any order, and survive their text")

@@ -34,7 +34,12 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     if let status = try? RunStatus(text: bytes), !status.isOfEarlierRelease {
         precondition((try? RunStatus(text: status.text)) == status)
     }
-    if let log = try? FreezeLog(text: bytes) { precondition((try? FreezeLog(text: log.text)) == log) }
+    if let log = try? FreezeLog(text: bytes) {
+        precondition((try? FreezeLog(text: log.text)) == log)
+        // No text names an empty hash, so none ends a freeze of these members.
+        let held = FreezeLog(open: Array(log.ended.keys)).under([[]])
+        precondition(Set(held.merging(log).open).isSuperset(of: held.open))
+    }
     let byMember = SignedText(bytes, signature: [], member: "alice")
     if let freeze = Freeze(order: byMember) { precondition(FreezeLog().adding(unverified: byMember).open == [freeze]) }
     if let resumption = try? Resumption(byMember) {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// A member's consent to end freezes. It counts only at an enclave that holds its rules or newer ones. Otherwise a
-/// gateway could deliver it without the rules that remove a thief.
+/// A member's consent to end freezes under one document of rules.
 package struct Resumption: Equatable, Sendable {
     private struct Keys: FieldSet {
         static let keys = Keys()
@@ -30,6 +29,9 @@ package struct Resumption: Equatable, Sendable {
         try self.init(
             member: member, freezes: body[Keys.keys.freezes].map(Freeze.init), rules: RulesMark(body[Keys.keys.rules]))
     }
+
+    /// Whether it names exactly these rules. Older and newer ones alike may still permit the thief whom its own remove.
+    package func counts(under held: RulesMark) -> Bool { held.matches(rules) }
 
     /// What the member signs.
     package var text: [UInt8] {

@@ -36,7 +36,9 @@ struct Handover: Sendable {
         let floor = max(holdings.floor ?? proven, proven, RulesFloor(version: grant.lowestVersion))
         self.init(grant, floor: floor, to: receiver.ticket, at: now)
         if proven.isProven, !floor.isProven { provenFloor = proven }
-        if !receiver.isOfEarlierRelease, !holdings.freezes.isEmpty { freezes = holdings.freezes }
+        guard !receiver.isOfEarlierRelease, !holdings.freezes.isEmpty else { return }
+        // A receiver whose status names no members may be of a release that refuses them, and would lose the grant.
+        freezes = receiver.freezes.members.isEmpty ? holdings.freezes.under([]) : holdings.freezes
     }
 
     /// The grant in the receiver's time.

@@ -65,7 +65,8 @@ extension Enclave {
                         + "the enclave doesn't have.", hint: "load those rules first, with renclave rules load FILE")
             }
             throw RequestError(
-                .notEnoughApprovals, "resumptions", "doesn't contain enough member approvals to lift any active freeze",
+                .notEnoughApprovals, "resumptions",
+                "doesn't contain enough member approvals to lift any active freeze under the loaded rules",
                 hint: "ask each member to run renclave unfreeze")
         }
     }

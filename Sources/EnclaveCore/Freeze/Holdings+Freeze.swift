@@ -2,7 +2,14 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import Quorum
 import Rules
+
+extension AdoptedManifest {
+    /// Names its members. A gateway can withhold the commitments from an enclave that gets a forwarded key. Its members
+    /// then form a line of their own, because former members could end a freeze if they passed for the first set.
+    package var lineage: FreezeLog.Lineage { commitments?.successions.map(\.after) ?? [checked.hash] }
+}
 
 /// How the rules, their floor and the freezes change together. Nothing here does input or output.
 extension Holdings {
@@ -18,8 +25,14 @@ extension Holdings {
         return .missing(lowestVersion: min(floor?.lowestVersion ?? 0, ReleasedFreezeOrder.reachOfOneMember))
     }
 
+    /// Puts the open freezes under the present members, so that former ones can't end them at another enclave.
+    mutating func holdFreezesUnderMembers() {
+        if let members { freezes = freezes.under(members.lineage) }
+    }
+
     /// Adds what is known about freezes, and raises the floor to the rules under which they have ended.
     package mutating func learn(_ log: FreezeLog) {
+        holdFreezesUnderMembers()
         freezes.merge(log)
         raiseFloor(to: RulesFloor(after: freezes))
     }

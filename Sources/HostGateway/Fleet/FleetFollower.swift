@@ -77,6 +77,8 @@ final class FleetFollower: EnclaveObserver {
     }
 
     private func takeMembers(from peer: PeerClient) async throws {
+        // Once the enclave has the new members, an end from before the change no longer counts there.
+        _ = await freeze.follow(peer)
         let theirs = try await peer.manifest(PresentMembers.call)
         let news = BootStandardRequest(manifestEnvelope: theirs.manifestEnvelope, commitments: theirs.commitments)
         do {

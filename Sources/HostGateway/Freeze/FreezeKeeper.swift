@@ -104,7 +104,9 @@ final class FreezeKeeper: EnclaveObserver, StoreHolder {
     /// - Returns: those that should be sent again.
     private func send(_ texts: [SignedText], beyond log: FreezeLog, to info: EnclaveInfo) async -> [SignedText] {
         var (log, left) = (log, [SignedText]())
-        for text in texts where log.adding(unverified: text) != log {
+        // Ends go first: once an old text has opened a freeze, an end by earlier members no longer counts.
+        let ordered = texts.map { (text: $0, ends: $0.status?.freezes.ended.count ?? 0) }.sorted { $0.ends > $1.ends }
+        for (text, _) in ordered where log.adding(unverified: text) != log {
             if await !send(text, to: info) { left.append(text) }
             // The next text may end a freeze in the released form that this one has brought.
             log.merge(FreezeLog(voidedVersion: log.adding(unverified: text).voidedVersion))

@@ -73,7 +73,10 @@ struct KeptFreezes: Equatable, Sendable {
         // A status with newer rules is the only proof that a freeze in the released form has ended.
         let voided = offers.compactMap { FreezeLog().adding(unverified: $0).openVoidedVersion }.max()
         if text.status?.isFrozen == false { known.merge(FreezeLog(voidedVersion: voided)) }
-        return !offers.contains(text) && known.adding(unverified: text) != known
+        guard !offers.contains(text) else { return false }
+        // The enclave may come back under later members than those of its last status.
+        if let status = text.status, !known.covers(status.freezes) { return true }
+        return known.adding(unverified: text) != known
     }
 
     private func hasRoom(for text: SignedText) -> Bool {

@@ -36,7 +36,7 @@ extension MachineStatus {
 extension MachineStatus.Stored {
     /// Whether another machine knows newer rules, or an open freeze that this one doesn't.
     func isBehind(_ other: Self) -> Bool {
-        guard other.freezes.open.allSatisfy(freezes.knows) else { return true }
+        guard freezes.merging(other.freezes).open.allSatisfy(freezes.open.contains) else { return true }
         guard let theirs = other.freezes.openVoidedVersion else { return other.rulesVersion > rulesVersion }
         guard let own = freezes.openVoidedVersion else { return theirs >= rulesVersion }
         return theirs > own

@@ -59,6 +59,8 @@ final class MachineFollower: Sendable {
     }
 
     private func takeManifest(_ hash: [UInt8], from peer: PeerClient) async {
+        // Once the enclave has the new members, an end from before the change no longer counts there.
+        _ = await freezes.follow(peer)
         guard let theirs = try? await peer.manifest(MachineCalls.storedManifest) else { return }
         let news = BootStandardRequest(manifestEnvelope: theirs.manifestEnvelope, commitments: theirs.commitments)
         do {

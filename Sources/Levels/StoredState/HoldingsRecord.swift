@@ -25,12 +25,13 @@ struct HoldingsRecord: Sendable {
     var claimedVersion: UInt64?
     /// The body of `POST /rules`. It stays as it is if this build cannot read it.
     var rules: (hash: [UInt8], json: [UInt8])?
-    private(set) var freezes = FreezeLog()
+    private(set) var freezes: FreezeLog
     var sealedKey: [UInt8]?
 
     init(booted: AdoptedManifest) {
         self.booted = booted
         present = booted
+        freezes = FreezeLog().under(booted.lineage)
     }
 
     var newest: AdoptedManifest { next ?? present }
@@ -100,6 +101,7 @@ struct HoldingsRecord: Sendable {
 
     private mutating func makePresent(_ manifest: AdoptedManifest) {
         present = manifest
+        freezes = freezes.under(manifest.lineage)
         guard let waiting = next else { return }
         let hasSameMembers = waiting.checked.manifest.manifestSet == manifest.checked.manifest.manifestSet
         let stillFollows = waiting.nonce > manifest.nonce && hasSameMembers && waiting.machines == manifest.machines
@@ -153,9 +155,10 @@ extension HoldingsRecord {
         claimedVersion = try object["claimed_version"]?.amount(bits: 64).low
         if let node = object["rules"] { rules = try (object.required("rules_hash").hex(count: 32), node.utf8()) }
         // Earlier formats have a freeze only as a void floor.
-        freezes =
+        let log =
             try object["freezes"].map { try FreezeLog(text: $0.utf8()) }
             ?? FreezeLog(voidedVersion: floor.voidedVersion)
+        freezes = log.restored(under: present.lineage)
         sealedKey = try object["sealed_key"]?.hex()
     }
 }

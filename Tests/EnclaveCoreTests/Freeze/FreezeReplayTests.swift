@@ -14,9 +14,14 @@ import VectorKit
 
 @Suite("the model of freezes and proposals, replayed against servers and members' records")
 struct FreezeReplayTests {
-    @Test("after each step, both servers are in the model's state")
-    func replay() throws {
-        let model = Model("freeze", defines: ["STEPS": 100])
+    @Test(
+        "after each step, both servers are in the model's state",
+        arguments: [
+            (["STEPS": 100], ["ended", "loaded", "outdated", "frozen by a share", "confirm", "hand_over_grant"]),
+            (["STEPS": 100, "CHANGES": 1, "START": 2], ["keep_frozen", "change_members", "ended after a change"]),
+        ])
+    func replay(defines: [String: Int], outcomes: [String]) throws {
+        let model = Model("freeze", defines: defines)
         var reached: Set<String> = []
         for seed in 1...RunLength.of(short: 8, long: 200) {
             let replay = try Replay()
@@ -25,8 +30,7 @@ struct FreezeReplayTests {
             }
             reached.formUnion(replay.reached)
         }
-        #expect(
-            reached.isSuperset(of: ["ended", "loaded", "outdated", "frozen by a share", "confirm", "hand_over_grant"]))
+        #expect(reached.isSuperset(of: outcomes))
     }
 }
 
@@ -36,14 +40,19 @@ private final class Replay {
     private let servers: [TestServer]
     private let freezes: [Freeze]
     private let grant: Grant?
+    /// The model's sets of members: the original, the later and the rival one.
+    private let memberships: [Membership]
 
     private var records = [FreezeKnowledge](repeating: FreezeKnowledge(), count: 3)
     private var highest: [UInt64] = [0, 1, 1]
     private var backup: [[UInt8]]
+    /// Which of them each server has, and the backup.
+    private var sets = [0, 0]
+    private var backupSet = 0
     private var oldStatus: SignedText?
     private var approvals: [Int: [RulesApproval]] = [:]
-    /// As in the model, the gateway keeps each member's resumption of a freeze with the lowest version.
-    private var resumptions: [[Int]: (version: Int, text: SignedText)] = [:]
+    /// By member, freeze and version.
+    private var resumptions: [[Int]: SignedText] = [:]
 
     private(set) var lastStep = ""
     /// The steps and outcomes that have occurred.
@@ -55,6 +64,11 @@ private final class Replay {
         servers = try (0..<2).map { _ in try TestServer(in: world, .membersUnlock) }
         freezes = [world.freeze(0), world.freeze(1), world.freeze(2, by: world.approver.alias)]
         backup = servers[0].disk.copies
+        let original = try Membership(of: servers[0])
+        memberships = try [
+            original, original.changed(keeping: 2, adding: "dave"),
+            original.changed(keeping: 3, adding: "eve").changed(keeping: 3, adding: "mallory"),
+        ]
         let holder = try world.unlock()
         _ = try holder.loadRules(world.rules(version: 1))
         _ = try holder.perform(world.grant(to: holder))
@@ -87,7 +101,12 @@ private final class Replay {
         ]
         try #require(actual == expected.numbers, comment)
         if server.hasKey { try #require(holdings.freezes == log, comment) }
-        if !log.ended.isEmpty { reached.insert("ended") }
+        if !log.ended.isEmpty { reached.insert(log.members.isEmpty ? "ended" : "ended after a change") }
+    }
+
+    /// An enclave refuses a whole call that has a stranger's signature, so the gateway leaves those out.
+    private func isMember(_ alias: String?, at place: Int) -> Bool {
+        memberships[sets[place]].quorum.draft.manifestSet.members.contains { $0.alias == alias }
     }
 
     // MARK: Members
@@ -102,14 +121,16 @@ private final class Replay {
         case "look_at_old_status": oldStatus.map { records[member].add($0) }
         case "unfreeze":
             let status = try look(member, at: servers[step[1]])
-            try signResumption(member, under: Int(status.lastActive.version))
-        case "approve_proposal":
+            try signResumption(member, under: Int(status.lastActive.version), shown: status.freezes.open)
+        case "approve_proposal", "keep_frozen":
             let status = try look(member, at: servers[step[1]])
             if case .held(let version, _) = status.rules { highest[member] = max(highest[member], version) }
             try approve(member, version: step[2], base: status.lastActive)
+            if step.name != "keep_frozen" { try signResumption(member, under: step[2]) }
         case "approve_file":
             highest[member] = UInt64(step[1])
             try approve(member, version: step[1], base: nil)
+            try signResumption(member, under: step[1])
         case "lose_record":
             records[member] = FreezeKnowledge()
             highest[member] = 0
@@ -118,7 +139,8 @@ private final class Replay {
             let server = servers[step[0]]
             let wasFrozen = try server.status.stored?.isFrozen == true
             try server.unlock(
-                with: present.map { ($0, max(highest[$0], records[$0].log.lowestVersion), records[$0].forShare) })
+                with: present.map { ($0, max(highest[$0], records[$0].log.lowestVersion), records[$0].forShare) },
+                under: memberships[sets[step[0]]])
             if !wasFrozen, try server.enclave.holdings.isFrozen { reached.insert("frozen by a share") }
         default: return false
         }
@@ -134,30 +156,33 @@ private final class Replay {
 
     private func approve(_ member: Int, version: Int, base: RulesMark?) throws {
         approvals[version, default: []].append(try world.approval(ofVersion: version, by: member, base: base))
-        try signResumption(member, under: version)
     }
 
-    private func signResumption(_ member: Int, under version: Int) throws {
-        for (number, freeze) in freezes.enumerated() where records[member].log.open.contains(freeze) {
-            guard version < resumptions[[member, number]]?.version ?? .max else { continue }
+    private func signResumption(_ member: Int, under version: Int, shown: [Freeze] = []) throws {
+        let open = records[member].log.open + shown
+        for (number, freeze) in freezes.enumerated() where open.contains(freeze) {
             let text = try world.resumption(of: [freeze], by: world.quorum.approvers[member], under: version)
-            resumptions[[member, number]] = (version, text)
+            resumptions[[member, number, version]] = text
         }
     }
 
     // MARK: The gateway and the host
 
     private func takeAsGateway(_ step: ModelStep, at server: TestServer) throws {
-        let peer = servers[1 - step[0]]
+        let (peer, members) = (servers[1 - step[0]], memberships[sets[step[0]]])
         switch step.name {
         case "order": try server.ask(.freeze, world.freezing(order: world.order(freezes[step[1]])).json)
         case "approver_freezes": _ = try server.enclave.perform(world.freezingByApprover(freezes[2]))
         case "resume":
-            guard !resumptions.isEmpty else { return }
+            let texts = resumptions.values.filter { isMember($0.member, at: step[0]) }
+            guard !texts.isEmpty else { return }
             try allowing([.olderRules, .notEnoughApprovals]) {
-                _ = try server.enclave.perform(world.unfreezing(resumptions.values.map(\.text)))
+                _ = try server.enclave.perform(world.unfreezing(texts))
             }
-        case "load": try load(version: step[1], at: server)
+        case "load": try load(version: step[1], at: step[0])
+        case "change_members":
+            sets[step[0]] = step[1]
+            try server.ask(.manifest, memberships[step[1]].news.json)
         case "keep_status": oldStatus = try server.signedStatus
         case "old_status": if let oldStatus { try server.ask(.freeze, world.freezing(runs: [oldStatus]).json) }
         case "peer_status": try server.ask(.freeze, world.freezing(runs: [peer.signedStatus]).json)
@@ -165,21 +190,26 @@ private final class Replay {
             _ = try peer.enclave.tamper { [grant] custody, _ in custody.grant = grant }
             _ = try server.enclave.tamper { custody, _ in custody.grant = nil }
             _ = try server.enclave.perform(world.handover(from: peer.enclave, to: server.enclave))
-        case "forward_key": try server.takeKey(from: peer)
+        case "forward_key": try server.takeKey(from: peer, under: members)
         // A key from the disk comes with no claim, as these shares do.
-        case "unlock_itself": try server.unlock()
+        case "unlock_itself": try server.unlock(with: [(0, 0, []), (1, 0, [])], under: members)
         case "restart": try server.start()
         case "erase_disk": try server.eraseDisk()
-        case "take_backup": backup = server.disk.copies
+        case "take_backup":
+            backup = server.disk.copies
+            backupSet = sets[0]
         case "restore_backup":
             server.disk.copies = backup
+            sets[0] = backupSet
             try server.start()
         default: Issue.record("The replay lacks the step \(step.name).")
         }
     }
 
-    private func load(version: Int, at server: TestServer) throws {
-        guard let given = approvals[version] else { return }
+    private func load(version: Int, at place: Int) throws {
+        let given = approvals[version, default: []].filter { isMember($0.memberAlias, at: place) }
+        guard !given.isEmpty else { return }
+        let server = servers[place]
         let before = try server.enclave.holdings
         try allowing([.olderRules, .notEnoughApprovals]) {
             _ = try server.enclave.loadRules(world.rules(version: version, approvals: given))

@@ -84,6 +84,40 @@ extension BudgetWorld {
     }
 }
 
+/// A manifest of a ``TestServer`` with its commitments. The shares stay the same through all changes.
+struct Membership {
+    private(set) var quorum: KnownQuorum
+    private(set) var commitments: CommitmentsText?
+
+    init(of server: TestServer) throws {
+        quorum = try server.quorum
+        commitments = try quorum.commitments()
+    }
+
+    var news: BootStandardRequest { get throws { try quorum.boot(approvals: 2, commitments: commitments) } }
+
+    var withoutCommitments: Membership {
+        var stripped = self
+        stripped.commitments = nil
+        return stripped
+    }
+
+    /// After a change that keeps so many of the first members, and adds a newcomer.
+    func changed(keeping count: Int, adding name: String) throws -> Membership {
+        var next = self
+        let members = try quorum.approvers.prefix(count) + [Member(name)]
+        next.quorum.draft.namespaceNonce += 1
+        next.quorum.draft.manifestSet = MemberSet(threshold: 2, members: members.map(\.member))
+        let (before, after) = try (CheckedManifest(quorum.draft.manifest), CheckedManifest(next.quorum.draft.manifest))
+        let earlier = try commitments?.decoded().successions ?? []
+        let step = try Succession(from: before, to: after, epoch: UInt32(earlier.count + 1), by: quorum.key)
+        let hashes = quorum.shares.map { SHA512.digest($0) }
+        next.commitments = CommitmentsText(
+            try ShareCommitments(to: hashes, of: after, key: quorum.key, after: earlier + [step]))
+        return next
+    }
+}
+
 extension TestServer {
     var signedStatus: SignedText {
         get throws { try SignedText(json: enclave.perform(RunRequest(.status, json: [])).answer) }
@@ -105,8 +139,9 @@ extension TestServer {
     }
 
     /// Unlocks with the shares of two members, each with the version and the freezes that their approval names.
-    func unlock(with claims: [(place: Int, version: UInt64, freezes: [UInt8])]) throws {
-        let scene = try quorum.scene(on: running?.run, approvals: 2, commitments: quorum.commitments())
+    func unlock(with claims: [(place: Int, version: UInt64, freezes: [UInt8])], under given: Membership? = nil) throws {
+        let members = try given ?? Membership(of: self)
+        let scene = try members.quorum.scene(on: running?.run, approvals: 2, commitments: members.commitments)
         let shares = try claims.map { place, version, freezes in
             try scene.sealed(place) { sealed in
                 let message = ShareApproval.message(
@@ -120,8 +155,11 @@ extension TestServer {
     }
 
     /// - Parameter tamper: changes what goes with the key, as a hostile gateway could.
-    func takeKey(from giver: TestServer, tamper: ([UInt8]?) throws -> [UInt8]? = { $0 }) throws {
-        _ = try enclave.shareManifest(quorum.shareRequest())
+    func takeKey(
+        from giver: TestServer, under given: Membership? = nil, tamper: ([UInt8]?) throws -> [UInt8]? = { $0 }
+    ) throws {
+        let members = try given ?? Membership(of: self)
+        _ = try enclave.shareManifest(members.quorum.shareRequest(commitments: members.commitments))
         guard let setup = try enclave.holdings.bootKeys?.setup?.publicKey else { throw EnclaveError(.noManifest) }
         let exported = try giver.enclave.export(world.quorum.key, with: giver.enclave.holdings, to: setup)
         _ = try enclave.injectKey(

@@ -7,10 +7,11 @@ import pathlib
 import shutil
 
 import pytest
-from calls import entries
+from calls import Wallet, entries
 from company import Company
 from instances import ROOT, Failure, ask, wait_until
 from people import FILE
+from world import World
 
 FROZEN = "Signing is frozen by carol since"
 
@@ -132,6 +133,42 @@ def test_a_removed_member_cannot_freeze_but_their_earlier_freeze_holds(single):
     assert not single.first.status["frozen"]
     assert "NOT FROZEN" in carol.run(single.first, "freeze", "--quorum", FILE, "--yes", code=1).stdout
     assert not single.first.status["frozen"]
+
+
+def test_resumptions_for_different_rules_do_not_add_up(single):
+    machine, (alice, bob, carol) = single.first, single.people
+    single.freeze(machine, carol)
+    single.propose(machine, alice)
+    single.propose(machine, bob)
+    single.tool(carol, machine, "inbox", "approve", [*single.proposals][-1], "--keep-frozen")
+    assert machine.status["rules_version"] == 3 and machine.status["frozen"]
+    kept = json.loads(ask(machine.port, "GET", "/budgets/offers")[2])["resumptions"]
+    assert [json.loads(each["text"])["rules"]["version"] for each in kept] == [2, 3]
+    Wallet(machine).refuses("not_enough_approvals", "/unfreeze", resumptions=kept)
+    single.unfreeze(machine, alice)
+    assert signs(single)
+
+
+def test_a_removed_member_ends_no_freeze_through_an_enclave_that_was_not_told(homes, stack):
+    world = World(homes, stack, 2).begin()
+    (told, untold), (alice, bob, carol) = world.machines, world.people
+    world.freeze(told, bob)
+    for machine in world.machines:
+        del machine.settings["PEERS"]
+        machine.end("gateway")
+        machine.revive()
+    world.unfreeze(untold, alice)
+    world.change_member(told, carol)
+    world.unfreeze(untold, carol)
+    assert not untold.status["frozen"]
+    Wallet(told).call("/freeze", runs=json.loads(ask(untold.port, "GET", "/budgets")[2])["runs"])
+    assert world.pay(told, 1).get("reason") == "frozen"
+    # The tool now sees both statuses, and must not take the freeze for ended.
+    told.settings["PEERS"] = untold.url
+    told.end("gateway")
+    told.revive()
+    world.unfreeze(told, bob, world.people[-1])
+    assert signs(world, told)
 
 
 def test_the_freeze_of_another_quorum_key_neither_holds_nor_hides_one(single, trial):

@@ -32,3 +32,17 @@ def test_the_released_tool_freezes_and_resumes_upgraded_machines(world, monkeypa
     assert refusals(world) == {"frozen"}
     resume(world, world.first)
     world.check()
+
+
+def test_after_a_change_of_members_a_mixed_fleet_resumes_and_hands_the_grant_back(world, monkeypatch):
+    old, new = world.machines
+    upgrade(world, new)
+    world.change_member(new, world.carol)
+    monkeypatch.setenv("RENCLAVE_BIN_DIR", released())
+    world.freeze(new, world.bob)
+    assert refusals(world) == {"frozen"} and new.status["freeze_log"]["members"]
+    resume(world, old)
+    for giver, receiver in (old, new), (new, old):
+        giver.end("gateway", is_planned=True)
+        giver.revive()
+        assert world.holder is receiver

@@ -50,6 +50,19 @@ extension [RunStatus] {
     package var freezes: FreezeLog {
         var log = FreezeLog()
         log.learn(from: self)
+        log.keepOpen(map(\.freezes).stillOpen)
         return log
+    }
+}
+
+extension [FreezeLog] {
+    /// The freezes that one of the logs would keep open even if it learned of all the others' ends.
+    package var stillOpen: [Freeze] {
+        flatMap { holder in
+            let entitled = filter { $0.members.starts(with: holder.members) }
+            return holder.open.filter { freeze in
+                !entitled.contains { $0.hasEnded(freeze, since: holder.members.count) }
+            }
+        }
     }
 }

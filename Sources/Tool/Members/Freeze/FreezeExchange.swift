@@ -40,9 +40,11 @@ package struct FreezeExchange: Sendable {
     /// All that the member and the fleet know, whether it is locked or not. A gateway that fails tells nothing.
     package func survey() async throws(CommandFailure) -> (freezes: FreezeLog, lastActive: UInt64) {
         let proof = await FleetProof(at: address, under: manifest, in: session)
-        let known = try await learn(beside: proof.runs).log
+        let known = try await learn(beside: proof.runs)
+        var freezes = known.log.merging(proof.freezes)
+        freezes.keepOpen((known.logs + proof.stored.map(\.freezes)).stillOpen)
         let versions = proof.runs.map(\.status.lastActive.version) + proof.stored.map { UInt64($0.rulesVersion) }
-        return (known.merging(proof.freezes), versions.max() ?? 0)
+        return (freezes, versions.max() ?? 0)
     }
 
     /// Leaves texts with the gateway, which shows them to its enclave as soon as that can verify them.
@@ -118,7 +120,7 @@ package struct FreezeExchange: Sendable {
         guard !open.isEmpty else { return (texts, signers) }
         // The newest come first, because they name the most freezes.
         for text in own + (await kept(FreezeCalls.keptResumptions) ?? []).reversed() {
-            guard let resumption = try? Resumption(text, byMemberOf: manifest), rules.isAtLeast(resumption.rules) else {
+            guard let resumption = try? Resumption(text, byMemberOf: manifest), resumption.counts(under: rules) else {
                 continue
             }
             let new = open.filter {
@@ -136,7 +138,7 @@ package struct FreezeExchange: Sendable {
         case .resumed: "The freeze has ended."
         case .waiting(let count):
             "Signing is still frozen: \(count) of \(manifest.manifestSet.threshold) required members have "
-                + "agreed to resume. To agree, members run: renclave unfreeze"
+                + "agreed to resume under the loaded rules. To agree, members run: renclave unfreeze"
         }
     }
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import GatewayAccess
 
 /// What a member knows about freezes, as signed texts that an enclave can verify too.
 package struct FreezeKnowledge: Equatable, Sendable {
@@ -22,10 +23,15 @@ package struct FreezeKnowledge: Equatable, Sendable {
     /// All that follows from the evidence.
     package var log: FreezeLog {
         var log = provenLog
+        log.keepOpen(logs.stillOpen)
         log.endVoid(under: RulesMark(version: seenActive, hash: nil))
         return log
     }
 
+    /// What each text tells, under the members of the enclave that signed it.
+    var logs: [FreezeLog] { evidence.map(\.log) }
+
+    /// The evidence as the first members would hold it, for whom every end counts.
     private var provenLog: FreezeLog {
         var log = evidence.reduce(FreezeLog()) { $0.adding(unverified: $1) }
         log.learn(from: evidence.compactMap(\.status))
@@ -35,11 +41,12 @@ package struct FreezeKnowledge: Equatable, Sendable {
     /// Adds a verified status or the member's order if it tells something new, and drops what it covers.
     package mutating func add(_ text: SignedText) {
         let known = provenLog
-        guard known.adding(unverified: text) != known else { return }
-        let alone = FreezeLog().adding(unverified: text)
+        let alone = text.log
+        let isNewForItsMembers = !alone.members.isEmpty && !alone.isEmpty && !logs.contains { $0.covers(alone) }
+        guard isNewForItsMembers || known.adding(unverified: text) != known else { return }
         evidence.removeAll { old in
             // A status without any freeze is kept as the proof that newer rules have ended a void version.
-            let told = FreezeLog().adding(unverified: old)
+            let told = old.log
             return told.isEmpty ? alone.covers(known) : alone.covers(told)
         }
         evidence.append(SignedText(text.text, signature: text.signature, member: text.member))
@@ -65,6 +72,10 @@ package struct FreezeKnowledge: Equatable, Sendable {
     /// The text that proves an open freeze in the released form, which a share can't name.
     package var releasedFreeze: SignedText? {
         guard let voided = log.openVoidedVersion else { return nil }
-        return evidence.last { FreezeLog().adding(unverified: $0).voidedVersion == voided }
+        return evidence.last { $0.log.voidedVersion == voided }
     }
+}
+
+extension SignedText {
+    fileprivate var log: FreezeLog { (status?.freezes ?? FreezeLog()).adding(unverified: self) }
 }

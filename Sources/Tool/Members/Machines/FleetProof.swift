@@ -46,7 +46,9 @@ package struct FleetProof: Sendable {
 
     /// What the runs and the machines know about freezes, together.
     package var freezes: FreezeLog {
-        stored.reduce(runs.map(\.status).freezes) { $0.merging($1.freezes) }
+        var log = stored.reduce(runs.map(\.status).freezes) { $0.merging($1.freezes) }
+        log.keepOpen((runs.map(\.status.freezes) + stored.map(\.freezes)).stillOpen)
+        return log
     }
 
     /// What the machines store for this quorum key.
