@@ -45,8 +45,8 @@ package struct Following: Sendable {
         self.transport = transport
         earlier = file
         tree = ManifestTree(
-            chain: file.confirmed.map(\.checked), others: parts.manifests.filter { !parts.awaitsSplit($0) },
-            splitBases: parts.splitBases)
+            chain: file.confirmed.map(\.checked), others: parts.manifests,
+            splitBases: parts.splitBases, pending: parts.pendingChanges)
         head = file.head.hash
         abandoned = Set(file.abandoned.map(\.hash))
         choices = file.choices + offer.choices
@@ -135,8 +135,12 @@ package struct Following: Sendable {
         if let change = file.change, !file.proposed.contains(where: { $0.hash == change.change.after }) {
             file.change = nil
         }
-        guard transport == .file else { return }
-        for (change, approvals) in offer.changes { file.add(ApprovedChange(change.change), approvals) }
+        for (change, approvals) in offer.changes where transport == .file {
+            file.add(ApprovedChange(change.change), approvals)
+        }
+        // A file holds one pending change. Without it, a renewal of the shares would be read as an update.
+        let (present, pending) = (file.head.checked, file.change?.change.after)
+        file.proposed.removeAll { $0.isUpdate(of: present) && $0.hash != pending }
     }
 
     /// A completed rival must not stay in the file, where a later reader would take it for the next change.
@@ -145,7 +149,8 @@ package struct Following: Sendable {
             proposal.checked.nonce > file.head.checked.nonce
         else { return false }
         if let link = proposal.checked.link, link.baseHash != head { return false }
-        return !proposal.isUpdate(of: file.head.checked) || parts.awaitsSplit(proposal)
+        return !proposal.isUpdate(of: file.head.checked)
+            || proposal.checked.awaitsSplit(after: file.head.checked, pending: parts.pendingChanges)
     }
 }
 

@@ -25,7 +25,7 @@ struct ManifestTree {
     /// - Parameters:
     ///   - chain: what the tool has accepted, from the genesis on.
     ///   - others: manifests for the same key. Those that lack approvals or a known base are left out.
-    init(chain: [CheckedManifest], others: [ApprovedManifest], splitBases: [Hash: Hash]) {
+    init(chain: [CheckedManifest], others: [ApprovedManifest], splitBases: [Hash: Hash], pending: Set<Hash> = []) {
         own = chain.map(\.hash)
         self.splitBases = splitBases
         nodes = [Node(manifest: chain[0], line: [0], isProven: true)]
@@ -36,7 +36,7 @@ struct ManifestTree {
         // The sort is stable, so the tool's own manifests come first among those with the same nonce.
         for manifest in (chain + completed).sorted(by: { $0.nonce < $1.nonce }) where !contains(manifest.hash) {
             guard accepted.contains(manifest.hash) else {
-                place(manifest)
+                place(manifest, pending: pending)
                 continue
             }
             // A tool of an earlier release may have skipped links, which are filled in.
@@ -54,10 +54,11 @@ struct ManifestTree {
         nodes.append(Node(manifest: manifest, line: nodes[parent].line + [nodes.count], isProven: isProven))
     }
 
-    private mutating func place(_ manifest: CheckedManifest) {
+    private mutating func place(_ manifest: CheckedManifest, pending: Set<Hash>) {
         guard let parent = parent(of: manifest), nodes[parent].manifest.nonce < manifest.nonce,
             nodes[parent].manifest.place.mayMove(to: manifest.place)
         else { return }
+        if !changesMembers(manifest), manifest.awaitsSplit(after: nodes[parent].manifest, pending: pending) { return }
         let isProven = changesMembers(manifest) || manifest.continues(nodes[parent].line.map { nodes[$0].manifest })
         guard isProven || manifest.link == nil else { return }
         append(manifest, below: parent, isProven: isProven)
@@ -116,10 +117,11 @@ struct ManifestTree {
     ) -> Hash {
         guard var head = positions[start] else { return start }
         func rank(_ child: Int) -> (Int, Int) {
-            let (old, new) = (nodes[head].manifest, nodes[child].manifest)
-            let leaving = old.shareSet.keys.count { !new.shareSet.keys.contains($0) }
-            let leadsToPreferred = nodes.contains { $0.line.contains(child) && isPreferred($0.manifest) }
-            return (leadsToPreferred ? 1 : 0, leaving + old.machines.except(new.machines).count)
+            let (old, branch) = (nodes[head].manifest, nodes.filter { $0.line.contains(child) }.map(\.manifest))
+            let removals = branch.map { new in
+                old.shareSet.keys.count { !new.shareSet.keys.contains($0) } + old.machines.except(new.machines).count
+            }
+            return (branch.contains(where: isPreferred) ? 1 : 0, removals.reduce(0, max))
         }
         while true {
             let children = nodes.indices.dropFirst(head + 1).filter { position in

@@ -11,13 +11,14 @@ struct VerifiedParts: Sendable {
     private(set) var shareSets: [ShareSet]
     /// Why offered parts were left out.
     private(set) var rejections: [CommandFailure] = []
-    private var pendingChanges: [MemberChange]
+    /// The manifests that are claimed to be pending changes of members. That claim isn't verified.
+    private(set) var pendingChanges: Set<[UInt8]>
     private var positions: [[UInt8]: Int] = [:]
 
     init(of file: QuorumFile) {
         manifests = file.confirmed + file.proposed + file.abandoned
         shareSets = file.shareSets
-        pendingChanges = [file.change?.change].compactMap(\.self)
+        pendingChanges = Set([file.change?.change.after].compactMap(\.self))
         for (position, manifest) in manifests.enumerated() { positions[manifest.hash] = position }
     }
 
@@ -29,18 +30,8 @@ struct VerifiedParts: Sendable {
         return Dictionary(steps.map { ($0.after, $0.before) }) { first, _ in first }
     }
 
-    /// Whether it's a pending change of members. If that only renews the shares, it looks like an approved update.
-    func awaitsSplit(_ proposal: ApprovedManifest) -> Bool {
-        let new = proposal.checked.manifest
-        let bases = pendingChanges.filter { $0.after == proposal.hash && $0.before != $0.after }.compactMap {
-            self[$0.before]?.checked.manifest
-        }
-        return proposal.checked.link == nil && bases.contains { $0.enclave == new.enclave && $0.pivot == new.pivot }
-            && splitBases[proposal.hash] == nil
-    }
-
     mutating func add(_ offer: QuorumOffer) {
-        pendingChanges += offer.changes.map(\.change.change)
+        pendingChanges.formUnion(offer.changes.map(\.change.change.after))
         for envelope in offer.envelopes {
             do { try add(envelope) } catch { rejections.append(error) }
         }

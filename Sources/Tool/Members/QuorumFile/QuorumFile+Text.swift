@@ -73,7 +73,10 @@ extension QuorumFile {
             let (old, new) = (head.checked, candidate.checked)
             let isSplit = splitBases[new.hash] != nil && old.place.mayMove(to: new.place)
             let passesOver = new.link.map { $0.baseNonce <= old.nonce && $0.baseHash != old.hash } == true
-            if isSplit || candidate.isUpdate(of: old) && !passesOver && !parts.awaitsSplit(candidate) {
+            if isSplit
+                || candidate.isUpdate(of: old) && !passesOver
+                    && !new.awaitsSplit(after: old, pending: parts.pendingChanges)
+            {
                 confirmed.append(candidate)
             } else {
                 proposed.append(candidate)

@@ -22,7 +22,12 @@ extension Uploads {
     }
 
     /// Everything that people have uploaded of their quorum files.
-    package var quorumOffer: QuorumOffer { offer(in: .quorumLink) + offer(in: .quorumFile) }
+    package var quorumOffer: QuorumOffer {
+        var links = offer(in: .quorumLink)
+        // A link is a completed change, and each pending one costs work for every proposal.
+        links.changes = []
+        return links + offer(in: .quorumFile)
+    }
 
     /// For a user without a file: one for each genesis and branch, the last upload's first. Nothing vouches for them
     /// until a person has compared their words.

@@ -124,6 +124,15 @@ struct FollowingTests {
         #expect(try !QuorumFile(crafted.text).follows(departure.manifest.hash))
     }
 
+    @Test("a made-up pending change doesn't hide a completed removal")
+    func madeUpChange() throws {
+        let removal = try trial.update(trial.genesis, nonce: 1, machines: [0], namingBase: false)
+        let twin = try trial.update(trial.genesis, nonce: 5, machines: [0], namingBase: false).manifest
+        let change = ApprovedChange(MemberChange(before: twin.hash, after: removal.manifest.hash, validUntil: 1))
+        let forged = QuorumOffer(envelopes: [ManifestEnvelope(manifest: twin.manifest)], changes: [(change, [])])
+        #expect(Following(trial.file, removal.offer + forged, by: .gateway).file.head.checked == removal.manifest)
+    }
+
     @Test("a flood of damaged copies neither fills a file nor keeps out the shares that open")
     func flood() throws {
         var file = trial.file

@@ -5,6 +5,7 @@ import MachineCreation
 import Primitives
 import Quorum
 import SecretMemory
+import Session
 import Testing
 import TextFormats
 
