@@ -45,6 +45,18 @@ def test_a_swapped_public_key_stops_the_ceremony_and_an_invitation_alone_makes_n
     assert "doesn't contain your key" in new_team.approve(words, "eve", code=1)
 
 
+def test_a_gateway_that_leaves_out_a_member_gets_no_key_for_the_others(new_team):
+    new_team.join(*MEMBERS)
+    start = "ceremony", "start", "treasury", "--need", 2, "--machine", new_team.instance.machine_file
+    new_team.gateway.changes["/uploads"] = lambda answer: answer | {
+        "invited": [each for each in answer["invited"] if each["name"] in MEMBERS[:2]]}
+    named = [f"{name}={new_team.words[name]}" for name in MEMBERS]
+    assert '--words names "carol"' in new_team.run("root", *start, *words_option(*named), code=1)
+    unnamed = words_option(*named[:2], new_team.words["carol"])
+    assert "matches no new member" in new_team.run("root", *start, *unnamed, code=1)
+    assert new_team.call("root", "/enclave/info")[1]["state"] == "WaitingForBootInstruction"
+
+
 def test_members_who_are_shown_different_files_read_different_words_and_keep_nothing(new_team, stranger):
     new_team.join(*MEMBERS)
     words = new_team.start(*MEMBERS)
@@ -79,6 +91,8 @@ def test_a_swapped_caller_or_wallet_does_not_get_into_the_rules(team, stranger):
         team.run("payouts", "wallet", "import", f"{name}.wallet", "--key-file", "-", "--chain", "ethereum", given=key)
     compared = words_option(caller, ETHEREUM.address)
 
+    team.show([each for each in team.uploads() if each["kind"] != "caller_key"])
+    assert "has no key for the caller" in team.run("alice", *LIMIT, *compared, code=1)
     team.swap("caller_key", "payouts", team.run("eve", "caller", "create", "payouts").splitlines()[0])
     assert 'has for the caller "payouts"' in team.run("alice", *LIMIT, *compared, code=1)
     other, own = (json.loads(team.content("wallet", name)) for name in ("other", "hot"))

@@ -42,6 +42,7 @@ struct NewMembers {
 
     /// Has the user compare each key from the gateway with its owner, and shows the words of the others.
     func compare(by comparison: ComparisonOptions, in session: CommandSession) throws(CommandFailure) {
+        try requireUse(of: comparison.words)
         let ofFiles = all.filter { member in !fetched.contains { $0.name == member.alias } }
         try SpokenWords.remark(on: ofFiles.sorted(), to: session.output)
         for member in fetched {
@@ -49,6 +50,32 @@ struct NewMembers {
                 SpokenWords(of: member.key), of: "the key of \(member.name.quoted)",
                 source: "renclave join showed to \(member.name.quoted)", in: session)
         }
+        for given in comparison.words {
+            var isUsed = false
+            for member in all where !isUsed { isUsed = try Self.matches(given, member) }
+            guard !isUsed else { continue }
+            throw .failed(
+                "One of the --words options matches no new member's key. Nothing was changed.",
+                hint: "Pass the words of each new member once. If you did, a key may be missing or replaced.")
+        }
+    }
+
+    /// A gateway that leaves out a member would otherwise get a key for fewer people than the script names.
+    private func requireUse(of words: [String]) throws(CommandFailure) {
+        let named = words.filter { $0.contains("=") }.map { String($0.prefix { $0 != "=" }) }
+        let absent = named.filter { name in !all.contains { $0.alias == name } }
+        guard !absent.isEmpty else { return }
+        throw .failed(
+            "--words names \(absent.map(\.quoted).joined(separator: ", ")), whom this command wouldn't add as a "
+                + "member. Nothing was changed.",
+            hint: "Check the spelling and the invitations, or list every new member by name.")
+    }
+
+    private static func matches(_ given: String, _ member: QuorumMember) throws(CommandFailure) -> Bool {
+        let prefix = "\(member.alias)="
+        let words = given.hasPrefix(prefix) ? String(given.dropFirst(prefix.count)) : given
+        guard !words.contains("="), let key = try? QuorumPublicKey(member.publicKey) else { return false }
+        return try SpokenWords(of: key).match(words)
     }
 }
 

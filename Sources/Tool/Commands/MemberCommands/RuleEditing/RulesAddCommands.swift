@@ -96,7 +96,9 @@ struct RulesAddCallerCommand: ToolCommand {
             try draft.addCaller(name, entry: nil, to: rules.choice)
             return try await edit.finish(draft, in: session)
         }
-        let key = publicKey == nil ? try await RulesSources(comparison: comparison, session: session).caller(name) : nil
+        let key =
+            publicKey == nil
+            ? try await RulesSources(comparison: comparison, session: session).caller(name, isBesideWallet: false) : nil
         let given = JSONValue.fields(["name": .string(name), "public_key": publicKey.map(JSONValue.string)])
         try draft.addCaller(name, entry: key?.entry ?? given, to: rules.choice)
         return try await edit.finish(draft, with: key, in: session)

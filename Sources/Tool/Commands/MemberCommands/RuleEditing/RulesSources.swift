@@ -25,12 +25,15 @@ struct RulesSources {
     }
 
     /// The key in `NAME.pem`, or else that of a caller who has joined, or else a new one.
-    func caller(_ name: String) async throws -> CallerKeyFile {
+    ///
+    /// - Parameter isBesideWallet: whether one `--words` can be meant for a wallet.
+    func caller(_ name: String, isBesideWallet: Bool = true) async throws -> CallerKeyFile {
         guard !MemberFiles.exists("\(name).pem") else { return try CallerKeyFile(name, in: session) }
+        let hasWords = comparison.words.count > (isBesideWallet ? 1 : 0)
         let known: Uploads?
         do {
             known = try await uploads()
-        } catch let failure as CommandFailure {
+        } catch let failure as CommandFailure where !hasWords {
             session.output.remark(
                 """
                 Warning: \(failure.sentence) A new key is being created here for \(name.quoted) instead. If that \
@@ -40,6 +43,11 @@ struct RulesSources {
             known = nil
         }
         guard let upload = known?.upload(.callerKey, named: name) else {
+            guard !hasWords else {
+                throw CommandFailure.failed(
+                    "You passed --words, but the gateway has no key for the caller \(name.quoted). Nothing was changed.",
+                    hint: "Run renclave join on the caller's machine first.")
+            }
             if let invited = known?.names(invitedAs: .seed), !invited.isEmpty {
                 session.output.remark(
                     "Warning: No caller named \(name.quoted) has joined, so its secret key is being created "
