@@ -72,6 +72,9 @@ private func checkRecord(_ record: GenesisRecord) throws(CommandFailure) {
 private func checkFile(_ file: QuorumFile) throws(CommandFailure) {
     let again = try QuorumFile(file.text)
     precondition(again.text == file.text, "a quorum file is read as another")
+    let followed = Following(QuorumFile(file.genesis), file.offer, by: .gateway).file
+    let saved = try QuorumFile(followed.text)
+    precondition(saved.head == followed.head, "a followed chain is read as another")
     for manifest in file.manifests {
         precondition(manifest.checked.quorumKey == file.genesis.manifest.quorumKey, "a manifest of another key")
         checkShown(manifest.silent.map(\.quoted))

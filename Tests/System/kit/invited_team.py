@@ -97,6 +97,12 @@ class Team:
         self.join("dave")
         return self.propose("alice", "members", "--add", "dave", "--remove", "carol", "--words", self.words["dave"])
 
+    def add_machine(self, stack):
+        """Alice and Bob approve a second server, which stays locked."""
+        spare = ServerInstance("spare", self.folder, find_executables(), auto_unlock=True)
+        self.approve(self.propose("alice", "machines", "--add", spare.machine_file), "bob")
+        return stack.enter_context(spare.running())
+
     def quorum_words(self, name):
         return self.run(name, "status", "--words").strip()
 

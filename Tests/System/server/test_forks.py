@@ -6,9 +6,7 @@ import json
 import shutil
 
 from imported_keys import SECRET
-from instances import find_executables
 from people import FILE
-from servers import ServerInstance
 
 
 def change(team, name, file, *arguments, url=()):
@@ -26,14 +24,8 @@ def erase(team):
     team.instance.reboot()
 
 
-def second_machine(team, stack):
-    spare = stack.enter_context(ServerInstance("spare", team.folder, find_executables(), auto_unlock=True).running())
-    team.approve(team.propose("alice", "machines", "--add", spare.machine_file), "bob")
-    return spare
-
-
 def test_a_removed_member_who_completes_a_rival_change_stays_out_and_blocks_nothing(team, stack):
-    untold = "--url", second_machine(team, stack).url
+    untold = "--url", team.add_machine(stack).url
     for name in "alice", "bob":
         team.run(name, "unlock", team.file("bob"), *untold)
     team.join("eve")
@@ -111,14 +103,14 @@ def test_an_old_key_is_retired_only_after_enough_new_shares_have_opened(team):
 
 
 def test_the_same_members_can_get_new_shares(team, stack):
-    second_machine(team, stack)
+    team.add_machine(stack)
     team.approve(team.propose("alice", "members", "--need", 2), "bob")
     assert len(json.loads(team.file("bob").read_text())["splits"]) == 1
     team.run("carol", "drill")
 
 
 def test_a_caller_sends_no_key_to_a_machine_once_it_has_seen_its_removal(team, stack):
-    second_machine(team, stack)
+    team.add_machine(stack)
     team.run("payouts", "join", "treasury", "--invitation", "-", "--words", team.quorum_words("alice"),
              given=json.dumps(team.invitation("payouts")))
     before = team.uploads()
@@ -129,3 +121,20 @@ def test_a_caller_sends_no_key_to_a_machine_once_it_has_seen_its_removal(team, s
         assert "removed this machine" in team.run("payouts", "wallet", "import", "hot.wallet", "--key-file", "-",
                                                   "--chain", "ethereum", given=SECRET.hex(), code=1)
     assert not [path for path, _ in team.gateway.bodies if path.startswith("/wallets")]
+
+
+def test_a_member_without_a_connection_sends_the_share_that_the_enclave_expects(team, stack):
+    other = "--url", team.add_machine(stack).url
+    for name in "alice", "bob":
+        team.run(name, "unlock", team.file("bob"), *other)
+    words = team.propose("alice", "members", "--need", 2)
+    second = shutil.copy(team.file("alice"), team.folder / "second.quorum")
+    team.approve(words, "bob")
+    assert "The key has been split" in team.run("carol", "approve", second, "--words", words, *other)
+    team.run("alice", "drill")
+    erase(team)
+    # Carol has only the second set, while the others prefer the one that they have opened.
+    team.run("carol", "unlock", second)
+    team.run("root", "unlock", second, "--add", team.file("alice"))
+    line = team.people["bob"].run("unlock", second, "--url", "http://127.0.0.1:1").stdout.strip()
+    assert "The key is loaded" in team.run("root", "unlock", second, "--add", line)

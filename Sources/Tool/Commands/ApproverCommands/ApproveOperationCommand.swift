@@ -56,10 +56,11 @@ struct ApproveOperationCommand: ToolCommand {
             [file, member.key, member.passphraseFile, own.quorum], writing: [target.output])
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let operation = try OfferedOperation(MemberFiles.read(file, "operation", in: session))
+        await own.synchronize(in: session)
         let rules = try RulesMemory(quorumKey: operation.quorumKey, in: session).newest()?.rules
         for line in operation.lines(by: rules, isWhole: screen.whole) { session.output.remark(line) }
         try operation.demandCurrent(at: session.clock())
-        let (manifest, receiver) = (try own.manifest(in: session), operation.recipientFingerprint)
+        let (manifest, receiver) = (try own.savedManifest(in: session), operation.recipientFingerprint)
         guard !yes || manifest != nil && (receiver == nil || recipient.recipient != nil) else {
             let needs = receiver == nil ? "--manifest" : "--recipient and --manifest"
             throw CommandFailure.misuse("--yes requires \(needs). Otherwise no one would check the operation.")

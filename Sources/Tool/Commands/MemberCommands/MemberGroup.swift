@@ -11,7 +11,7 @@ extension CommandGroup {
             name: "Member",
             subcommands: [
                 RulesCommand.self, BudgetCommand.self, JoinCommand.self, CeremonyCommand.self, ApproveCommand.self,
-                UnlockCommand.self, DrillCommand.self, RecoverCommand.self, KeyCommand.self,
+                UnlockCommand.self, DrillCommand.self, CheckBackupCommand.self, RecoverCommand.self, KeyCommand.self,
             ])
     }
 }

@@ -65,6 +65,16 @@ extension Profile {
         quorum = QuorumLink(path: path, key: key)
     }
 
+    /// In a backup that was restored to another home, the quorum file is still beside the profile.
+    func restored(in folder: String) -> Profile {
+        guard let quorum, !MemberFiles.exists(quorum.path) else { return self }
+        let parts = quorum.path.split(separator: "/").map(String.init)
+        guard parts.dropLast().suffix(2) == ["renclave", name], let file = parts.last else { return self }
+        var moved = self
+        moved.quorum = QuorumLink(path: Directory.path(of: file, in: folder), key: quorum.key)
+        return moved
+    }
+
     var text: [UInt8] {
         JSONValue.fields([
             Self.format.mark: .number(Self.format.version), "gateways": .array(gateways.map(\.json)),

@@ -42,7 +42,7 @@ package struct Profiles: Sendable {
         }
         let bytes = try MemberFiles.read(path, "profile", in: session)
         do {
-            return try Profile(named: name, bytes)
+            return try Profile(named: name, bytes).restored(in: StagedFile.directory(of: path))
         } catch {
             throw .failed(
                 "The profile \(path) cannot be used. \(error.sentence)",

@@ -24,6 +24,8 @@ package struct GrantMemory: Sendable {
 
         var identity: LastGrant.Identity { .known(grant, since: since, until: validUntil) }
 
+        func isLater(than other: Record) -> Bool { (validUntil, since) > (other.validUntil, other.since) }
+
         /// The figures from audit logs with which the member approved it.
         var counted: [SignedCharge] {
             if case .new(.logged(let charges), _, _) = first?.kind { charges } else { [] }
@@ -37,9 +39,13 @@ package struct GrantMemory: Sendable {
 
     private let folder: RecordFolder
     private let name: String
+    private let rules: RulesMemory
+
+    static func isFile(_ name: String) -> Bool { name.hasPrefix("grant-") && name.hasSuffix(".json") }
 
     package init(of member: OwnKey, _ quorumKey: QuorumPublicKey, in session: any ToolSession) throws(CommandFailure) {
-        guard let directory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session).folder?.path else {
+        rules = RulesMemory(quorumKey: quorumKey.fingerprint, in: session)
+        guard let directory = rules.folder?.path else {
             throw .misuse("Can't record the grant because there is no home directory.", hint: "Set XDG_STATE_HOME.")
         }
         folder = RecordFolder(
@@ -54,7 +60,7 @@ package struct GrantMemory: Sendable {
     ) async throws -> Value {
         let lock = try folder.lock()
         defer { lock.release() }
-        var record = try read(in: session)
+        var record = try Self.read(name, from: folder, in: session)
         let value = try await work(&record)
         guard let record else { return value }
         let text = JSONValue.fields([
@@ -64,10 +70,13 @@ package struct GrantMemory: Sendable {
             "first": record.first.map { .string(String(decoding: $0.text, as: UTF8.self)) },
         ]).compact()
         try folder.write(text, to: name)
+        for copy in rules.copies { copy.write(text, to: name) }
         return value
     }
 
-    private func read(in session: any ToolSession) throws(CommandFailure) -> Record? {
+    static func read(
+        _ name: String, from folder: RecordFolder, in session: any ToolSession
+    ) throws(CommandFailure) -> Record? {
         try folder.read(name, in: session) { bytes in
             let object = try JSONNode(parsing: bytes).object()
             return try Record(

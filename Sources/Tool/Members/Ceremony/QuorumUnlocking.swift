@@ -111,9 +111,11 @@ package struct QuorumUnlocking: Sendable {
         let nonce = try AttestationNonce.fresh()
         let document = try await client.attestation(nonce: nonce)
         let vouched = try await trust.setupKey(in: document, under: manifest.checked, nonce: nonce)
+        let expected = try await meeting.expectedShares(among: sets)
         quorum.document = document
+        quorum.expectedShares = sets.count > 1 ? expected?.identifier : nil
         return Place(
-            quorum: quorum, manifest: manifest, shareSet: try await meeting.expectedShares(among: sets),
+            quorum: quorum, manifest: manifest, shareSet: expected,
             key: vouched.key, received: Int(meeting.standing.sharesReceived))
     }
 
@@ -123,8 +125,10 @@ package struct QuorumUnlocking: Sendable {
             let manifest = parsed.userData.flatMap({ quorum.manifest(withHash: $0) })
         else { throw CommandFailure.noQuorumFile }
         let key = try await trust(manifest, in: quorum).setupKey(in: document, under: manifest.checked, nonce: nil).key
+        let sets = quorum.shareSets(for: manifest.checked)
+        let expected = sets.first { $0.identifier == quorum.expectedShares } ?? sets.first
         return Place(
-            quorum: quorum, manifest: manifest, shareSet: quorum.shares(for: manifest.checked), key: key, received: 0,
+            quorum: quorum, manifest: manifest, shareSet: expected, key: key, received: 0,
             attestedAt: Int64(clamping: parsed.timestamp))
     }
 

@@ -45,6 +45,14 @@ package struct FleetFreeze: Sendable {
         record { [order] in $0.add(order) }
     }
 
+    /// The same freeze under a later manifest, in which the member may have another key.
+    package func renewed(by key: OwnKey, under later: CheckedManifest) throws -> FleetFreeze {
+        var earlier = self
+        if key.pair.publicKey != member.pair.publicKey { earlier.record { [order] in $0.remove(order) } }
+        guard key.alias == member.alias else { return try FleetFreeze(by: key, under: later, in: session) }
+        return try FleetFreeze(freeze, isRepeat: isRepeat, by: key, under: later, in: session)
+    }
+
     /// Sends the order, and asks who has stored it.
     package mutating func send(to address: GatewayAddress) async throws -> FreezeOutcome {
         await deliver(order, evidence: [], to: address)
@@ -72,10 +80,18 @@ package struct FleetFreeze: Sendable {
         let releases = proof.runs.map(\.status.isOfEarlierRelease) + proof.stored.map(\.isOfEarlierRelease)
         // No enclave of an earlier release can end this freeze, and each has stored one that it can end.
         let isReplaced = releases.allSatisfy(\.self) && outcome.isComplete
-        record { [order] knowledge in
+        record { [self] knowledge in
             for run in proof.runs { knowledge.add(run.signed) }
             if isReplaced { knowledge.remove(order) }
+            guard outcome.isComplete else { return }
+            // No enclave accepts those any more, and this freeze has done what they were meant to do.
+            for earlier in knowledge.openOrders where isByFormerKey(earlier) { knowledge.remove(earlier) }
         }
+    }
+
+    private func isByFormerKey(_ order: SignedText) -> Bool {
+        let message = TextPurpose.freeze.message(order.text, manifest.quorumKey)
+        return order.member == member.alias && (try? member.pair.publicKey.verify(order.signature, of: message)) == nil
     }
 
     private mutating func record(_ change: (inout FreezeKnowledge) -> Void) {
@@ -91,15 +107,10 @@ package struct FleetFreeze: Sendable {
 
     // MARK: Sending
 
-    /// Servers take an order with or without the key. The statuses in the response are asked for again afterwards.
+    /// The statuses in the response are asked for again afterwards.
     private mutating func deliver(_ order: SignedText?, evidence: [SignedText], to address: GatewayAddress) async {
-        var object = JSONObject()
-        if let order { object.write(FreezeCalls.order) { order.write(to: &$0) } }
-        object.write(BudgetCalls.runs, texts: evidence)
-        let (body, call) = (object.finished(), manifest.machines.isEmpty ? FreezeCalls.freeze : MachineCalls.freeze)
         do {
-            let answer = try await GatewayClient.withClient(of: address, in: session) { try await $0.call(call, body) }
-            guard answer.status == 200 else { throw answer.refusal(from: address) }
+            try await FreezeExchange(at: address, under: manifest, in: session).send(order, evidence: evidence)
         } catch {
             if order != nil { refusal = error as? CommandFailure }
         }

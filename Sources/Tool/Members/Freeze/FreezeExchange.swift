@@ -79,6 +79,46 @@ package struct FreezeExchange: Sendable {
         return after
     }
 
+    /// Sends the freezes that the member knows to be open, if a run or a locked server lacks one.
+    ///
+    /// - Returns: fresh statuses, and whether all that respond now know those freezes.
+    func deliverOpenFreezes() async throws(CommandFailure) -> (runs: [RunStatus], isComplete: Bool) {
+        guard try memory.read().log.isFrozen else {
+            let runs = try? await GatewayClient.withClient(of: address, in: session) {
+                try await $0.runs(of: manifest.quorumKey)
+            }
+            try memory.learn(from: runs ?? [])
+            return ((runs ?? []).map(\.status), true)
+        }
+        var proof = await FleetProof(at: address, under: manifest, in: session)
+        let known = try await learn(beside: proof.runs)
+        guard proof.lacks(known.log) else { return (proof.runs.map(\.status), true) }
+        // The statuses afterwards show whether these have worked.
+        let (orders, statuses) = (
+            known.evidence.filter { $0.member != nil }, known.evidence.filter { $0.member == nil }
+        )
+        for order in orders { try? await send(order, evidence: []) }
+        if !statuses.isEmpty { try? await send(nil, evidence: statuses) }
+        proof = await FleetProof(at: address, under: manifest, in: session)
+        let isComplete = try !proof.lacks(memory.learn(from: proof.runs).log)
+        session.reporter.remark(
+            isComplete
+                ? "Note: Delivered the freeze \(known.log.words), which an enclave had missed."
+                : "Warning: An enclave hasn't accepted the freeze \(known.log.words), and may still be signing. Run: "
+                    + "renclave freeze")
+        return (proof.runs.map(\.status), isComplete)
+    }
+
+    /// Sends an order, statuses or both. Servers accept them with or without the key.
+    func send(_ order: SignedText?, evidence: [SignedText]) async throws {
+        var object = JSONObject()
+        if let order { object.write(FreezeCalls.order) { order.write(to: &$0) } }
+        object.write(BudgetCalls.runs, texts: evidence)
+        let (body, call) = (object.finished(), manifest.machines.isEmpty ? FreezeCalls.freeze : MachineCalls.freeze)
+        let answer = try await GatewayClient.withClient(of: address, in: session) { try await $0.call(call, body) }
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+    }
+
     // MARK: Resuming
 
     private static var earlierGateway: CommandFailure {
@@ -164,6 +204,20 @@ package struct FreezeExchange: Sendable {
         } catch {
             return []
         }
+    }
+}
+
+extension FleetProof {
+    /// Whether a run or a machine doesn't know of a freeze that is open in a log.
+    fileprivate func lacks(_ log: FreezeLog) -> Bool {
+        let holders =
+            runs.map { ($0.status.freezes, $0.status.isOfEarlierRelease) }
+            + stored.map { ($0.freezes, $0.isOfEarlierRelease) }
+        return log.isFrozen
+            && holders.contains { held, isOfEarlierRelease in
+                // A freeze in the released form has no ID.
+                isOfEarlierRelease || log.open.isEmpty ? !held.isFrozen : !log.open.allSatisfy(held.knows)
+            }
     }
 }
 

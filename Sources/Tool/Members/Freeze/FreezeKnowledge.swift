@@ -28,6 +28,12 @@ package struct FreezeKnowledge: Equatable, Sendable {
         return log
     }
 
+    /// The member's own orders that no status has confirmed yet.
+    var openOrders: [SignedText] {
+        let open = log.open
+        return evidence.filter { Freeze(order: $0).map(open.contains) == true }
+    }
+
     /// What each text tells, under the members of the enclave that signed it.
     var logs: [FreezeLog] { evidence.map(\.log) }
 

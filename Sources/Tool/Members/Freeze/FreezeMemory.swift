@@ -37,17 +37,30 @@ package struct FreezeMemory: Sendable {
 
     /// Reads the record.
     package func read() throws(CommandFailure) -> FreezeKnowledge {
-        let stored = try folder?.read(Self.name, in: session) { bytes in
-            let body = try JSONBody(bytes, Fields([Self.version, Self.evidence]))
-            _ = try body[Self.version]
-            return try body.texts(Self.evidence).map(Self.requireEvidence)
-        }
+        let stored = try evidence(in: folder)
         var knowledge = FreezeKnowledge(evidence: stored ?? [], seenActive: try rules.highestInForce)
         for name in Self.releasedNames {
             let text = try folder?.read(name, in: session) { try Self.requireEvidence(SignedText(json: $0)) }
             if let text { knowledge.add(text) }
         }
         return knowledge
+    }
+
+    /// nil if the folder has no record.
+    func evidence(in folder: RecordFolder?) throws(CommandFailure) -> [SignedText]? {
+        try folder?.read(Self.name, in: session) { bytes in
+            let body = try JSONBody(bytes, Fields([Self.version, Self.evidence]))
+            _ = try body[Self.version]
+            return try body.texts(Self.evidence).map(Self.requireEvidence)
+        }
+    }
+
+    /// Gives the record and its copy all that either knows. A damaged copy is an error only if there is no record.
+    func reconcile(with copy: RecordFolder) throws(CommandFailure) {
+        let stored = try evidence(in: folder)
+        if stored == nil { _ = try evidence(in: copy) }
+        guard try read().evidence != (try? evidence(in: copy)) ?? [] else { return }
+        _ = try write { _ in }
     }
 
     /// Records what verified runs know.
@@ -68,16 +81,26 @@ package struct FreezeMemory: Sendable {
         let before = try read()
         var knowledge = before
         work(&knowledge)
-        guard knowledge != before, let folder else { return knowledge }
+        return knowledge == before || folder == nil ? knowledge : try write(work)
+    }
+
+    private func write(_ work: (inout FreezeKnowledge) -> Void) throws(CommandFailure) -> FreezeKnowledge {
+        guard let folder else { return try read() }
         // A command holds the folder's own lock while it asks about the grant.
         let lock = try folder.lock(file: ".freezes.lock")
         defer { lock.release() }
-        knowledge = try read()
+        var knowledge = try read()
+        let copies = rules.copies
+        for text in copies.flatMap({ (try? evidence(in: $0.folder)) ?? [] }) where !knowledge.evidence.contains(text) {
+            knowledge.add(text)
+        }
         work(&knowledge)
         var object = JSONObject()
         object.write(Self.version, 1)
         object.write(Self.evidence, texts: knowledge.evidence)
-        try folder.write(object.finished(), to: Self.name)
+        let bytes = object.finished()
+        try folder.write(bytes, to: Self.name)
+        for copy in copies { copy.write(bytes, to: Self.name) }
         return knowledge
     }
 

@@ -2,9 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import GatewayAccess
-import Quorum
-import Session
+package import GatewayAccess
+package import Quorum
+package import Session
 
 /// Who has signed for a freeze.
 package struct FreezeOutcome: Sendable {
@@ -32,6 +32,13 @@ package struct FreezeOutcome: Sendable {
             }
             proof = await FleetProof(at: address, under: stored, in: session)
         }
+    }
+
+    /// Asks again, for the machines of a later manifest.
+    package func judged(
+        under later: CheckedManifest, at address: GatewayAddress, in session: any ToolSession
+    ) async -> FreezeOutcome {
+        await FreezeOutcome(of: change, at: address, under: later, in: session)
     }
 
     /// The runs, and on servers also the machines. A run that still signs may be on a machine that is no longer listed.

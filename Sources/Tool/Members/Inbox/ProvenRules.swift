@@ -33,20 +33,29 @@ package struct ProvenRules: Sendable {
 
     /// The text comes from this member's record, or from the gateway. Today's members must have approved it, or an
     /// enclave must have signed its hash: after a change of members, those who approved it may have left.
-    private static func active(
+    static func active(
         in runs: [RunStatus], at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession
-    ) async throws -> SigningRules? {
+    ) async throws(CommandFailure) -> SigningRules? {
+        guard !runs.isEmpty else { return nil }
         let memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
         let seen = try memory.highestInForce
         func isActive(_ rules: SigningRules) -> Bool {
             RulesActivity(of: rules.mark, runs: runs, seen: seen) == .active
         }
-        if let known = try memory.approved(version: seen)?.rules, isActive(known) { return known }
+        let known = try memory.approved(version: seen).flatMap { isActive($0.rules) ? $0 : nil }
+        // A gateway may have withheld approvals, without which the rules can't be loaded again.
+        if let known, known.isComplete(under: manifest) { return known.rules }
         guard let held = await ApprovedRules.held(at: address, in: session), isActive(held.rules),
             held.rules.quorumKey == manifest.quorumKey.fingerprint,
             held.isComplete(under: manifest) || runs.contains(where: { $0.lastActive.hash == held.rules.hash })
-        else { return nil }
-        try memory.rememberInForce(held.checked(under: manifest))
+        else { return known?.rules }
+        let valid = held.checked(under: manifest)
+        if !valid.approvals.isEmpty {
+            try memory.rememberInForce(valid)
+        } else if known == nil {
+            // All its approvers have left, and a record needs an approval.
+            try memory.rememberInForce(held)
+        }
         return held.rules
     }
 

@@ -199,6 +199,15 @@ extension OwnKeyChoices {
         return OwnKey(alias: name, pair: pair)
     }
 
+    /// Whether the options point to one of these members, as far as that shows without a passphrase.
+    package func mayBelong(to members: CheckedMembers, in session: any ToolSession) -> Bool {
+        guard let key else {
+            let entries = (try? MemberKeyring(in: session))?.entries(of: members.people, in: session) ?? []
+            return entries.contains { alias == nil || $0.alias == alias }
+        }
+        return (alias ?? Self.name(inPath: key)).flatMap(members.index(ofAlias:)) != nil
+    }
+
     private static var suffix: String { ".secret" }
 
     private static func name(inPath path: String) -> String? {

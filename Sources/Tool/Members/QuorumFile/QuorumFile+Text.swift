@@ -15,7 +15,9 @@ extension QuorumFile {
     private static let members = [mark, "genesis", "manifests", "splits", "change", "drills", "document"]
     /// Holds the abandoned branches and the choices. It's inside `genesis`, where earlier releases ignore it, because
     /// a fork must not keep their tools from reading the file.
-    static let forksMember = "renclave_forks"
+    private static let forksMember = "renclave_forks"
+    /// It's in the same place, for the same reason.
+    private static let expectedMember = "renclave_expected_shares"
 
     /// Whether a JSON document claims to be a quorum file.
     package static func isOne(_ json: JSONValue) -> Bool { json.member(mark) != nil }
@@ -44,6 +46,7 @@ extension QuorumFile {
             self.init(try Self.genesis(in: json))
             try restore(QuorumOffer(json), forks: Self.forks(in: json))
             document = try json.optional("document").map { (text) throws(QuorumError) in try text.byteArray() }
+            expectedShares = try json.required("genesis").optional(Self.expectedMember)?.hexBytes(count: 32)
         } catch let failure as CommandFailure {
             throw failure
         } catch {
@@ -52,7 +55,9 @@ extension QuorumFile {
     }
 
     static func genesis(in json: JSONValue) throws -> StoredGenesis {
-        let members = try json.required("genesis").members().filter { $0.name != forksMember }
+        let members = try json.required("genesis").members().filter {
+            ![forksMember, expectedMember].contains($0.name)
+        }
         return try StoredGenesis(JSONValue.object(members).compact())
     }
 
@@ -121,6 +126,9 @@ extension QuorumFile {
             let forks = offer(of: abandoned) + QuorumOffer(choices: choices)
             first = .object(members + [JSONMember(name: Self.forksMember, value: .object(forks.members))])
         }
+        if document != nil, let expectedShares, case .object(let members) = first {
+            first = .object(members + [JSONMember(name: Self.expectedMember, value: .hex(expectedShares))])
+        }
         var members = [
             JSONMember(name: Self.mark, value: .number(Self.version)), JSONMember(name: "genesis", value: first),
         ]
@@ -144,6 +152,15 @@ extension QuorumFile {
                 "The quorum file cannot be saved to standard input. Nothing was saved.", hint: "Specify a file path.")
         }
         let path = isEarlier ? Self.path(beside: source) : source
+        try merge(into: path, keepingProposals: keepingProposals, in: session)
+        if isEarlier { session.reporter.remark("Use \(path) from now on. It contains everything from \(source).") }
+        isEarlier = false
+        MemberFolder.updateOwn(with: self, in: session)
+        return path
+    }
+
+    /// Writes the file, and gains what the one on the disk has.
+    mutating func merge(into path: String, keepingProposals: Bool, in session: any ToolSession) throws(CommandFailure) {
         let lock = try FileLock(directoryOf: path)
         defer { lock.release() }
         var merged = self
@@ -159,11 +176,10 @@ extension QuorumFile {
             }
         }
         merged.document = document
+        merged.expectedShares = expectedShares
+        merged.isEarlier = isEarlier
         try StagedFile(merged.text.span, for: path, mode: 0o644).publish(replacing: MemberFiles.exists(path))
-        if isEarlier { session.reporter.remark("Use \(path) from now on. It contains everything from \(source).") }
-        merged.isEarlier = false
         self = merged
-        return path
     }
 
     /// `treasury.quorum` for the folder `treasury` or the file `treasury.json`.

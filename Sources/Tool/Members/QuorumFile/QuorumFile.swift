@@ -25,6 +25,8 @@ package struct QuorumFile: Sendable {
     package internal(set) var change: ApprovedChange?
     /// The attestation document of the enclave that waits for shares, for members who do not reach its gateway.
     package var document: [UInt8]?
+    /// The identifier of the set that this enclave expects, if the members have several.
+    var expectedShares: [UInt8]?
     /// Whether an earlier release wrote it, in another format.
     package var isEarlier = false
 
@@ -111,7 +113,10 @@ extension QuorumFile {
     @discardableResult
     package mutating func add(_ other: QuorumFile) throws(CommandFailure) -> Following {
         let following = try add(other.offer)
-        document = other.document ?? document
+        if other.document != nil {
+            document = other.document
+            expectedShares = other.expectedShares
+        }
         return following
     }
 

@@ -33,6 +33,17 @@ package struct RulesFile: Sendable {
         approvalsPath = "\(path).approvals"
     }
 
+    /// Reads a rules file, or the tool's own copy, which has the approvals too.
+    package static func rulesOrRecord(
+        at path: String, in session: any ToolSession
+    ) throws(CommandFailure) -> SigningRules {
+        let bytes = try bytes(of: path, in: session)
+        guard let record = try? JSONBody(bytes, RulesCalls.load.request), record.has(RulesCalls.document) else {
+            return try CommandFailure.explaining { try SigningRules(bytes) }
+        }
+        return try CommandFailure.explaining { try ApprovedRules(record).rules }
+    }
+
     /// Reads the file without parsing it.
     package static func bytes(of path: String, in session: any ToolSession) throws(CommandFailure) -> [UInt8] {
         guard !MemberFiles.isStandardInput(path) else { throw .misuse("Specify the path of the rules file.") }

@@ -36,6 +36,13 @@ package struct RulesMemory: Sendable {
         }
     }
 
+    /// The copy in a member's folder, which is only read through this type.
+    init(quorumKey: [UInt8], copiedTo copy: RecordFolder, in session: any ToolSession) {
+        self.quorumKey = quorumKey
+        self.session = session
+        folder = copy
+    }
+
     /// The versions that have a file with this ending.
     func versions(_ ending: String = "") throws(CommandFailure) -> [UInt64] {
         try (folder?.names() ?? []).filter { $0.hasSuffix(ending) }.compactMap { UInt64($0.dropLast(ending.count)) }
@@ -190,22 +197,55 @@ extension RulesMemory {
         if let known = try self.approved(version: version) { approved.add(known) }
         try folder.write(approved.json, to: "\(version)\(Self.text)")
         try folder.write(Array(Hex.encode(approved.rules.hash).utf8), to: "\(version)")
+        updateCopies()
     }
 
     /// Records this user's approval of a proposal.
     package func remember(proposal: ApprovedRules) throws(CommandFailure) {
         try requiredFolder().write(proposal.json, to: "\(proposal.rules.version)\(Self.proposal)")
+        updateCopies()
     }
 
     /// Records rules that an enclave holds.
     package func rememberInForce(_ approved: ApprovedRules) throws(CommandFailure) {
         try remember(approved)
         try folder?.write([], to: "\(approved.rules.version)\(Self.inForce)")
+        updateCopies()
     }
 
     /// Removes a version from the record.
     package func forget(_ version: UInt64) throws(CommandFailure) {
-        for ending in ["", Self.proposal, Self.text, Self.inForce] { try folder?.remove("\(version)\(ending)") }
+        for folder in copies.map(\.folder) + [folder].compactMap(\.self) {
+            for ending in ["", Self.proposal, Self.text, Self.inForce] { try folder.remove("\(version)\(ending)") }
+        }
+    }
+
+    /// The documents from this version on, including proposals, the oldest first.
+    func documents(since first: UInt64) throws(CommandFailure) -> [ApprovedRules] {
+        var found: [ApprovedRules] = []
+        for version in try Set(versions() + proposalVersions).sorted() where version >= first {
+            if let known = try approved(version: version) {
+                found.append(known)
+            } else if let proposed = try proposal(version: version) {
+                found.append(proposed)
+            }
+        }
+        return found
+    }
+
+    /// The files of the last active rules and of all later ones, in the order in which they're written.
+    ///
+    /// - Throws: if one is damaged, so that the damage is never copied.
+    func currentFiles() throws(CommandFailure) -> [String] {
+        let versions = try documents(since: highestInForce).map(\.rules.version)
+        for version in versions { _ = try hash(ofVersion: version) }
+        return versions.flatMap { version in [Self.proposal, Self.text, "", Self.inForce].map { "\(version)\($0)" } }
+    }
+
+    var copies: [RecordCopy] { RecordCopy.all(of: quorumKey, in: session) }
+
+    private func updateCopies() {
+        for copy in copies { copy.updateOrWarn() }
     }
 
     private func requiredFolder() throws(CommandFailure) -> RecordFolder {

@@ -129,7 +129,7 @@ extension QuorumFile {
         throw CommandFailure.failed(
             "Not enough member keys: you provided \(count), but \(members.threshold) are required.",
             hint: genesis.recoveryKey == nil
-                ? "Pass more members' keys with --key."
+                ? "Pass more members' keys with --key, or their folders with --backup."
                 : "Pass more members' keys with --key, or use the recovery key on its own.")
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Primitives
 package import Quorum
 package import SecretMemory
 package import Session
@@ -22,9 +23,15 @@ package struct ShareSet: Sendable {
     init(_ split: SplitShares) { copies = [split] }
 
     /// Signed by the quorum key.
-    package var commitments: ShareCommitments { copies[0].commitments }
+    package var commitments: ShareCommitments { reference.commitments }
     /// Unchanged, to be sent to enclaves.
-    package var commitmentsText: [UInt8] { copies[0].commitmentsText }
+    package var commitmentsText: [UInt8] { reference.commitmentsText }
+
+    /// Only the signature over the shares covers the whole list of successions.
+    private var reference: SplitShares { copies.first(where: \.isSigned) ?? copies[0] }
+
+    /// Tells it from the other sets of the same members.
+    var identifier: [UInt8] { SHA256.digest(commitments.message()) }
 
     var isSigned: Bool { copies.contains(where: \.isSigned) }
 

@@ -26,13 +26,16 @@ package struct QuorumCopy: Sendable {
 
     /// Reads the file, saves what follows from the gateway's copies, and uploads what those lack. It also works without
     /// the gateway.
-    ///
-    /// - Parameter warns: false if the command has already warned of forks, or shows them itself.
-    package init(
-        at path: String, through address: GatewayAddress, warns: Bool = true, in session: any ToolSession
-    ) async throws {
-        let stored = try QuorumFile.read(path, in: session)
-        await self.init(stored, at: path, through: address, in: session)
+    package static func updated(
+        at path: String, through address: GatewayAddress, in session: any ToolSession
+    ) async throws -> QuorumCopy {
+        var copy = await QuorumCopy(try QuorumFile.read(path, in: session), at: path, through: address, in: session)
+        try await copy.update()
+        return copy
+    }
+
+    private mutating func update() async throws {
+        let stored = file
         guard case .success(let uploads) = uploads else { return }
         let (offer, profiles) = (uploads.quorumOffer, Profiles(in: session))
         follow(offer, from: stored)
@@ -46,7 +49,6 @@ package struct QuorumCopy: Sendable {
             // next command tries again.
             if try profiles.current()?.quorum?.path == path, !uploads.has(file) { try? await upload(notice: nil) }
         }
-        if warns { following?.warnings.forEach(session.reporter.remark) }
         proposals = file.proposals(in: offer, at: session.clock())
     }
 
@@ -173,7 +175,11 @@ package struct QuorumCopy: Sendable {
         try trial.drill(as: member, at: session.clock())
         file = Following(file, trial.offer(of: trial.confirmed), by: .gateway).file
         _ = try file.save(to: path, in: session)
-        try await share(notice: nil)
+        do {
+            try await share(notice: nil)
+        } catch {
+            session.reporter.remark("Warning: Your response is saved, and will be uploaded when the gateway is back.")
+        }
     }
 }
 
@@ -192,15 +198,7 @@ extension QuorumCopy {
     package static func path(
         for file: QuorumFile, inProfile profile: String, _ session: any ToolSession
     ) throws(CommandFailure) -> String {
-        let folder = try DataFolder(in: session).folder(of: profile)
-        let usual = Directory.path(of: "\(profile).quorum", in: folder)
-        let key = file.genesis.manifest.quorumKey
-        // The file of an earlier key can be the only way to its wallets.
-        guard MemberFiles.exists(usual), try QuorumFile.read(usual, in: session).genesis.manifest.quorumKey != key
-        else {
-            return usual
-        }
-        return Directory.path(of: "\(profile)-\(Hex.encode(key.fingerprint).prefix(8)).quorum", in: folder)
+        try MemberFolder(path: DataFolder(in: session).folder(of: profile)).path(for: file, in: session)
     }
 }
 

@@ -56,11 +56,15 @@ package struct NextSteps: Equatable, Sendable {
 
     /// Whether the enclave has later members than the quorum file.
     package let lacksNewShares: Bool
+    private let needsBackup: Bool
 
     /// Decides without any I/O.
     package init(in situation: Situation) {
         lacksNewShares = situation.lacksNewShares
-        let tasks = situation.openTasks
+        needsBackup = situation.reminders.needsBackup
+        let freezing = OpenTask(
+            .people([situation.user.name]), "stop the enclave that missed a freeze", "renclave freeze")
+        let tasks = (situation.reminders.hasUndeliveredFreeze ? [freezing] : []) + situation.openTasks
         own = tasks.filter { $0.isFor(situation.user) }
         others = tasks.filter { !$0.isFor(situation.user) }
     }
@@ -70,7 +74,9 @@ package struct NextSteps: Equatable, Sendable {
 
     /// The labels and texts on a screen.
     package var rows: [(label: String, text: String)] {
-        guard !isEmpty else { return [("Next", "Nothing to do.")] }
+        guard !isEmpty else {
+            return [("Next", needsBackup ? "Nothing to do, apart from your backup." : "Nothing to do.")]
+        }
         return own.flatMap(\.rows) + others.map { ("Waiting", "for \($0.awaited) to \($0.action)") }
     }
 }

@@ -25,18 +25,19 @@ extension Situation {
         let urgent = (enclave.freeze == nil ? [] : [frozen]) + payments.filter { $0.state == .waiting }.map(deciding)
         let waiting = proposals.filter { $0.state == .waiting }
         guard waiting.isEmpty else { return urgent + waiting.map { approving($0, by: members) } }
-        guard let rules = rules?.rules else { return urgent + firstRules(by: members) }
         guard !needsNewApprovals(under: quorum) else {
             let action = "propose the rules again for the new members"
             return urgent + [OpenTask(.member(among: members), action, "renclave rules propose --new-members")]
         }
+        let expired = rememberedRules.flatMap { $0.rules.validUntil <= now.milliseconds ? $0 : nil }
+        guard let rules = (rules ?? expired)?.rules else { return urgent + firstRules(by: members) }
         return urgent + upkeep(of: rules, by: members)
     }
 
     /// Whether the rules depend on a member who has left.
     func needsNewApprovals(under quorum: QuorumFile) -> Bool {
         let present = quorum.present.manifest.checked
-        guard let rules else { return false }
+        guard let rules = rules ?? rememberedRules else { return false }
         return !rules.isComplete(under: present) || !rules.rules.departedApprovers(among: present.manifestSet).isEmpty
     }
 

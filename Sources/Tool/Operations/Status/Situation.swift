@@ -24,6 +24,14 @@ package struct Situation: Sendable {
         let profile: String?
     }
 
+    /// What only the user's own records tell.
+    package struct Reminders: Sendable {
+        package var hasUndeliveredFreeze: Bool
+        package var needsBackup = false
+
+        package init(hasUndeliveredFreeze: Bool) { self.hasUndeliveredFreeze = hasUndeliveredFreeze }
+    }
+
     let user: User
     let uploads: Uploads
     /// Without proposals.
@@ -36,6 +44,8 @@ package struct Situation: Sendable {
     let isQuorumOwn: Bool
     let enclave: EnclaveReport
     let rules: ApprovedRules?
+    /// The last that the user has seen active, if the enclave has none.
+    private(set) var rememberedRules: ApprovedRules?
     let proposals: [RulesProposal]
     let payments: [InboxEntry]
     /// Whether the rules have budgets that no enclave may spend.
@@ -44,6 +54,7 @@ package struct Situation: Sendable {
     let hasDraft: Bool
     let installation: ServerInstallation
     let now: Moment
+    package var reminders = Reminders(hasUndeliveredFreeze: false)
     package var unfinishedPayments = UnfinishedPayments.ids([])
 
     /// nil unless the user has an invitation to this gateway, and its enclave responds.
@@ -79,5 +90,9 @@ package struct Situation: Sendable {
         (proposals, payments) = inbox ?? ([], [])
         lacksGrant = status.runs.contains { !$0.status.budgets.isEmpty } && status.runs.holder?.status.custody != .held
         hasDraft = MemberFiles.exists("rules.json")
+        if rules == nil, let key = own?.file.head.checked.quorumKey {
+            let memory = RulesMemory(quorumKey: key.fingerprint, in: session)
+            rememberedRules = try? memory.approved(version: memory.highestInForce)
+        }
     }
 }

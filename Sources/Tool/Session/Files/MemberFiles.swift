@@ -147,6 +147,12 @@ package enum MemberFiles {
             ?? false
     }
 
+    /// Whether both paths lead to the same file.
+    package static func isSame(_ path: String, as other: String) -> Bool {
+        guard let one = status(of: path), let another = status(of: other) else { return false }
+        return one.st_dev == another.st_dev && one.st_ino == another.st_ino
+    }
+
     /// When it was last written, in milliseconds since 1970; nil if it is missing.
     package static func timeOfChange(_ path: String) -> Int64? {
         status(of: path).map { Int64($0.st_mtim.tv_sec) &* 1000 &+ Int64($0.st_mtim.tv_nsec / 1_000_000) }

@@ -3,13 +3,13 @@
 
 import Contract
 import GatewayAPI
-import Quorum
 import Session
 import Testing
 import TextFormats
 
 @testable import GatewayAccess
 @testable import Members
+@testable import Quorum
 
 @Suite("following changes of a quorum")
 struct FollowingTests {
@@ -131,6 +131,20 @@ struct FollowingTests {
         let change = ApprovedChange(MemberChange(before: twin.hash, after: removal.manifest.hash, validUntil: 1))
         let forged = QuorumOffer(envelopes: [ManifestEnvelope(manifest: twin.manifest)], changes: [(change, [])])
         #expect(Following(trial.file, removal.offer + forged, by: .gateway).file.head.checked == removal.manifest)
+    }
+
+    @Test("a succession from a rival line doesn't stay in the commitments that a file sends to enclaves")
+    func splicedSuccession() throws {
+        let later = try trial.split(departure, nonce: 3, among: ["alice", "bob", "erin"])
+        var spliced = later.offer
+        let text = try #require(spliced.splits.removeLast().json).line.replacing(
+            departure.successions[0].json.line, with: rival.successions[0].json.line)
+        spliced.splits.append(try SplitShares(Array(text.utf8)))
+        var file = trial.file
+        try file.follow(spliced)
+        #expect(!file.present.shares.isSigned)
+        try file.follow(later.offer)
+        #expect(file.present.shares.commitments.successions == later.successions)
     }
 
     @Test("a flood of damaged copies neither fills a file nor keeps out the shares that open")

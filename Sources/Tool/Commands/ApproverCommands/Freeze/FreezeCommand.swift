@@ -33,19 +33,22 @@ struct FreezeCommand: ToolCommand {
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        guard let manifest = try own.manifestForEmergency(in: session) else { throw QuorumOptions.missing }
+        guard let saved = try own.manifestForEmergency(in: session) else { throw QuorumOptions.missing }
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let key = try member.person(among: manifest.manifestSet, orIn: nil, in: session)
+        let (key, isMember) = try await person(under: saved, in: session)
         try Confirmation.ask("Stop all signing?", isGiven: yes, in: session)
-        guard manifest.manifestSet.index(ofAlias: key.alias) != nil else {
-            let freeze = ApproverFreeze(by: key, at: try gateway.address(in: session), under: manifest, in: session)
-            let outcome = try await freeze.send()
-            try report(outcome, refusal: nil, to: session.output)
-            session.output.remark("Tell the members now.")
-            return outcome.isComplete ? .done : .failed
+        guard isMember else { return try await freeze(asApprover: key, under: saved, in: session) }
+        var freeze = try FleetFreeze(by: key, under: saved, in: session)
+        let address = try gateway.address(in: session)
+        // The order goes first, so that a slow or hostile gateway can't delay it with its uploads.
+        var outcome = try await freeze.send(to: address)
+        if let later = await manifest(after: saved, in: session) {
+            let needsOtherKey =
+                outcome.receipt.confirmed.isEmpty && !later.manifestSet.keys.contains(key.pair.publicKey)
+            let current = needsOtherKey ? try member.find(for: later.manifestSet, in: session) : nil
+            freeze = try freeze.renewed(by: current ?? key, under: later)
+            outcome = try await freeze.send(to: address)
         }
-        var freeze = try FleetFreeze(by: key, under: manifest, in: session)
-        let outcome = try await freeze.send(to: gateway.address(in: session))
         try report(outcome, refusal: freeze.refusal, to: session.output)
         if let failure = freeze.recordingFailure {
             throw CommandFailure.failed(
@@ -54,8 +57,45 @@ struct FreezeCommand: ToolCommand {
         }
         guard !outcome.isComplete else { return .done }
         session.output.remark(
-            "Your freeze is saved, and will stop any enclave that you unlock. Tell the other members now.")
+            "Your freeze is saved, and will stop any enclave that you unlock. Your next command sends it again. "
+                + "Tell the other members now.")
         return .failed
+    }
+
+    /// Someone who approved their own admission before the others did has it in their file only as a proposal.
+    private func person(
+        under saved: CheckedManifest, in session: CommandSession
+    ) async throws -> (key: OwnKey, isMember: Bool) {
+        var members = saved.manifestSet
+        if !member.mayBelong(to: members, in: session) {
+            let proposed = own.savedFile(in: session)?.file.newest.checked.manifestSet
+            if let proposed, member.mayBelong(to: proposed, in: session) {
+                members = proposed
+            } else if member.key == nil, member.alias == nil, let later = await manifest(after: saved, in: session) {
+                members = later.manifestSet
+            }
+        }
+        let key = try member.person(among: members, orIn: nil, in: session)
+        return (key, members.index(ofAlias: key.alias) != nil)
+    }
+
+    /// Synchronizes; nil unless that leads to another manifest.
+    private func manifest(after saved: CheckedManifest, in session: CommandSession) async -> CheckedManifest? {
+        let present = await own.synchronize(deliveringFreezes: false, in: session)?.copy.file.head.checked
+        return present?.hash == saved.hash ? nil : present
+    }
+
+    private func freeze(
+        asApprover key: OwnKey, under saved: CheckedManifest, in session: CommandSession
+    ) async throws -> CommandStatus {
+        let address = try gateway.address(in: session)
+        var outcome = try await ApproverFreeze(by: key, at: address, under: saved, in: session).send()
+        if let later = await manifest(after: saved, in: session) {
+            outcome = await outcome.judged(under: later, at: address, in: session)
+        }
+        try report(outcome, refusal: nil, to: session.output)
+        session.output.remark("Tell the members now.")
+        return outcome.isComplete ? .done : .failed
     }
 
     private func report(_ outcome: FreezeOutcome, refusal: CommandFailure?, to output: CommandOutput) throws {

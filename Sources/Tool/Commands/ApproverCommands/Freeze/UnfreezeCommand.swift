@@ -45,8 +45,7 @@ struct UnfreezeCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        await own.refresh(in: session)
-        let manifests = try own.manifests(in: session)
+        let manifests = try await own.manifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let address = try gateway.address(in: session)
         let exchange = FreezeExchange(at: address, under: manifest, in: session)

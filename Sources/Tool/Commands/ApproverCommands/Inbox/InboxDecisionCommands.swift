@@ -40,7 +40,7 @@ struct InboxApproveCommand: ToolCommand {
     var despiteWarning = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var copy = await decision.own.refresh(in: session)
+        var copy = await decision.own.synchronize(in: session)?.copy
         let manifests = try decision.manifests(in: session)
         switch try await decision.subject(in: session) {
         case .request(let entry): try await approve(entry, under: manifests.present, in: session)
@@ -175,7 +175,7 @@ struct InboxRejectCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        await decision.own.refresh(in: session)
+        await decision.own.synchronize(in: session)
         let manifest = try decision.manifests(in: session).present
         switch try await decision.subject(in: session) {
         case .request(let entry): try await reject(entry, under: manifest, in: session)
@@ -257,7 +257,7 @@ struct InboxDecisionOptions: ParsableArguments {
     /// Those that the members stand behind.
     func manifests(in session: CommandSession) throws -> (present: CheckedManifest, all: [CheckedManifest]) {
         try MemberFiles.demandOneStandardInput(member.files + [own.quorum])
-        let all = try own.manifests(in: session)
+        let all = try own.savedManifests(in: session)
         guard let present = all.last else {
             throw CommandFailure.misuse(
                 QuorumOptions.missing.sentence,

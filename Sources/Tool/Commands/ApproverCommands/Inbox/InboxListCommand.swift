@@ -59,7 +59,7 @@ struct InboxListCommand: ToolCommand {
     /// What else needs a user with an invitation, such as approving a release or unlocking the key.
     private func otherTasks(in session: CommandSession) async throws -> [OpenTask] {
         guard let address = try Profiles(in: session).invitedAddress() else { return [] }
-        let copy = await own.refresh(in: session)
+        let copy = await own.synchronize(in: session)?.copy
         // An approver's token may not read the status.
         let status = try? await GatewayClient.withClient(of: address, in: session) { try await GatewayStatus.ask($0) }
         guard let status, let situation = await Situation(of: status, own: copy, in: session) else { return [] }

@@ -41,8 +41,7 @@ struct InboxShowCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
-        await own.refresh(in: session)
-        let manifest = try own.manifest(in: session)
+        let manifest = try await own.manifest(in: session)
         switch try await InboxSubject.fetch(id, from: address, in: session) {
         case .request(let entry): try show(entry, under: manifest, in: session)
         case .proposal(let proposal):

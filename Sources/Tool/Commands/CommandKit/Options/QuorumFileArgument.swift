@@ -29,13 +29,15 @@ package struct QuorumFileArgument: ParsableArguments {
     /// The member's own copy, brought up to date; nil if a file is named.
     package func ownCopy(through address: GatewayAddress, in session: CommandSession) async throws -> QuorumCopy? {
         guard file == nil else { return nil }
-        return try await QuorumCopy(at: path(in: session), through: address, in: session)
+        return try await Synchronization(of: path(in: session), through: address, in: session).copy
     }
 
     /// Reads the named file, or the member's own copy after bringing it up to date.
     package func read(through address: GatewayAddress, in session: CommandSession) async throws -> QuorumFile {
         _ = try await ownCopy(through: address, in: session)
-        return try QuorumFile.read(path(in: session), in: session)
+        let quorum = try QuorumFile.read(path(in: session), in: session)
+        if file != nil { MemberFolder.updateOwn(with: quorum, in: session) }
+        return quorum
     }
 
     /// Creates it without values, as the parser requires.

@@ -25,19 +25,30 @@ package struct QuorumOptions: ParsableArguments {
             hint: "If you have an invitation, renclave status shows how to get the file.")
     }
 
-    /// The newest manifest that the members stand behind; nil if no file is named.
-    package func manifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
-        try manifests(in: session).last
+    /// Synchronizes, and returns the newest manifest that the members stand behind; nil if no file is named.
+    package func manifest(in session: CommandSession) async throws(CommandFailure) -> CheckedManifest? {
+        try await manifests(in: session).last
     }
 
-    /// All manifests that the members stand behind, the oldest first.
-    package func manifests(in session: CommandSession) throws(CommandFailure) -> [CheckedManifest] {
+    /// Synchronizes, and returns all manifests that the members stand behind, the oldest first.
+    package func manifests(in session: CommandSession) async throws(CommandFailure) -> [CheckedManifest] {
+        await synchronize(in: session)
+        return try savedManifests(in: session)
+    }
+
+    /// The last of ``savedManifests(in:)``.
+    package func savedManifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
+        try savedManifests(in: session).last
+    }
+
+    /// For a command that has already synchronized or only edits a file. A caller has a ``follower(accepting:in:)``.
+    package func savedManifests(in session: CommandSession) throws(CommandFailure) -> [CheckedManifest] {
         guard let bytes = try bytes(in: session) else { return [] }
         guard let file = try? QuorumFile(bytes, in: session) else { return [try OfferedManifest(bytes).checked()] }
         return try file.confirmed.dropLast().map(\.checked) + [file.presentManifest(in: session).checked]
     }
 
-    /// The same as ``manifest(in:)``, but a damaged record of members gives only a warning.
+    /// The same as ``savedManifest(in:)``, but a damaged record of members gives only a warning.
     package func manifestForEmergency(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
         guard let bytes = try bytes(in: session) else { return nil }
         guard let file = try? QuorumFile(bytes, in: session) else { return try OfferedManifest(bytes).checked() }
@@ -69,16 +80,25 @@ package struct QuorumOptions: ParsableArguments {
         return profile.quorum?.path
     }
 
-    /// Brings the file up to date, for a user with an invitation to the gateway.
+    /// Synchronizes with the gateway to which the user has an invitation.
     ///
-    /// - Returns: nil for any other user, and unless the file is a quorum file. Reading it reports what is wrong.
+    /// - Returns: nil without an invitation, and unless the file is a quorum file. Reading it reports what is wrong.
     @discardableResult
-    package func refresh(in session: CommandSession) async -> QuorumCopy? {
-        guard let address = try? Profiles(in: session).invitedAddress(),
-            let path = try? quorum ?? Self.ownPath(in: session), MemberFiles.isRegular(path),
-            (try? QuorumFile.read(path, in: session))?.isEarlier == false
+    package func synchronize(deliveringFreezes: Bool = true, in session: CommandSession) async -> Synchronization? {
+        guard let (path, file) = savedFile(in: session) else { return nil }
+        guard !file.isEarlier, let address = try? Profiles(in: session).invitedAddress() else {
+            MemberFolder.updateOwn(with: file, in: session)
+            return nil
+        }
+        return try? await Synchronization(of: path, through: address, deliveringFreezes: deliveringFreezes, in: session)
+    }
+
+    /// nil unless it's a quorum file that can be read again, which a pipe can't.
+    package func savedFile(in session: CommandSession) -> (path: String, file: QuorumFile)? {
+        guard let path = try? quorum ?? Self.ownPath(in: session), MemberFiles.isRegular(path),
+            let file = try? QuorumFile.read(path, in: session)
         else { return nil }
-        return try? await QuorumCopy(at: path, through: address, in: session)
+        return (path, file)
     }
 
     /// For a paying program, which follows changes only as its enclave does; nil unless the file is a quorum file.

@@ -67,10 +67,18 @@ package struct WalletNameOptions: ParsableArguments {
         try seedTypes.requireOneValue(of: "--type")
         try allSeedData.requireOneValue(of: "--data")
         let isDerived = seedType != nil && seedData != nil
-        guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
-            throw ValidationError("Specify a wallet file or name, or a derived wallet with --type and --data.")
-        }
+        let describesNoSeed = seedType == nil && seedData == nil && strength == nil
+        guard describesNoSeed || isDerived && file == nil else { throw Self.noWallet }
         if let seedType, let seedData { try WalletOptions.validate(type: seedType, data: seedData) }
+    }
+
+    /// Refuses a command line that names no wallet.
+    package func requireWallet() throws {
+        guard file != nil || seedType != nil else { throw Self.noWallet }
+    }
+
+    private static var noWallet: ValidationError {
+        ValidationError("Specify a wallet file or name, or a derived wallet with --type and --data.")
     }
 
     /// Creates it without values, as the parser requires.

@@ -26,8 +26,7 @@ struct BudgetShowCommand: ToolCommand {
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        await own.refresh(in: session)
-        let manifests = try own.manifests(in: session)
+        let manifests = try await own.manifests(in: session)
         let key = manifests.last?.quorumKey
         let (runs, keeper) = try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
             let runs = try await $0.runs(of: key)
@@ -84,8 +83,7 @@ struct BudgetGrantCommand: ToolCommand {
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        await own.refresh(in: session)
-        let manifests = try own.manifests(in: session)
+        let manifests = try await own.manifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let exchange = GrantExchange(
             address: try gateway.address(in: session), manifest: manifest, among: manifests, session: session)

@@ -82,7 +82,7 @@ extension ApproveCommand {
         let session = approval.session
         var copy: QuorumCopy
         if !nonces.newQuorumKey, let path = try QuorumOptions.ownPath(in: session) {
-            copy = try await QuorumCopy(at: path, through: approval.address, in: session)
+            copy = try await Synchronization(of: path, through: approval.address, in: session).copy
             _ = try copy.uploads.get()
             copy.file = try choose(among: copy.proposals) ?? copy.file.settled
         } else {

@@ -46,7 +46,8 @@ struct CeremonyChooseCommand: ToolCommand {
         let path = try source.path(in: session)
         var copy =
             source.file == nil
-            ? try await QuorumCopy(at: path, through: gateway.address(in: session), warns: false, in: session) : nil
+            ? try await Synchronization(of: path, through: gateway.address(in: session), warns: false, in: session).copy
+            : nil
         var file = try copy?.file ?? QuorumFile.read(path, in: session)
         let other = try add.map { try QuorumFile(MemberFiles.read($0, "quorum file", in: session)) }
         let following = try other.map { try file.add($0) } ?? copy?.following ?? file.add(file.offer)
@@ -88,6 +89,10 @@ struct CeremonyChooseCommand: ToolCommand {
     }
 
     private func progress(of fork: QuorumFork) -> String {
+        guard !fork.own.isEmpty else {
+            return "Older tools and servers still follow the other change, so the warning stays until you complete a "
+                + "later one. To approve the current release again, run: renclave ceremony update\(source.word)"
+        }
         let needed = fork.threshold(toDrop: fork.other)
         guard fork.remaining.count >= needed else {
             return "Too few members are on both branches to decide for the others. Ask every member and caller to run "

@@ -18,6 +18,8 @@ struct DrillCommand: ToolCommand {
             You don't need an enclave, and your share never leaves this process's memory. The gateway delivers your \
             signed response to the other members. If you specify a file, send them that file or the printed line \
             instead. The exit status is 0 if enough members have responded within --days.
+
+            The command also checks that the folder with your key has all that renclave recover needs.
             """,
         examples: ["renclave drill", "renclave drill treasury.quorum"]
     )
@@ -49,8 +51,8 @@ struct DrillCommand: ToolCommand {
         var quorum = try QuorumFile.read(file, in: session)
         _ = try additions.apply(to: &quorum, in: session)
         let present = try quorum.presentManifest(in: session)
-        if !reportOnly {
-            let member = try own.read(for: present.checked.shareSet, in: session)
+        let member = reportOnly ? nil : try own.read(for: present.checked.shareSet, in: session)
+        if let member {
             let answers = try quorum.drill(as: member, at: session.clock())
             session.output.remark(
                 """
@@ -60,19 +62,37 @@ struct DrillCommand: ToolCommand {
             for answer in answers { session.output.remark(MemberMessage.drill(answer).line) }
         }
         _ = try quorum.save(to: file, in: session)
+        if let member { checkFolder(of: member, against: quorum, in: session) }
         return try report(quorum, to: session)
     }
 
     private func drillOwnCopy(in session: CommandSession) async throws -> CommandStatus {
-        var copy = try await QuorumCopy(
-            at: source.path(in: session), through: gateway.address(in: session), in: session)
+        var copy = try await Synchronization(
+            of: source.path(in: session), through: gateway.address(in: session), in: session
+        ).copy
         _ = try additions.apply(to: &copy.file, in: session)
         if !reportOnly {
-            try await copy.drill(
-                as: own.read(for: copy.file.presentManifest(in: session).checked.shareSet, in: session))
+            let member = try own.read(for: copy.file.presentManifest(in: session).checked.shareSet, in: session)
+            try await copy.drill(as: member)
             session.output.remark("Your key opens your share.")
+            checkFolder(of: member, against: copy.file, in: session)
         }
         return try report(copy.file, to: session)
+    }
+
+    /// Reads the member's folder as `recover` would. The exit status depends only on the responses.
+    private func checkFolder(of member: OwnKey, against quorum: QuorumFile, in session: CommandSession) {
+        let record = BackupRecord(for: quorum, in: session)
+        for folder in MemberFolder.own(among: [(member.alias, member.pair.publicKey)], in: session) {
+            do {
+                let backup = try Backups(at: [folder.path], of: quorum.head.checked.quorumKey, in: session)
+                let contents = try record.check(backup, with: member.pair, isCopy: false)
+                session.output.remark("Your folder has \(contents).")
+            } catch {
+                session.output.remark("Warning: A backup of \(folder.path) would be incomplete. \(error.sentence)")
+            }
+        }
+        if let reminder = record.reminder { session.output.remark(reminder) }
     }
 
     private func report(_ quorum: QuorumFile, to session: CommandSession) throws -> CommandStatus {

@@ -86,7 +86,7 @@ extension QuorumApproval {
         try await copy.share(notice: copy.file.notice)
 
         // Members in a call approve at the same time. Each uploads before they look, so one of them sees all approvals.
-        let latest = try await QuorumCopy(at: copy.path, through: address, warns: false, in: session)
+        let latest = try await QuorumCopy.updated(at: copy.path, through: address, in: session)
         if let same = (latest.proposals + [latest.file.settled]).first(where: { $0.newest.checked == approved }) {
             copy.file = same
         }

@@ -65,6 +65,7 @@ struct KeyRetireCommand: ToolCommand {
                     "Ask \(quorum.membersWithoutDrill.map(\.quoted).joined(separator: ", ")) to run: renclave drill\(source.word)"
             )
         }
+        if let reminder = BackupRecord(for: quorum, in: session).reminder { session.output.remark(reminder) }
         try destroy(old, in: keyring, session)
         return .done
     }

@@ -53,8 +53,8 @@ struct Proposer {
     init(_ options: ProposerOptions, in session: CommandSession) async throws {
         self.options = options
         self.session = session
-        copy = await options.own.refresh(in: session)
-        manifests = try options.own.manifests(in: session)
+        copy = await options.own.synchronize(in: session)?.copy
+        manifests = try options.own.savedManifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         self.manifest = manifest
         name = try options.member.name(among: manifest.manifestSet, in: session)

@@ -36,8 +36,7 @@ struct RulesGetCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        await own.refresh(in: session)
-        guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
+        guard let manifest = try await own.manifest(in: session) else { throw QuorumOptions.missing }
         let (rules, name) = try await rules(at: gateway.address(in: session), under: manifest, in: session)
         if (try? RulesFile(file, in: session))?.rules.hash != rules.hash {
             let bytes = rules.bytes

@@ -88,7 +88,7 @@ struct RulesAddApproverCommand: ToolCommand {
             return .entry(try entry(from: key, in: session))
         }
         if !asksForPasskey {
-            let members = try edit.proposing.own.manifest(in: session)?.manifestSet.people.map(\.0) ?? []
+            let members = try edit.proposing.own.savedManifest(in: session)?.manifestSet.people.map(\.0) ?? []
             if hasEntry || members.contains(name) { return .known }
             if MemberFiles.exists("\(name).pub") { return .entry(try entry(from: "\(name).pub", in: session)) }
         }

@@ -45,7 +45,7 @@ struct RulesEditOptions: ParsableArguments {
             draft.hintOptions = ["--propose"] + (proposing.member.alias.map { ["--as", $0] } ?? [])
             return draft
         }
-        var draft = try RulesDraft(file, under: proposing.own.manifest(in: session), in: session)
+        var draft = try RulesDraft(file, under: proposing.own.savedManifest(in: session), in: session)
         draft.hintOptions = namedFile.map { ["--file", $0] } ?? []
         try warnIfOlder(draft.before, in: session)
         return draft

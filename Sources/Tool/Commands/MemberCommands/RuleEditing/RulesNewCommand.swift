@@ -38,8 +38,7 @@ struct RulesNewCommand: ToolCommand {
     @OptionGroup var own: QuorumOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        await own.refresh(in: session)
-        guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
+        guard let manifest = try await own.manifest(in: session) else { throw QuorumOptions.missing }
         guard !MemberFiles.exists(file) else {
             throw CommandFailure.failed(
                 "\(file) already exists. Nothing was written.",

@@ -34,7 +34,7 @@ struct RulesApproveCommand: ToolCommand {
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let manifest = try own.manifest(in: session)
+        let manifest = try await own.manifest(in: session)
         let file = try RulesFile(draft: file, under: manifest, in: session)
         let (rules, memory) = (file.rules, RulesMemory(quorumKey: file.rules.quorumKey, in: session))
         if let manifest, let change = try file.changedLineEnds(under: manifest, in: session) {
@@ -66,7 +66,7 @@ struct RulesApproveCommand: ToolCommand {
         try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]))
         let grant = try await approving.grant(
             for: rules, by: member, beside: manifest.map { try file.grantOffers(under: $0, in: session) } ?? [],
-            under: own.manifests(in: session), at: address, in: session)
+            under: own.savedManifests(in: session), at: address, in: session)
         let resumption = try approving.resumption(of: freezes, under: rules, by: member)
         try file.add(approval, grant: grant, resumption: resumption, in: session)
         let count = try manifest.map {

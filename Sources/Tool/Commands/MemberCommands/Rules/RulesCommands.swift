@@ -44,10 +44,10 @@ struct RulesCheckCommand: ToolCommand {
     @OptionGroup var own: QuorumOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let file = try RulesFile(draft: file, under: own.manifest(in: session), in: session)
+        let file = try await RulesFile(draft: file, under: own.manifest(in: session), in: session)
         guard let request else {
             try session.output.lines(LabelledLines(file.rules.page).lines)
-            file.rules.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
+            file.rules.remarkOnGrant(under: try own.savedManifest(in: session), to: session.output)
             guard file.remarkOnOrder(to: session.output) else { return .failed }
             session.output.suggest("If this looks right, run: renclave rules propose \(self.file.shellWord)")
             return .done
@@ -147,7 +147,7 @@ struct RulesLoadCommand: ToolCommand {
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (file, manifest, address) = try (
+        let (file, manifest, address) = try await (
             RulesFile(file, in: session), own.manifest(in: session), gateway.address(in: session)
         )
         let (answer, approved, members) = try await GatewayClient.withClients(of: [address], in: session) { clients in
@@ -208,7 +208,7 @@ struct RulesShowCommand: ToolCommand {
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (manifest, address) = (try own.manifest(in: session), try gateway.address(in: session))
+        let (manifest, address) = (try await own.manifest(in: session), try gateway.address(in: session))
         let answer = try await GatewayClient.withClient(of: address, in: session) { try await $0.call(RulesCalls.held) }
         let (document, approvals) = try answer.read(RulesCalls.held, from: address) { body throws(RequestError) in
             (

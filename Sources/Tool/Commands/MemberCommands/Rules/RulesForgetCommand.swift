@@ -28,7 +28,7 @@ struct RulesForgetCommand: ToolCommand {
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let manifests = try own.manifests(in: session)
+        let manifests = try await own.manifests(in: session)
         let (version, quorumKey) = try draft(under: manifests.last, in: session)
         let memory = RulesMemory(quorumKey: quorumKey, in: session)
         guard try memory.knows(version) else {

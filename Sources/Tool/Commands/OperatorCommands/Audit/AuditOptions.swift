@@ -31,8 +31,7 @@ struct AuditOptions: ParsableArguments {
         expecting receipts: [Receipt] = [], follows: Bool = false, period: PeriodSelection? = nil,
         checksAllCopies: Bool = false, in session: CommandSession, _ take: (AuditLine) throws -> Void
     ) async throws -> (check: AuditCheck, gaps: LogGaps) {
-        await own.refresh(in: session)
-        let manifests = try own.manifests(in: session)
+        let manifests = try await own.manifests(in: session)
         guard !manifests.isEmpty else { throw QuorumOptions.missing }
         var reader = AuditLogReader(
             try RunAttestation(under: manifests, accepted, in: session), expecting: receipts, period: period)

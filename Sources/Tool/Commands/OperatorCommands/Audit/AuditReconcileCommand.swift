@@ -64,7 +64,7 @@ struct AuditReconcileCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (nodes, manifests) = (try node.readers(in: session), try log.own.manifests(in: session))
+        let (nodes, manifests) = (try node.readers(in: session), try await log.own.manifests(in: session))
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         guard !nodes.isEmpty else { throw CommandFailure.misuse("Add --node CHAIN=URL for each chain.") }
         let chat = try chat(in: session)

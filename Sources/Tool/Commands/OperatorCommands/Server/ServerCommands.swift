@@ -120,8 +120,7 @@ struct ServerPeersCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        if !isAlone { await own.refresh(in: session) }
-        let manifest = isAlone ? nil : try own.manifest(in: session)
+        let manifest = isAlone ? nil : try await own.manifest(in: session)
         guard isAlone || manifest != nil else { throw QuorumOptions.missing }
         let names = try await InstalledServer(in: session).setPeers(files, under: manifest)
         try session.output.lines(["Peers: \(names.isEmpty ? "none" : names.joined(separator: ", "))"])

@@ -86,8 +86,7 @@ struct StatusCommand: ToolCommand {
     }
 
     private func showWords(in session: CommandSession) async throws -> CommandStatus {
-        await own.refresh(in: session)
-        guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
+        guard let manifest = try await own.manifest(in: session) else { throw QuorumOptions.missing }
         try session.output.lines([SpokenWords(of: manifest).text])
         return .done
     }
@@ -95,7 +94,7 @@ struct StatusCommand: ToolCommand {
     /// The environment may name a file that a ceremony has yet to create.
     private func manifests(in session: CommandSession) throws(CommandFailure) -> [CheckedManifest] {
         guard own.quorum != nil || own.path(in: session).map(MemberFiles.exists) == true else { return [] }
-        return try own.manifests(in: session)
+        return try own.savedManifests(in: session)
     }
 
     private func show(
@@ -103,9 +102,20 @@ struct StatusCommand: ToolCommand {
         _ expectation: FleetKey.Expectation,
         in session: CommandSession
     ) async throws -> CommandStatus {
-        let copy = await own.refresh(in: session)
+        let synchronized = await own.synchronize(in: session)
+        let copy = synchronized?.copy
         // A caller's file on the disk can be behind, until its next payment.
         let history = try copy?.file.confirmed.map(\.checked) ?? manifests(in: session)
+        var reminders = Situation.Reminders(hasUndeliveredFreeze: synchronized?.hasUndeliveredFreeze == true)
+        for address in addresses where synchronized == nil || !named.isEmpty {
+            guard let present = history.last else { break }
+            let isDelivered = await Synchronization.exchangeRecords(with: address, under: present, in: session)
+            if !isDelivered { reminders.hasUndeliveredFreeze = true }
+        }
+        let backup = (copy?.file ?? own.savedFile(in: session)?.file).flatMap {
+            BackupRecord(for: $0, in: session).reminder
+        }
+        reminders.needsBackup = backup != nil
         let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: history, in: session)
         // A damaged record is reported after the status.
         let recording = Result {
@@ -115,7 +125,8 @@ struct StatusCommand: ToolCommand {
         }
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {
-            try show(member, expectation, history, await steps(at: member, copy, in: session), to: session.output)
+            let steps = await steps(at: member, copy, reminders, in: session)
+            try show(member, expectation, history, steps, to: session.output)
         } else if json {
             for member in fleet.members { try session.output.json(member.json(isFleet: true)) }
         } else {
@@ -124,14 +135,16 @@ struct StatusCommand: ToolCommand {
         let ends = fleet.members.compactMap { $0.status?.enclave?.rulesValidUntil }
         if let end = ends.max() { session.warnIfRulesEnd(at: end) }
         try recording.get()
-        return fleet.isSound ? .done : .failed
+        if let backup { session.output.remark(backup) }
+        return fleet.isSound && !reminders.hasUndeliveredFreeze ? .done : .failed
     }
 
     private func steps(
-        at member: FleetStatus.Member, _ copy: QuorumCopy?, in session: CommandSession
+        at member: FleetStatus.Member, _ copy: QuorumCopy?, _ reminders: Situation.Reminders, in session: CommandSession
     ) async -> NextSteps? {
         guard !json, let status = member.status, var situation = await Situation(of: status, own: copy, in: session)
         else { return nil }
+        situation.reminders = reminders
         if status.isReady { situation.unfinishedPayments = await UnfinishedPayments(in: session) }
         return NextSteps(in: situation)
     }

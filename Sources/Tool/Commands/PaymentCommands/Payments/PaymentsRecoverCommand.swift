@@ -43,7 +43,7 @@ struct PaymentsRecoverCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         // The first call stops the signer, so mistakes in the command line must show before it.
-        guard try !signer.access.own.manifests(in: session).isEmpty else { throw QuorumOptions.missing }
+        guard try !signer.access.own.savedManifests(in: session).isEmpty else { throw QuorumOptions.missing }
         if let missing = files.first(where: { !MemberFiles.isStandardInput($0) && !MemberFiles.exists($0) }) {
             throw CommandFailure.failed("The audit log \(missing.quoted) does not exist.")
         }
@@ -115,7 +115,7 @@ struct PaymentsRecoverCommand: ToolCommand {
     /// - Returns: why the logs may lack signatures.
     private func readLogs(into log: inout LoggedPayments, in session: CommandSession) async throws -> [String] {
         let access = signer.access
-        let manifests = try access.own.manifests(in: session)
+        let manifests = try access.own.savedManifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let attestation = try RunAttestation(under: manifests, access.accepted, in: session)
         return try await GatewayClient.withClients(of: [access.gateway.address(in: session)], in: session) { clients in

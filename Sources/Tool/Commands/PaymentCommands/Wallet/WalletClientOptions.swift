@@ -37,7 +37,7 @@ struct WalletClientOptions: ParsableArguments {
         _ body: (WalletClient) async throws -> Result
     ) async throws -> Result {
         let trust = needsProof ? try trust(in: session) : nil
-        var signer = try caller.signer(under: trust?.manifest ?? own.manifest(in: session), in: session)
+        var signer = try caller.signer(under: trust?.manifest ?? own.savedManifest(in: session), in: session)
         let address = try gateway.address(sending: "wallets and passphrases", in: session)
         return try await GatewayClient.withClients(of: [address], in: session) { clients in
             if mayPrecedeRules, signer != nil, !caller.isNamed(in: session),
@@ -51,13 +51,13 @@ struct WalletClientOptions: ParsableArguments {
 
     /// The newest rules that this user has approved or loaded.
     func knownRules(in session: CommandSession) throws(CommandFailure) -> SigningRules? {
-        guard let key = try own.manifest(in: session)?.quorumKey.fingerprint else { return nil }
+        guard let key = try own.savedManifest(in: session)?.quorumKey.fingerprint else { return nil }
         return try RulesMemory(quorumKey: key, in: session).newest()?.rules
     }
 
     /// The rules that the enclave holds, verified against the quorum file. They need no caller.
     func rulesInForce(in session: CommandSession) async throws -> SigningRules {
-        let manifest = insecureDevelopment ? nil : try own.manifest(in: session)
+        let manifest = insecureDevelopment ? nil : try own.savedManifest(in: session)
         guard manifest != nil || insecureDevelopment else { throw QuorumOptions.missing }
         let address = try gateway.address(sending: "wallets and passphrases", in: session)
         return try await GatewayClient.withClients(of: [address], in: session) { clients in
@@ -77,7 +77,7 @@ struct WalletClientOptions: ParsableArguments {
             session.output.remark("Warning: Verification is off. The gateway could have forged this response.")
             return nil
         }
-        let manifests = try own.manifests(in: session)
+        let manifests = try own.savedManifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let release = try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output)
         return FollowedTrust(

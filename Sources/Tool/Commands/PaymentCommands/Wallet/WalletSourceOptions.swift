@@ -34,6 +34,7 @@ struct WalletSourceOptions: ParsableArguments {
     var files: [String?] { [name.file, passphrase.passphraseFile] }
 
     func validate() throws {
+        try name.requireWallet()
         guard walletId.map({ $0 == Self.anyWallet || Hex.decode($0)?.count == SHA256.byteCount }) ?? true else {
             throw ValidationError("--wallet-id must be 64 hexadecimal digits, or any.")
         }

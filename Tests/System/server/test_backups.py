@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""One folder from each of two members is all that a company needs to get its wallets back, and to pay again."""
+
+import json
+import pathlib
+import shutil
+
+import pytest
+from base_chain import NORTHWIND, USDC, base_node
+from evm import DOLLAR
+from imported_keys import ETHEREUM, SECRET
+from invited import Invited
+from invited_team import Team, words_option
+from payer import call_data
+from people import FILE
+
+DATA = ".local/share/renclave"
+SAMPLES = pathlib.Path(__file__).parents[2] / "Vectors/files/24"
+
+
+def join_caller(team, member, name="payouts"):
+    invitation = team.invitation("payouts") | {"name": name}
+    return json.loads(team.run("payouts", "join", "treasury", "--invitation", "-", "--json", "--words",
+                               team.quorum_words(member), given=json.dumps(invitation)))["words"]
+
+
+def agree(team, proposer, approver, *edit):
+    team.run(proposer, "rules", *edit, "--approve")
+    [proposal] = [each for each in team.call(approver, "/proposals")[1]["proposals"] if each["state"] == "waiting"]
+    team.run(approver, "inbox", "approve", proposal["proposal"], "--yes")
+
+
+def back_up(team, name, copy):
+    shutil.copytree(team.people[name].home / DATA, copy)
+    team.run(name, "check-backup", copy)
+    return copy
+
+
+@pytest.fixture
+def paying(team):
+    """Alice has proposed rules for the imported wallet, Bob has approved them, and Carol hasn't seen them."""
+    caller = join_caller(team, "alice")
+    team.run("payouts", "wallet", "import", "hot.wallet", "--key-file", "-", "--chain", "ethereum", given=SECRET.hex())
+    team.run("alice", "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 20000, "--wallet", "hot",
+             "--to", f"Northwind={NORTHWIND}", *words_option(caller, ETHEREUM.address))
+    agree(team, "alice", "bob", "propose")
+    return team
+
+
+def test_with_nothing_but_two_backups_members_recover_the_wallet_and_a_new_server_pays(paying, stack, monkeypatch):
+    safe, survivors = paying.folder / "safe", ("alice", "carol")
+    for name in survivors:
+        assert "1 wallet and the approved rules" in paying.run(name, "drill")
+        back_up(paying, name, safe / name)
+    paying.instance.kill("enclave", "gateway")
+    for path in paying.folder.iterdir():
+        if path != safe and path.suffix != ".log":
+            shutil.rmtree(path) if path.is_dir() else path.unlink()
+
+    offline = Invited(paying.folder / "offline")
+    assert SECRET.hex() in offline.run("recover", "--backup", *safe.iterdir()).stdout
+    assert offline.run("recover", "--backup", safe / "alice", safe / "alice", code=1).stdout == ""
+
+    team = Team(paying.folder / "new", stack)
+    for name in survivors:
+        shutil.copytree(safe / name, team.people[name].home / DATA)
+        team.run(name, "profile", "remove", "treasury")
+        team.people[name].take(team.invitation(name), "treasury", "--quorum", team.file(name))
+    team.approve(team.propose("alice", "machines", "--remove", "vault", "--add", team.instance.machine_file), "carol")
+    for name in survivors:
+        unlocked = team.run(name, "unlock", "--machines-gone")
+    assert "Version 1 of the rules is active" in unlocked
+    caller = join_caller(team, "carol", "second")
+    agree(team, "carol", "alice", "add", "caller", "second", "--words", caller, "--propose")
+    node = stack.enter_context(base_node(monkeypatch))
+    send = "send", 25, "USDC", "--to", "Northwind", "--id", "A", "--wallet", "hot", "--node", node.url, "--yes"
+    # The audit log is lost too, so today's limit counts as spent, and the members approve the payment.
+    team.run("payouts", "payments", "confirm", "--wallet", "hot", "--node", node.url, "--yes")
+    assert "approval" in team.run("payouts", *send, "--timeout", 0, code=1)
+    [request] = team.call("alice", "/inbox")[1]["requests"]
+    for name in survivors:
+        team.run(name, "inbox", "approve", request["request"], "--yes")
+    team.run("payouts", *send)
+    with node.lock:
+        assert int.from_bytes(node.chain.call(USDC, call_data("balanceOf(address)", NORTHWIND)).output) == 25 * DOLLAR
+
+
+def test_status_asks_for_a_backup_after_a_new_wallet_or_share_and_after_no_other_change(paying, folder):
+    assert "haven't checked a backup" in paying.run("bob", "status")
+    assert "not a copy" in paying.run("bob", "check-backup", DATA, code=1)
+    first = back_up(paying, "bob", folder / "first")
+    agree(paying, "alice", "carol", "add", "receiver", "Other", ETHEREUM.address, "--propose")
+    assert "check-backup" not in paying.run("bob", "status")
+
+    agree(paying, "alice", "carol", "add", "wallet", "--name", "fees", "--type", "fees", "--data", 1, "--propose")
+    assert 'doesn\'t have the wallet "fees"' in paying.run("bob", "status")
+    assert '"fees"' in paying.run("bob", "check-backup", first, code=1)
+    back_up(paying, "bob", folder / "second")
+    assert "check-backup" not in paying.run("bob", "status")
+
+    paying.approve(paying.replace_carol(), "bob", "dave")
+    assert "doesn't have your current key share" in paying.run("bob", "status", code=None)
+    paying.run("dave", "status", code=None)
+    shown = paying.run("eve", "recover", "--backup", first, back_up(paying, "dave", folder / "third"))
+    assert SECRET.hex() in shown and 'Wallet "fees"' in shown, "Bob's old backup has only his key to add"
+
+
+def test_a_proposal_or_a_damaged_file_in_one_backup_costs_no_wallet(paying, folder):
+    alice, carol = (shutil.copytree(paying.people[name].home / DATA, folder / f"{name}.copy") for name in ("alice", "carol"))
+    (carol / "treasury" / FILE).write_text("{")
+    assert SECRET.hex() in paying.run("eve", "recover", "hot", "--backup", carol, alice)
+    assert SECRET.hex() in paying.run("eve", "recover", "--backup", carol, alice, code=1)
+    assert FILE in paying.run("carol", "check-backup", carol, code=1)
+    keys = [*folder.glob("*.copy/*/*.secret")]
+    assert SECRET.hex() in paying.run("eve", "recover", alice / "treasury" / FILE, "hot", "--key", *keys,
+                                      "--rules", *alice.glob("*/rules-*/1.proposal"))
+
+
+def test_a_check_fails_for_any_damaged_record_and_warns_if_it_cannot_see_the_active_rules(paying, folder):
+    paying.run("bob", "freeze", "--yes")
+    copy = back_up(paying, "bob", folder / "copy")
+    for pattern in "freezes.json", "grant-*", "1", "1.json":
+        [path] = copy.glob(f"*/rules-*/{pattern}")
+        content = path.read_bytes()
+        path.write_text("{}")
+        assert "is damaged" in paying.run("bob", "check-backup", copy, code=1)
+        path.write_bytes(content)
+    paying.instance.kill("enclave")
+    unaware = shutil.copytree(paying.people["carol"].home / DATA, folder / "unaware")
+    assert "Can't verify the active rules" in paying.run("carol", "check-backup", unaware)
+    (unaware / "treasury/carol.secret").write_text("damaged")
+    assert SECRET.hex() in paying.run("eve", "recover", "--backup", unaware, copy, paying.people["alice"].home / DATA)
+
+
+def test_a_folder_that_is_restored_to_another_home_keeps_its_profile_and_its_freeze(team, folder):
+    laptop = Invited(folder / "laptop")
+    for name, command in ("bob", "freeze"), ("alice", "unfreeze"), ("bob", "unfreeze"):
+        team.run(name, command, "--yes")
+    shutil.copytree(team.people["bob"].home / ".local/state", laptop.home / ".local/state")
+    team.run("bob", "freeze", "--yes", "--quorum", team.file("bob"), "--url", "http://127.0.0.1:1", code=1)
+    shutil.move(team.people["bob"].home / DATA, laptop.home / DATA)
+    assert "Delivered the freeze" in laptop.run("status", code=None).stderr
+
+
+def test_members_who_pass_files_have_the_same_backup(servers):
+    company = servers()
+    company.write_rules(company.alice, wallets=[{"name": "hot", "seed_type": "hot", "seed_data": "1"}])
+    company.alice.run(None, "rules", "approve", "rules.json", "--quorum", FILE, "--yes")
+    keys = company.alice.key, company.bob.key
+    phrase = company.carol.run(None, "recover", FILE, "--type", "hot", "--data", 1, "--key", *keys).stdout
+    assert company.carol.run(None, "recover", "hot", "--backup", *(key.parent for key in keys)).stdout == phrase
+
+
+def test_the_files_of_format_24_open(folder):
+    """Dave has replaced Carol, and the members have abandoned a rival change of machines."""
+    bob = Invited(folder / "bob")
+    shutil.copytree(SAMPLES / "bob", bob.home / DATA / "treasury")
+    shutil.copytree(SAMPLES / "state", bob.home / ".local/state/renclave")
+    own = bob.home / DATA / "treasury" / FILE
+    drilled = bob.run("drill", own, "--days", 3660).stderr
+    assert "1 wallet" in drilled and "check-backup" not in drilled
+    assert "Other branch" in bob.run("ceremony", "choose", own, code=1).stdout
+    assert SECRET.hex() in bob.run("recover", "--backup", SAMPLES / "bob", SAMPLES / "dave").stdout
