@@ -179,7 +179,7 @@ def test_the_sample_of_a_record_of_levels_still_counts_and_a_damaged_one_is_neve
     alice = Person("alice", folder)
     shutil.copy(SAMPLES / FILE, alice.file)
     assert '"i2": NO RESPONSE' in alice.run(None, "ceremony", "machines", FILE, code=1).stdout
-    [record] = shutil.copytree(SAMPLES, alice.home / ".local/state/renclave").glob("levels-*.json")
+    [record] = shutil.copytree(SAMPLES, alice.home / ".local/state/renclave", dirs_exist_ok=True).glob("levels-*.json")
     manifest = add_manifest(alice, public_root)
     assert "from a server to a trial" in approve_alone(alice, manifest, code=1).stderr
     for text in record.read_text()[:-9], record.read_text().replace('"renclave_levels":1', '"renclave_levels":2'):
