@@ -35,7 +35,9 @@ struct UnfaithfulPeerTests {
         Fault(response: .json(200, "[]"), outcome: .badAnswer),
         Fault(response: .json(200, otherTypes), outcome: .badAnswer),
         Fault(response: .json(200, String(repeating: "[", count: 100_000)), outcome: .badAnswer),
-        Fault(response: .bytes("HTTP/1.1 200 OK\r\nContent-Length: 3000000\r\n\r\n"), outcome: .badAnswer),
+        Fault(
+            response: .bytes("HTTP/1.1 200 OK\r\nContent-Length: \(PeerClient.answerLimit + 1)\r\n\r\n"),
+            outcome: .badAnswer),
         Fault(
             response: .json(200, "{\"a\":\"\(String(repeating: "x", count: 2_200_000))\"}"), outcome: .badAnswer),
         Fault(response: .json(500, #"{"reason":"internal"}"#), outcome: .peerRefused),
