@@ -27,7 +27,7 @@ struct PeerClient: Sendable {
         var credentials: @Sendable () throws -> PeerCredentials = { PeerCredentials() }
     }
 
-    /// The maximum length of an answer, which is that of an enclave's reply.
+    /// The longest response is an enclave's reply or a list of uploads.
     static let answerLimit = max(Limits.replyBytes, UploadList.mostBytes)
 
     let endpoint: PeerEndpoint

@@ -107,7 +107,8 @@ def test_status_asks_for_a_backup_after_a_new_wallet_or_share_and_after_no_other
 
 
 def test_a_proposal_or_a_damaged_file_in_one_backup_costs_no_wallet(paying, folder):
-    alice, carol = (shutil.copytree(paying.people[name].home / DATA, folder / f"{name}.copy") for name in ("alice", "carol"))
+    alice, carol = (shutil.copytree(paying.people[name].home / DATA, folder / f"{name}.copy")
+                    for name in ("alice", "carol"))
     (carol / "treasury" / FILE).write_text("{")
     assert SECRET.hex() in paying.run("eve", "recover", "hot", "--backup", carol, alice)
     assert SECRET.hex() in paying.run("eve", "recover", "--backup", carol, alice, code=1)
