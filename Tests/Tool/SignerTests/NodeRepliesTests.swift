@@ -21,7 +21,7 @@ struct NodeRepliesTests {
 
     @Test("an overload is distinguished from a response to the call", arguments: overloads)
     func overload(client: String, code: Int?, message: String, expected: Bool) {
-        #expect(NodeReply.isOverload(code: code, message: message) == expected)
+        #expect((RateLimit.isNamed(in: message) || NodeReply.isOverload(code: code, message: message)) == expected)
     }
 
     @Test("a missing finalized tag is distinguished from a temporary failure", arguments: tagErrors)

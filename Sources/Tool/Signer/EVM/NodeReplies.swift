@@ -135,15 +135,15 @@ enum NodeRejection: Equatable, Sendable {
 
 /// Classifies the errors that say something about the node instead of the call.
 enum NodeReply {
-    /// Whether a JSON-RPC error (possibly with HTTP 200) is a rate limit, a quota, or an overloaded or unsynced
-    /// provider, rather than an answer to the call. The node may still have accepted a transaction.
+    /// Whether a JSON-RPC error (possibly with HTTP 200) says that a provider is overloaded or unsynced, rather
+    /// than answering the call. The node may still have accepted a transaction. ``RateLimit`` recognizes limits first.
     static func isOverload(code: Int?, message: String) -> Bool {
         let text = ErrorText(message)
         guard code != revertCode, !text.isRevert, !text.contains(anyOf: executionLimits) else { return false }
         guard NodeRejection(message: message) == nil else { return false }
-        if text.isTimeout || text.contains(anyOf: rateLimits + outages) { return true }
+        if text.isTimeout || text.contains(anyOf: outages) { return true }
         // Nodes use the same codes, and the same two words, for a single request that they never serve.
-        let namesLimit = code.map(rateLimitCodes.contains) == true || text.contains(anyOf: ["limit exceeded"])
+        let namesLimit = code.map(overloadCodes.contains) == true || text.contains(anyOf: ["limit exceeded"])
         return namesLimit && !text.contains(anyOf: requestLimits)
     }
 
@@ -165,14 +165,7 @@ enum NodeReply {
     private static let revertCode = 3
 
     /// Alchemy's, Infura's and QuickNode's two (erpc's thirdparty/infura.go and quicknode.go).
-    private static let rateLimitCodes = [429, -32005, -32007, -32009]
-
-    /// Mostly from erpc's architecture/evm/error_normalizer.go.
-    private static let rateLimits = [
-        "rate limit", "too many requests", "request limit", "requests limited to", "request rate exceeded",
-        "request count exceeded", "compute units", "capacity limit", "exceeded the quota", "reached the quota",
-        "reached the free tier", "limit for your current plan", "upgrade your tier", "RPS limit",
-    ]
+    private static let overloadCodes = [429, -32005, -32007, -32009]
 
     private static let outages = [
         "under too much load", "no server available", // erpc's error_normalizer.go
@@ -180,6 +173,7 @@ enum NodeReply {
         "indexing is in progress", // geth
         "sync is still in progress", "not yet in sync", // Besu
         "node is syncing", // Nethermind
+        "node is behind", "node is unhealthy", "minimum context slot", // Agave
         "sequencer temporarily not available", "any of the forwarding targets", // Nitro's forwarder.go
     ]
 
@@ -217,7 +211,7 @@ enum NodeReply {
 }
 
 /// An error message as lower-case letters only, so that "nonce too low" also matches "NONCE_TOO_LOW".
-private struct ErrorText {
+struct ErrorText {
     private let letters: String
 
     init(_ message: String) { letters = message.lowercased().filter(\.isLetter) }

@@ -9,11 +9,13 @@ import Intent
 import NIOHTTP1
 import TextFormats
 
-/// Calls one node. It never repeats a call.
+/// Calls one node, through its ``NodeGate``.
 struct Node: Sendable {
     private static let mostAnswerBytes = 32 << 20
 
-    private let address: NodeAddress
+    private typealias Response = (reply: HTTPReply, isLimited: Bool)
+
+    let address: NodeAddress
     private let timeLimit: Duration
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: mostAnswerBytes)
     private let budget: AnswerBudget
@@ -37,7 +39,7 @@ struct Node: Sendable {
     func call(_ method: String, _ parameters: WrittenJSON?) async throws(SignerError) -> JSONNode? {
         let claim = AnswerBudget.Claim(on: budget, for: .signer)
         defer { withExtendedLifetime(claim) {} }
-        return try result(of: method, in: await send(method, parameters, claim))
+        return try result(of: method, in: await send(method, parameters, as: Self.purpose(of: method), claim))
     }
 
     /// A client's call, whose result the signer does not read.
@@ -45,10 +47,11 @@ struct Node: Sendable {
         _ method: String, _ parameters: WrittenJSON?, keptIn reservation: AnswerBudget.Reservation
     ) async throws(SignerError) -> WrittenJSON {
         let claim = AnswerBudget.Claim(on: budget, for: .client)
-        let reply = try await send(method, parameters, claim)
+        let response = try await send(method, parameters, as: .client, claim)
+        let reply = response.reply
         reservation.keep(claim)
         do throws(SignerError) {
-            return try result(of: method, in: reply).map(WrittenJSON.init) ?? .null
+            return try result(of: method, in: response, forClient: true).map(WrittenJSON.init) ?? .null
         } catch {
             guard !error.isOfNode, reply.status == 200, let deep = DeepJSON.result(in: reply.body) else { throw error }
             return deep
@@ -69,20 +72,22 @@ struct Node: Sendable {
 
     /// The request is written again, so the node reads no other method in it than the signer did.
     private func send(
-        _ method: String, _ parameters: WrittenJSON?, _ claim: AnswerBudget.Claim
-    ) async throws(SignerError) -> HTTPReply {
+        _ method: String, _ parameters: WrittenJSON?, as purpose: NodeGate.Purpose, _ claim: AnswerBudget.Claim
+    ) async throws(SignerError) -> Response {
         let body = WrittenJSON.object([
             ("jsonrpc", .text("2.0")), ("id", WrittenJSON(.number(1))), ("method", .text(method)),
             ("params", parameters ?? .list([])),
         ])
-        return try await send(address.request(posting: body.bytes), claim)
+        return try await send(address.request(posting: body.bytes), for: method, as: purpose, claim)
     }
 
     /// A call of an API that has a path for each method.
     func post(_ request: JSONValue, to path: String) async throws(SignerError) -> [UInt8] {
         let claim = AnswerBudget.Claim(on: budget, for: .signer)
         defer { withExtendedLifetime(claim) {} }
-        let reply = try await send(address.request(posting: request.compact(), to: path), claim)
+        let posted = address.request(posting: request.compact(), to: path)
+        let (reply, isLimited) = try await send(posted, for: path, as: Self.purpose(of: path), claim)
+        if isLimited { throw limit(of: path, retryAfter: reply.headers.first(name: "Retry-After")) }
         if reply.status == 404 {
             throw unavailable("does not serve \(path). Use a node URL that also serves that path")
         }
@@ -98,6 +103,30 @@ struct Node: Sendable {
             throw unavailable("sent a response to \(method) that the signer cannot read")
         }
         return value
+    }
+
+    private static func purpose(of method: String) -> NodeGate.Purpose {
+        ["sendTransaction", "wallet/broadcasthex"].contains(method) || NodeMethod.sends(method) ? .broadcast : .read
+    }
+
+    private func send(
+        _ request: JSONRequest, for method: String, as purpose: NodeGate.Purpose, _ claim: AnswerBudget.Claim
+    ) async throws(SignerError) -> Response {
+        let outcome = try await address.gate.send(method, as: purpose, address.waiting) { () throws(SignerError) in
+            try await send(request, claim)
+        }
+        switch outcome {
+        case .response(let reply, let isLimited): return (reply, isLimited)
+        case .withheld(let rest): throw limit(of: method, retryAfter: "\(rest.components.seconds + 1)")
+        }
+    }
+
+    /// It quotes nothing, because a provider's message can have the key, and changes with every second of a pause.
+    private func limit(of method: String, retryAfter: String?) -> SignerError {
+        var failure = unavailable("is rate limiting requests")
+        // A node can accept a transaction and still report a limit.
+        if Self.purpose(of: method) == .read { failure.askToSlowDown(SlowDown(retryAfter: retryAfter)) }
+        return failure
     }
 
     private func send(_ request: JSONRequest, _ claim: AnswerBudget.Claim) async throws(SignerError) -> HTTPReply {
@@ -118,7 +147,11 @@ struct Node: Sendable {
         }
     }
 
-    private func result(of method: String, in reply: HTTPReply) throws(SignerError) -> JSONNode? {
+    private func result(
+        of method: String, in response: Response, forClient: Bool = false
+    ) throws(SignerError) -> JSONNode? {
+        let (reply, isLimited) = response
+        if isLimited, !forClient { throw limit(of: method, retryAfter: reply.headers.first(name: "Retry-After")) }
         let node = try? JSONNode(parsing: reply.body)
         let answer = try? node?.members(["result", "error"])
         var failure: SignerError
@@ -127,7 +160,7 @@ struct Node: Sendable {
             failure =
                 isDenied
                 ? unavailable(Self.flaw(of: reply))
-                : SignerError(ofNode: error, isLimited: reply.status == SlowDown.status)
+                : SignerError(ofNode: error, isLimited: isLimited)
         } else if reply.status == 200, let result = answer?["result"] {
             return result
         } else if reply.status == 200, node?.hasNull("result") == true {

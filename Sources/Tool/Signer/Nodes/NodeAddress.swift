@@ -23,6 +23,9 @@ package struct NodeAddress: Sendable {
     let server: GatewayAddress
     /// Whether the URL has a user name or a password.
     package let hasPassword: Bool
+    package var waiting = NodeWaiting()
+    /// All copies of this value share it.
+    private(set) var gate: NodeGate
     private let target: String
     private var headers: HTTPHeaders = ["User-Agent": "renclave/\(Version.product)", "Accept-Encoding": "identity"]
 
@@ -37,6 +40,7 @@ package struct NodeAddress: Sendable {
         guard let server = GatewayAddress("\(text[..<scheme.upperBound])\(host)") else { return nil }
         let rest = text[authority.endIndex...]
         self.server = server
+        gate = NodeGate(of: server.text)
         target = (rest.hasPrefix("/") ? "" : "/") + rest
         hasPassword = at != nil
         guard let at else { return }
@@ -44,6 +48,9 @@ package struct NodeAddress: Sendable {
         guard let credentials = (user.contains(":") ? user : user + ":").percentDecoded else { return nil }
         headers.add(name: "Authorization", value: "Basic \(Base64.encode(credentials))")
     }
+
+    /// States the provider's limit, before the first call.
+    package mutating func limit(callsPerSecond rate: Double) { gate = NodeGate(of: server.text, rate: rate) }
 
     /// Adds a header for each line `Name: value`. It replaces an earlier one of that name.
     package mutating func addHeaders(_ text: String) throws(CommandFailure) {

@@ -64,7 +64,7 @@ struct SignerError: Error, Sendable {
     private(set) var circumstance: Circumstance?
     /// For REST.
     private(set) var status: Int
-    /// Set if the node has answered 429 to a call that sends nothing. Such an error must not leave a call that has
+    /// Set if the node has limited a call that sends nothing. Such an error must not leave a call that has
     /// signed or sent anything, because clients repeat it.
     private(set) var slowDown: SlowDown?
     /// The body of a refusal, as the gateway writes it.
@@ -156,7 +156,7 @@ struct SignerError: Error, Sendable {
 
     /// The node's own error, such as the data of a revert.
     ///
-    /// - Parameter isLimited: whether it came with HTTP 429. Some providers report their limits with 200 instead.
+    /// - Parameter isLimited: whether it's a ``RateLimit``.
     init(ofNode error: JSONNode, isLimited: Bool = false) {
         let fields = try? error.members(["message", "code"])
         let message = try? fields?["message"]?.string().cut(toScalars: 200)
