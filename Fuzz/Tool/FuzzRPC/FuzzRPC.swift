@@ -4,6 +4,7 @@
 import Chains
 import Contract
 import FuzzKit
+import TextFormats
 
 @testable import Books
 @testable import Signer
@@ -49,6 +50,9 @@ private func readAsNodeReply(_ bytes: [UInt8]) {
 private func readAsSolanaOrTronReply(_ node: JSONNode) {
     _ = try? ImportedSignature(node)
     _ = try? Node.account(node)?.tokenBalance
+    _ = try? Node.tronAccount(node)
+    let limit = RateLimit(status: 429, retryAfter: try? node.string(), body: Array(node.written), at: .now)
+    precondition(limit?.pause ?? .zero <= .seconds(3600), "a node stops payments for good")
     if let inclusion = try? Node.inclusion(node, of: []) { precondition(inclusion.slot >= 0) }
     if let block = try? Node.block(node, inSlot: 100) { precondition((0..<100).contains(block.parent)) }
     if let block = try? Node.block(node) { precondition(block.id.count == 32 && block.number >= 0 && block.time >= 0) }

@@ -95,6 +95,9 @@ package enum WalletCalls {
             "If true, rules without approvals are skipped. This can never permit more.")
         package let dryRun = Field(
             "dry_run", Truth().optional, "If true, nothing is signed, and the response reports the decision.")
+        package let opensRequest = Field(
+            "open_request", Truth().optional,
+            "If true, it's a dry run, except that a request that lacks approvals is refused and enters the inbox.")
 
         /// The field that holds what is signed.
         package func content(_ kind: SigningKind) -> Field<Maybe<Unread>> {
@@ -268,6 +271,7 @@ package enum WalletCalls {
             [Field("chain", NetworkName(), "The chain. Use `ethereum` for every EVM chain."), request.path]
                 + SigningKind.allCases.map(request.content) + [
                     request.note, request.paymentID, request.toWallet, request.flexible, request.dryRun,
+                    request.opensRequest,
                     request.requiresApprovals, request.approvals, request.validUntil,
                 ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,

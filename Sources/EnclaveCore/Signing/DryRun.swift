@@ -19,9 +19,15 @@ struct DryRun {
 
 extension SigningPipeline {
     /// Decides as ``perform(_:walletID:approvals:withoutRules:_:)`` does, but signs and records nothing.
-    func rehearse(_ operation: WalletOperation, approvals: BroughtApprovals) -> CallOutcome<DryRun> {
+    ///
+    /// - Parameter opensRequest: whether a lack of approvals is recorded and refused, as for a real request.
+    func rehearse(_ operation: WalletOperation, approvals: BroughtApprovals, opensRequest: Bool) -> CallOutcome<DryRun>
+    {
         let ruling = decide(operation, approvals: approvals, withoutRules: .asPolicySays, spends: false)
         let findings = ruling.findings
+        if opensRequest, case .needsApprovals(let needed) = ruling.verdict {
+            return CallOutcome(end: .needsApprovals(needed), record: recordWait(needed, findings))
+        }
         let refusal: RefusalMessage?
         do {
             refusal = try refusalInWords(for: ruling.verdict)

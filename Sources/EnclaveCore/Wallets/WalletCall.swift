@@ -33,6 +33,8 @@ struct WalletCall: Sendable {
     let recipient: WalletSource?
     let flexible: JSONBody?
     let isDryRun: Bool
+    /// Whether the dry run may enter the inbox.
+    let opensRequest: Bool
     /// The rules that the client expects to be in force.
     let rulesHash: [UInt8]?
     /// SHA-256 of the client's JSON, which the proof covers.
@@ -63,7 +65,8 @@ struct WalletCall: Sendable {
         paymentID = try body[WalletCalls.request.paymentID]
         recipient = try body[WalletCalls.request.toWallet].map { try WalletSource(recipient: $0, names: names) }
         flexible = try body[WalletCalls.request.flexible]
-        isDryRun = try body[WalletCalls.request.dryRun] ?? false
+        opensRequest = try body[WalletCalls.request.opensRequest] ?? false
+        isDryRun = try body[WalletCalls.request.dryRun] == true || opensRequest
         self.digest = digest
     }
 

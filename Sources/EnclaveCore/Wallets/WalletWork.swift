@@ -158,7 +158,8 @@ final class WalletWork: Sendable {
 
         let publicKey = try key.publicKey()
         guard !call.isDryRun else {
-            return pipeline.rehearse(operation, approvals: call.approvals).map { run, record in
+            let outcome = pipeline.rehearse(operation, approvals: call.approvals, opensRequest: call.opensRequest)
+            return outcome.map { run, record in
                 var answer = JSONObject(capacity: 1024)
                 answer.write(run)
                 answer.write(keys.publicKey, publicKey)

@@ -69,7 +69,9 @@ FAULTS = {
     "transactions are broadcast during a freeze": ("Engine+Watching", "isFrozen ?? broadcaster.isFrozen", "false"),
 }
 FAULTS_ON_SOLANA = {
-    "a missing status proves absence": ("SolanaNode+Absence", "block.signatures.contains(signature)", "false"),
+    "a missing status proves absence": (
+        "SolanaNode+Absence", "block.signatures.contains(Base58.usual.encode(id))", "false"),
+    "a status without its witnesses proves absence": ("SolanaNode+Absence", "$0?.isFinal == true", "true"),
     "the search of blocks ends one early": (
         "SolanaNode+Absence", "block.height >= SolanaChain.expiry(of: transaction)",
         "block.height >= SolanaChain.expiry(of: transaction) - 1"),

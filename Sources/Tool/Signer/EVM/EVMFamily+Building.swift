@@ -217,7 +217,7 @@ extension EVMFamily {
         let wanted = least.raised(to: market).capped(at: maxFee.wei, for: newest.gas)
         guard wanted.covers(least) else { throw .feeLimitReached }
         var draft = replacement(EVMTransaction(newest.with(wanted)), of: payment, at: nonce)
-        if wanted != least { draft.fallback = EVMTransaction(newest.with(least)) }
+        if wanted != least { draft.fallbacks = [EVMTransaction(newest.with(least))] }
         return draft
     }
 

@@ -21,9 +21,6 @@ struct EVMFamily: ChainFamily {
         var maxFee: FeeCap?
     }
 
-    /// The payments of a burst share one reading of the account for this long. Safety never rests on its age, because
-    /// any node can lag.
-    private static let readingLifetime = Duration.seconds(1)
     /// So many payments must follow each other closely before they count as a burst.
     private static let shortestBurst = 8
 
@@ -58,6 +55,7 @@ struct EVMFamily: ChainFamily {
     }
 
     static var transactionsExpire: Bool { false }
+    static var finalityPause: Duration { .seconds(30) }
     var awaitsExpiry: Bool { false }
     var accountDescription: String { "\(address) on chain \(chainID)" }
 
@@ -108,7 +106,7 @@ struct EVMFamily: ChainFamily {
         }
         if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool,
             let reading = newestReading, reading.serves(request),
-            !now.hasReached(reading.time.adding(Self.readingLifetime))
+            !now.hasReached(reading.time.adding(readingLifetime))
         {
             request.sharedReading = reading
         }
@@ -135,8 +133,14 @@ struct EVMFamily: ChainFamily {
         .sorted().map { Finding(slot: $0, status: .unexplained) }
     }
 
+    /// The payments of a burst share one reading of the account for this long, so that readings take little of a slow
+    /// node's time. Safety never rests on its age, because any node can lag.
+    private var readingLifetime: Duration {
+        min(max((newestReading?.duration ?? .zero) * 10, .seconds(1)), .seconds(10))
+    }
+
     private mutating func isInBurst(at now: Moment) -> Bool {
-        let continues = burst.map { !now.hasReached($0.last.adding(Self.readingLifetime)) } ?? false
+        let continues = burst.map { !now.hasReached($0.last.adding(readingLifetime)) } ?? false
         let length = continues ? (burst?.length ?? 0) + 1 : 1
         burst = (length, now)
         return length > Self.shortestBurst

@@ -6,7 +6,7 @@ import Intent
 import TextFormats
 
 /// The calls of an Ethereum node that payments need. Behind a load balancer, each call can reach another node.
-protocol EVMNode {
+protocol EVMNode: ViewedNode {
     func head() async throws(SignerError) -> Int64
     /// nil if the node says that it doesn't have that block, or doesn't know that tag.
     func header(of block: BlockTag) async throws(SignerError) -> BlockHeader?

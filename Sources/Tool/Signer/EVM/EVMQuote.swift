@@ -51,6 +51,8 @@ struct AccountReading: Sendable {
     var genesis: [UInt8]?
     var market = FeeMarket()
     var hasPrices = false
+    /// How long the node took.
+    var duration = Duration.zero
     /// nil stands for the coin. A token that tells no balance has no entry.
     var balances: [EthereumAddress?: Amount] = [:]
 
@@ -92,10 +94,16 @@ extension EVMNode {
 
     private func reading(_ request: EVMQuoteRequest) async throws(SignerError) -> AccountReading {
         var reading = AccountReading(time: request.time, finalCountBefore: request.finalCount)
+        let (start, ages) = (shared.now, shared.beginQuote(of: request.address.bytes))
+        defer { shared.endQuote(of: request.address.bytes) }
         let pricing = request.needsPrices ? request.pricing : nil
         let latest = pricing == nil && request.assets.isEmpty ? nil : try await header(of: .latest)
         if let pricing {
-            reading.market = try await market(at: latest, forType: pricing.type)
+            // Prices belong to a block, so the addresses of a sweep share them.
+            let fact = NodeView.Fact.prices(of: [pricing.type] + (latest?.hash ?? []))
+            reading.market = try await shared.read(fact, youngerThan: ages.chain / 5) { () throws(SignerError) in
+                try await market(at: latest, forType: pricing.type)
+            }
             reading.hasPrices = true
         }
         // With balances and count from one block, a payment is counted either as mined or as in flight.
@@ -112,6 +120,7 @@ extension EVMNode {
         if request.wantsGenesis || reading.pendingCount < request.minedCount {
             reading.genesis = try await header(of: .number(0))?.hash
         }
+        reading.duration = .milliseconds(shared.now.milliseconds - start.milliseconds)
         return reading
     }
 

@@ -85,7 +85,9 @@ extension EVMNode {
     func survey(_ request: EVMSurveyRequest) async -> EVMSurvey {
         var survey = EVMSurvey()
         do {
-            let head = try await head()
+            let head = try await shared.read(.head, youngerThan: .sameSurvey) { () throws(SignerError) in
+                try await self.head()
+            }
             guard head != request.unchangedHead else { return survey }
             var view = ChainView(head: head, count: try await count(of: request.address, at: .latest))
             if request.isOnNewNode { view.pendingCount = try await count(of: request.address, at: .pending) }
@@ -115,12 +117,19 @@ extension EVMNode {
     private func readFinality(into view: inout ChainView, _ request: EVMSurveyRequest) async throws(SignerError) {
         if let confirmations = request.confirmations {
             view.lastFinalBlock = view.head + 1 - confirmations
-        } else if let finalized = try await header(of: .finalized) {
+        } else if let finalized = try await finalizedHeader() {
             view.lastFinalBlock = finalized.number
             view.isFinalizedByNode = true
         } else if !request.hasFinalizedTag {
             view.lastFinalBlock = view.head + 1 - Self.defaultConfirmations
         }
+    }
+
+    private func finalizedHeader() async throws(SignerError) -> BlockHeader? {
+        if let known: BlockHeader = shared.known(.finality, youngerThan: .sameSurvey) { return known }
+        let header = try await header(of: .finalized)
+        if let header { shared.record(header, as: .finality) }
+        return header
     }
 
     /// Reads each block that has become final, and the newest ones until one is unchanged.

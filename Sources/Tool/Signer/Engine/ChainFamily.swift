@@ -26,6 +26,8 @@ protocol ChainFamily: ChainTypes {
     /// True if transactions expire, and false if they conflict by a nonce. Then each refused request for a signature
     /// delays its payment until the expiry, and nothing can replace or cancel a transaction.
     static var transactionsExpire: Bool { get }
+    /// The longest pause between two surveys while mined transactions become final.
+    static var finalityPause: Duration { get }
 
     var stored: Stored { get }
     /// Such as "0x… on chain 1".
@@ -101,8 +103,8 @@ struct Draft<Chain: ChainTypes>: Sendable {
     let isCancellation: Bool
     /// The fee limit for flexible approvals; nil if approvals must cover the exact bytes.
     var maxFee: String?
-    /// A cheaper transaction, in case the rules refuse this fee.
-    var fallback: Chain.Transaction?
+    /// Ever cheaper transactions, in case the rules refuse this fee.
+    var fallbacks: [Chain.Transaction] = []
 }
 
 /// News about a slot.

@@ -24,6 +24,8 @@ extension Engine {
             order.id == nil
             ? book.paymentsWithoutID(effect: order.effect).allSatisfy { $0.firstTransaction != nil } : earlier == nil
         guard isPlain, Family.slot(namedIn: order.transfer) == nil, !mustQueue(order, from: call) else { return }
+        // Further back, it would be too old by its turn.
+        guard !Family.transactionsExpire || jobs.count <= 8 else { return }
         requestQuote(for: .pay(order, earlier: nil, age: retry.age), at: jobs.count - 1)
     }
 
@@ -57,6 +59,7 @@ extension Engine {
         try requireNoRejection(of: order)
         var earlier = jobs[0].key.flatMap { book[$0] }
         if retry.awaitsApprovals, let earlier, startPoll(of: earlier) { return }
+        if let earlier, startProbe(of: earlier) { return }
         if let earlier, startRecheck(ofRefused: earlier, for: order) { return }
         if let earlier, !hasFreeSlot(earlier, for: order) {
             throw .mustWait(for: earlier, "belongs to another payment that is not final yet")
@@ -69,12 +72,20 @@ extension Engine {
         earlier = jobs[0].key.flatMap { book[$0] }
         try family.requireMatchingChain(forID: order.id != nil)
         let goal = Goal.pay(order, earlier: earlier, age: retry.age)
-        guard let draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
+        guard var draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
+        for _ in 0..<min(jobs[0].refusedFees, draft.fallbacks.count) {
+            draft.transaction = draft.fallbacks.removeFirst()
+        }
+        let hasUntriedFee = jobs[0].draft == nil && !draft.fallbacks.isEmpty
+        jobs[0].draft = draft
         if retry.awaitsApprovals, jobs[0].call != nil, let earlier, earlier.maxFee == nil {
             guard earlier.attempts.last?.slot == draft.slot else { throw .approvalsOvertaken }
         }
-        let needsDryRun = Family.transactionsExpire || earlier?.review.needsInbox == true
-        if needsDryRun, !jobs[0].hasPolled { return rehearse(draft, for: order, after: earlier) }
+        // Approvals of exact bytes name a nonce, which only an attempt keeps on record.
+        let waitsWithoutAttempt = Family.transactionsExpire || order.continues && draft.maxFee != nil
+        if !waitsWithoutAttempt { jobs[0].mustOpenRequest = false }
+        let needsDryRun = waitsWithoutAttempt || earlier?.review.needsInbox == true
+        if needsDryRun, !jobs[0].hasPolled || hasUntriedFee { return rehearse(draft, for: order, after: earlier) }
         try requestFirstSignature(of: draft, for: order, after: earlier)
     }
 
@@ -116,17 +127,6 @@ extension Engine {
         }
     }
 
-    /// A dry run can't be signed, so it is no attempt.
-    private mutating func startPoll(of payment: Payment<Family>) -> Bool {
-        guard !jobs[0].hasPolled, payment.refusal?.request != nil, let last = payment.attempts.last,
-            let transaction = last.transaction
-        else { return false }
-        // Approvals of exact bytes are of no use once another payment has their slot.
-        guard payment.maxFee != nil || last.status == .open && !book.isTaken(last.slot) else { return false }
-        poll(payment.order(for: transaction, in: last.slot, maxFee: payment.maxFee), of: payment.key)
-        return true
-    }
-
     /// A repeat that had to wait for its turn, only to be refused again, would write a second pair of events.
     private mutating func startRecheck(ofRefused payment: Payment<Family>, for order: Order<Family>) -> Bool {
         guard order.continues, !jobs[0].hasPolled, case .rejected = payment.state, let last = payment.attempts.last,
@@ -148,7 +148,7 @@ extension Engine {
             maxFee: draft.maxFee, toWallet: order.summary.toWallet,
             requiresApprovals: earlier?.review.requiresApprovals ?? false)
         poll(request, of: earlier?.key)
-        // With nonces, an attempt costs nothing, and the real request's refusal has more details.
+        // With nonces, a refused attempt delays nothing else, and the real request's refusal has more details.
         if !Family.transactionsExpire { jobs[0].stage = .reviewing }
     }
 
@@ -173,8 +173,9 @@ extension Engine {
         if let earlier, case .rejected = earlier.phase, !Family.transactionsExpire { payment.phase = earlier.phase }
         payment.maxFee = draft.maxFee
         if order.id != nil { payment.review.beginRequest(at: now) }
-        try requestSignature(
-            Job.Signing(key: payment.key, draft: draft, phaseBefore: payment.phase, requested: now), of: payment)
+        let signing = Job.Signing(key: payment.key, draft: draft, phaseBefore: payment.phase, requested: now)
+        if jobs[0].mustOpenRequest { return openRequest(signing, of: payment) }
+        try requestSignature(signing, of: payment)
     }
 
     mutating func newPayment(for order: Order<Family>) -> Payment<Family> {
@@ -224,7 +225,10 @@ extension Engine {
             return finish(.failure(error))
         }
         let payment = record(error, for: order, continues: continues)
-        if continues { schedule.retry(payment, after: setback, at: now) }
+        if continues {
+            rememberRequest(of: payment.key, after: error)
+            schedule.retry(payment, after: setback, isCostly: jobs[0].hasAskedNode, at: now)
+        }
         finish(order.continues && continues ? .success(.recorded) : .failure(error))
     }
 

@@ -27,7 +27,7 @@ extension Engine {
     ///
     /// - Throws: a rejection that has arrived since the last dry run. The signature must then be discarded.
     mutating func review(
-        _ result: Result<SignedBytes, SignerError>, _ rejections: [Rejection], of signing: Job<Family>.Signing
+        _ result: Result<some Sendable, SignerError>, _ rejections: [Rejection], of signing: Job<Family>.Signing
     ) throws(SignerError) {
         guard let payment = book[signing.key], let start = signing.requested else { return }
         switch result {

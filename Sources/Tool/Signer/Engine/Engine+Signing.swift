@@ -36,7 +36,8 @@ extension Engine {
         case .polling(let key):
             let run = try result.get()
             try review(run)
-            if case .refused(let error) = run.verdict { throw error }
+            if case .refused(let error) = run.verdict { return try offerLowerFee(after: error) }
+            if case .needsApprovals = run.verdict { jobs[0].mustOpenRequest = true }
             // Without its entry, the request must be opened again.
             guard case .needsApprovals(let entry?) = run.verdict, let key,
                 entry.request == book[key]?.refusal?.request
@@ -53,8 +54,13 @@ extension Engine {
             }
             noteProgress(entry, of: key)
             finish(.success(.stillAwaitsApprovals))
+        case .probing: try probeEnded(result)
+        case .opening(let signing): try openingEnded(result, signing)
         case .reviewing:
-            try review(result.get())
+            let run = try result.get()
+            try review(run)
+            if case .refused(let error) = run.verdict, error.setback == .outage { throw error }
+            if case .needsApprovals = run.verdict { jobs[0].mustOpenRequest = true }
             jobs[0].stage = .ready
         case .checkingApprovals(var signing):
             // New flexible approvals could pay once more, in another slot. So a replacement is flexible only while
@@ -72,7 +78,16 @@ extension Engine {
         }
     }
 
+    /// - Throws: the refusal, unless the rules may permit one of the draft's cheaper transactions.
+    private mutating func offerLowerFee(after error: SignerError) throws(SignerError) {
+        guard error.isOfLimit, jobs[0].draft?.fallbacks.isEmpty == false else { throw error }
+        jobs[0].refusedFees += 1
+        jobs[0].hasPolled = false
+        jobs[0].stage = .ready
+    }
+
     private mutating func noteProgress(_ entry: Refusal, of key: PaymentKey) {
+        rememberRequest(of: key)
         guard let payment = book[key], case .waiting(let known, let continues) = payment.state else { return }
         if known != entry { book.update(key) { $0.phase = .waiting(entry, continues: continues) } }
         if payment.continues(as: settings.caller) { schedule.retry(payment, after: .needsApprovals, at: now) }
@@ -85,7 +100,8 @@ extension Engine {
     ) throws(SignerError) {
         guard case .signing(var signing) = jobs[0].stage else { return }
         try review(result, rejections, of: signing)
-        if case .failure(let error) = result, error.isOfLimit, let cheaper = signing.draft.fallback.take(),
+        if case .failure(let error) = result, error.isOfLimit, signing.phaseBefore == nil,
+            let cheaper = signing.draft.fallbacks.popLast(),
             let payment = book[signing.key]
         {
             signing.draft.transaction = cheaper

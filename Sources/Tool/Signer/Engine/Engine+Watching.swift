@@ -3,73 +3,42 @@
 
 import TextFormats
 
-/// Decides when the engine surveys the chain. The longer nothing has happened, the less often it asks the node.
-struct Watch: Sendable {
-    private static let shortestPause = Duration.milliseconds(250)
-
-    /// The calls that wait for the next survey, and for the one that is running.
-    var nextListeners: [CallID] = []
-    private(set) var listeners: [CallID] = []
-    /// Why the last survey failed.
-    var failure: String?
-    private var isRunning = false
-    /// nil if the next survey is due at once.
-    private var lastEnd: Moment?
-    private var lastActivity: Moment
-
-    init(at now: Moment) {
-        lastActivity = now
-    }
-
-    mutating func noteActivity(at now: Moment) { lastActivity = now }
-
-    mutating func hurry() { lastEnd = nil }
-
-    /// - Returns: whether a survey begins now.
-    mutating func begin(longestPause: Duration?, at now: Moment) -> Bool {
-        guard !isRunning else { return false }
-        if nextListeners.isEmpty {
-            guard let longestPause else { return false }
-            let quiet = Duration.milliseconds((now.milliseconds - lastActivity.milliseconds) / 8)
-            let pause = min(max(quiet, Self.shortestPause), longestPause)
-            if let lastEnd, !now.hasReached(lastEnd.adding(pause)) { return false }
-        }
-        isRunning = true
-        listeners = exchange(&nextListeners, with: [])
-        return true
-    }
-
-    mutating func end(at now: Moment) {
-        isRunning = false
-        lastEnd = now
-    }
-}
-
 // Follows each slot until it is final, and sends again what is not mined.
 
 extension Engine {
     mutating func surveyIfDue() {
-        guard watch.begin(longestPause: longestPause, at: now) else { return }
+        // Such a chain never mines a new transaction at once.
+        if Family.transactionsExpire, !book.hasWatchedSlots { watch.postpone(at: now) }
+        guard watch.begin(at: pace, now) else { return }
         perform(.survey(family.surveyRequest(in: book, at: now)))
     }
 
-    /// nil if there is nothing to watch. Providers bill for each call, and finality can take half an hour.
-    private var longestPause: Duration? {
-        if Family.transactionsExpire { return book.hasWatchedSlots ? .seconds(4) : nil }
-        if !book.unmined.isEmpty { return .seconds(4) }
-        if !book.mined.isEmpty { return .seconds(30) }
-        return book.hasWatchedSlots ? .seconds(600) : nil
+    /// nil if there is nothing to watch.
+    private var pace: Watch.Pace? {
+        guard book.hasWatchedSlots else { return nil }
+        if Family.transactionsExpire {
+            let awaitsOnlyFinality = book.unmined.isEmpty && book.undecided.isEmpty
+            return Watch.Pace(
+                shortest: .seconds(1), longest: awaitsOnlyFinality ? Family.finalityPause : .seconds(4), growth: 2)
+        }
+        // A development node mines at once, while finality elsewhere can take half an hour.
+        func pace(upTo longest: Duration) -> Watch.Pace {
+            Watch.Pace(shortest: .milliseconds(250), longest: longest, growth: 1 / 7)
+        }
+        if !book.unmined.isEmpty { return pace(upTo: .seconds(broadcaster.isFrozen ? 60 : 4)) }
+        if !book.mined.isEmpty { return pace(upTo: Family.finalityPause) }
+        guard broadcaster.isFrozen else { return pace(upTo: .seconds(600)) }
+        return Watch.Pace(shortest: .seconds(600), longest: .seconds(600), growth: 0)
     }
 
     mutating func surveyEnded(_ survey: Family.Survey) {
         let result = family.record(survey, in: book, at: now)
-        watch.end(at: now)
+        if let failure = result.failure?.sentence, failure != watch.failure { perform(.notify(.surveyFailed(failure))) }
+        watch.end(failure: result.failure?.sentence, at: now)
         apply(result.findings)
         if result.isPartial, result.failure == nil { watch.hurry() }
         let hasNewBlock = result.head.map { $0 != head } ?? false
         head = result.head ?? head
-        if let failure = result.failure?.sentence, failure != watch.failure { perform(.notify(.surveyFailed(failure))) }
-        watch.failure = result.failure?.sentence
         for call in watch.listeners {
             let isUpToDate = result.findings.isEmpty && !result.isPartial
             let outcome: Reply = isRestored && family.awaitsExpiry ? .awaitsExpiry : .surveyed(isUpToDate: isUpToDate)

@@ -35,6 +35,8 @@ struct Engine<Family: ChainFamily>: Sendable {
     var watch: Watch
     /// The payments without an id whose client is about to get its response.
     var deliveries: [CallID: PaymentKey] = [:]
+    /// For each waiting payment, the last request that the gateway has seen.
+    var lastRequests: [PaymentKey: LastRequest<Family>] = [:]
     private(set) var isStarted = false
     private(set) var now: Moment
     private var saved: AccountState<Family.Stored>
@@ -69,6 +71,7 @@ struct Engine<Family: ChainFamily>: Sendable {
         surveyIfDue()
         let account = AccountState(head: head, isRestored: isRestored, family: family.stored)
         let changes = book.takeChanges { [jobs] payment in jobs.contains { $0.concerns(payment) } }
+        for change in changes where change.payment.state.name != .waiting { lastRequests[change.payment.key] = nil }
         defer {
             saved = account
             actions = []
@@ -86,7 +89,7 @@ struct Engine<Family: ChainFamily>: Sendable {
             if let key = deliveries.removeValue(forKey: call) { book.update(key) { $0.repeatMark = nil } }
         case .quoted(let number, let quote):
             guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
-            jobs[place].quote = .received(quote)
+            jobs[place].quote = .received(quote, at: now)
             if case .quoting = jobs[place].stage { jobs[place].stage = .ready }
         case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
         case .signed(let result, let rejections):
@@ -163,7 +166,13 @@ struct Engine<Family: ChainFamily>: Sendable {
     ///
     /// - Returns: nil if the job must wait for it.
     mutating func quote(for goal: Goal<Family>?) throws(SignerError) -> Family.Quote? {
-        guard case .received(let result) = jobs[0].quote else {
+        // A quote can wait behind other jobs or for the gateway, while the transaction's time runs out.
+        if Family.transactionsExpire, case .received(.success, let time) = jobs[0].quote,
+            now.hasReached(time.adding(.seconds(10)))
+        {
+            jobs[0].quote = .missing
+        }
+        guard case .received(let result, _) = jobs[0].quote else {
             requestQuote(for: goal, at: 0)
             jobs[0].stage = .quoting
             return nil
@@ -210,6 +219,10 @@ struct Job<Family: ChainFamily>: Sendable {
         case polling(PaymentKey?)
         /// For a dry run that shows what people have decided since the last request.
         case reviewing
+        /// For a dry run that shows whether the gateway's outage has ended.
+        case probing
+        /// For a dry run that puts the payment into the inbox.
+        case opening(Signing)
         case quoting
         /// For a dry run that shows whether the payment's flexible approvals cover this replacement.
         case checkingApprovals(Signing)
@@ -220,7 +233,7 @@ struct Job<Family: ChainFamily>: Sendable {
     enum PendingQuote: Sendable {
         case missing
         case requested
-        case received(Result<Family.Quote, SignerError>)
+        case received(Result<Family.Quote, SignerError>, at: Moment)
     }
 
     /// A draft on its way to the chain.
@@ -246,6 +259,14 @@ struct Job<Family: ChainFamily>: Sendable {
     var hasClientLeft = false
     var hasDetectedDrops = false
     var hasPolled = false
+    var hasProbed = false
+    /// Whether a dry run has shown that the payment needs approvals, and isn't in the inbox.
+    var mustOpenRequest = false
+    /// The last draft that the job has built, and how many of the dearer ones the rules have refused.
+    var draft: Draft<Family>?
+    var refusedFees = 0
+
+    var hasAskedNode: Bool { if case .missing = quote { false } else { true } }
 
     func concerns(_ payment: Payment<Family>) -> Bool {
         switch task {

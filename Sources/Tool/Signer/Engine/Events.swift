@@ -105,6 +105,8 @@ struct SignatureOrder<Chain: ChainTypes>: Sendable {
     let maxFee: String?
     var toWallet: OwnWallet?
     var requiresApprovals = false
+    /// Makes a dry run enter the inbox if it needs approvals.
+    var opensRequest = false
 }
 
 /// What the enclave would do with a transaction, by the gateway's word.

@@ -14,6 +14,8 @@ struct Schedule: Sendable {
 
     private static let firstPause = Duration.milliseconds(500)
     private static let longestPause = Duration.seconds(5)
+    /// For retries that cost calls to a node. It's reached after a quarter of an hour.
+    private static let longestCostlyPause = Duration.seconds(120)
     /// During an outage, a payment that keeps failing pauses longer than this, so that the next one gets a try.
     private static let longestCommonPause = Duration.seconds(2)
     private static let scanInterval = Duration.milliseconds(250)
@@ -22,6 +24,7 @@ struct Schedule: Sendable {
     private var backlog: [PaymentKey] = []
     private var retries: [PaymentKey: Retry] = [:]
     private var pauses: [PaymentKey: Duration] = [:]
+    private var costlySince: [PaymentKey: Moment] = [:]
     private var bumps: [Slot] = []
     private var outageEnd = Moment(milliseconds: 0)
     private var nextPacedRetry = Moment(milliseconds: 0)
@@ -41,13 +44,19 @@ struct Schedule: Sendable {
         if before.map({ backlog[$0] }) != key { backlog.insert(key, at: before.map { $0 + 1 } ?? 0) }
     }
 
-    mutating func retry(_ payment: Payment<some ChainTypes>, after setback: Setback, at now: Moment) {
+    /// - Parameter isCostly: whether the try has asked a node.
+    mutating func retry(
+        _ payment: Payment<some ChainTypes>, after setback: Setback, isCostly: Bool = false, at now: Moment
+    ) {
         let key = payment.key
         let pause = pauses[key].map { min($0 * 3 / 2, Self.longestPause) } ?? Self.firstPause
         pauses[key] = pause
-        retries[key] = Retry(due: now.adding(pause), isPaced: setback != .outage || payment.isBoundToSlot)
+        let since = isCostly ? costlySince[key] ?? now : now
+        costlySince[key] = isCostly ? since : nil
+        let backoff = min(.milliseconds((now.milliseconds - since.milliseconds) / 8), Self.longestCostlyPause)
+        retries[key] = Retry(due: now.adding(max(pause, backoff)), isPaced: setback != .outage || payment.isBoundToSlot)
         if setback == .outage {
-            outageEnd = now.adding(min(pause, Self.longestCommonPause))
+            outageEnd = now.adding(max(min(pause, Self.longestCommonPause), backoff / 4))
         } else {
             nextPacedRetry = now.adding(Self.firstPause)
         }
@@ -56,6 +65,7 @@ struct Schedule: Sendable {
     /// For a payment that has stopped waiting.
     mutating func forget(_ key: PaymentKey) {
         retries[key] = nil
+        costlySince[key] = nil
         // The next paced retry need not wait after a success.
         if pauses.removeValue(forKey: key) != nil { nextScan = Moment(milliseconds: 0) }
     }

@@ -97,8 +97,14 @@ extension Node: EVMNode {
     func estimateGas(
         of transaction: EthereumTransaction, from sender: EthereumAddress
     ) async throws(SignerError) -> Amount {
-        try await number(
-            "eth_estimateGas", .object([("from", sender.json)] + transaction.call(dataAs: "data")), bits: 48)
+        do {
+            return try await number(
+                "eth_estimateGas", .object([("from", sender.json)] + transaction.call(dataAs: "data")), bits: 48)
+        } catch {
+            let text = ErrorText(error.nodeMessage ?? "")
+            guard error.isOfNode, text.isTimeout, !text.isRevert else { throw error }
+            throw unavailable("ran out of time while it estimated the gas")
+        }
     }
 
     func receipt(of id: TransactionID) async throws(SignerError) -> NodeReceipt? {

@@ -17,6 +17,11 @@ protocol ExpiringChain: ChainTypes {
     /// A transaction with less time left isn't worth its approvals and its share of the budget.
     static var shortestLifetime: Int64 { get }
 
+    /// By the clock. A node whose blocks are older is catching up, and a transaction from them would soon expire.
+    static var oldestView: Duration { get }
+    /// The longest pause between two surveys while mined transactions become final.
+    static var finalityPause: Duration { get }
+
     var accountDescription: String { get }
 
     /// The last mark at which it can be mined.
@@ -26,7 +31,20 @@ protocol ExpiringChain: ChainTypes {
     static func approvedFee(for transaction: Transaction) -> Amount
 
     /// Refuses a transfer that would fail.
-    func transaction(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> Transaction
+    ///
+    /// - Returns: at least one. Any others have lower fees, in case the rules refuse the first.
+    func transactions(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> [Transaction]
+}
+
+extension ExpiringChain {
+    /// The clock only delays a payment here.
+    static func requireFresh(_ blockTime: Moment?, at now: Moment) throws(SignerError) {
+        if let blockTime, !now.hasReached(blockTime.adding(oldestView)) { return }
+        throw SignerError(
+            .nodeUnavailable,
+            "The node is behind the chain, so a new transaction would expire before it's mined. Wait for the node to "
+                + "sync, or use another node. If it's in sync, check this machine's clock.")
+    }
 }
 
 /// What every ``ExpiringChain/Terms`` tells.
@@ -115,8 +133,10 @@ struct ExpiringSurveyRequest<Chain: ExpiringChain>: Sendable {
     let wantsTime: Bool
     /// If the chain still ends here, there is nothing new to find.
     let unchangedHead: Int64?
-    /// The finalized block of that survey. It is read before the head, so it can be older than that.
-    var lastFinalBlock: Int64?
+    /// Set during a recovery, which waits for finality even without a lookup.
+    let needsFinality: Bool
+    /// The newest block of the last survey.
+    let previousHead: Int64?
 }
 
 /// The response to an ``ExpiringSurveyRequest``.
@@ -136,9 +156,9 @@ protocol ExpiringNode {
 
     func terms(for transfer: Chain.Transfer, paymentID: String) async throws(SignerError) -> Chain.Terms
     func finality(withTime: Bool) async throws(SignerError) -> Finality
-    /// Adds what the node shows, until a call fails.
+    /// Adds what the node shows, until a call fails. It reads finality only if that can decide something.
     func examine(
-        _ request: ExpiringSurveyRequest<Chain>, at finality: Finality, into survey: inout ExpiringSurvey
+        _ request: ExpiringSurveyRequest<Chain>, into survey: inout ExpiringSurvey
     ) async throws(SignerError)
 }
 
@@ -154,7 +174,12 @@ extension ExpiringSurvey {
             do throws(SignerError) {
                 sightings[lookup.slot] = try await prove(lookup)
             } catch {
-                sightings[lookup.slot] = .interrupted(cause: error.sentence)
+                // A rate limit passes by itself, so it makes no payment stuck.
+                if error.slowDown == nil {
+                    sightings[lookup.slot] = .interrupted(cause: error.sentence)
+                } else {
+                    failure = error
+                }
                 break
             }
         }
@@ -171,13 +196,11 @@ extension ExpiringNode {
         }
     }
 
-    /// Finality is read first, so every later response is about a chain that has reached it, or must say so itself.
     func survey(_ request: ExpiringSurveyRequest<Chain>) async -> ExpiringSurvey {
         var survey = ExpiringSurvey()
+        guard request.needsFinality || !request.lookups.isEmpty else { return survey }
         do {
-            let finality = try await finality(withTime: request.wantsTime)
-            survey.finality = finality
-            try await examine(request, at: finality, into: &survey)
+            try await examine(request, into: &survey)
         } catch {
             survey.failure = error
         }

@@ -17,11 +17,12 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     typealias Transaction = Chain.Transaction
 
     static var transactionsExpire: Bool { true }
+    static var finalityPause: Duration { Chain.finalityPause }
 
     /// Bounds the lookups of one survey, for unmined and for mined attempts each.
     private static var mostLookups: Int { 256 }
-    private static var pauseAfterFailedProof: Duration { .seconds(5) }
-    /// A payment isn't `stuck` just because a node has limited its rate for a moment.
+    private static var pausesAfterFailedProof: ClosedRange<Duration> { Duration.seconds(5)...Duration.seconds(900) }
+    /// A payment isn't `stuck` just because a node has failed for a moment.
     private static var mostInterruptions: Int { 2 }
 
     let chain: Chain
@@ -33,10 +34,11 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     private var finalMark: Int64 = 0
     /// Of the last survey, if that has left nothing to do.
     private var lastHead: Int64?
-    private var lastFinalBlock: Int64?
+    private var previousHead: Int64?
+    private var isRecovering = false
     private var lastLookups: [Slot: Moment] = [:]
     private var searchedBlocks: [Slot: Int64] = [:]
-    private var failedProofs: [Slot: Moment] = [:]
+    private var failedProofs: [Slot: (since: Moment, due: Moment)] = [:]
     /// How often in a row a call of each proof has failed.
     private var interruptions: [Slot: Int] = [:]
 
@@ -84,11 +86,11 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
             return draft(transaction, in: last.slot, after: earlier)
         }
         let slot = nextSlot(at: now)
-        let transaction = try chain.transaction(
+        let offers = try chain.transactions(
             for: ExpiringDraft(
                 transfer: order.transfer, paymentID: id, slot: slot, expiredCount: earlier?.expiredSignatures ?? 0,
                 inFlight: transactions(after: terms.block, in: book)), on: terms)
-        guard hasTimeLeft(transaction) else {
+        guard let transaction = offers.first, hasTimeLeft(transaction) else {
             throw SignerError(
                 .nodeUnavailable,
                 """
@@ -96,7 +98,9 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
                 another node.
                 """)
         }
-        return draft(transaction, in: slot, after: earlier)
+        var built = draft(transaction, in: slot, after: earlier)
+        built.fallbacks = Array(offers.dropFirst())
+        return built
     }
 
     private func draft(_ transaction: Transaction, in slot: Slot, after earlier: Payment<Self>?) -> Draft<Self> {
@@ -132,15 +136,17 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     // MARK: Outcomes
 
     func surveyRequest(in book: Book<Self>, at now: Moment) -> ExpiringSurveyRequest<Chain> {
-        func isDue(_ slot: Slot) -> Bool { failedProofs[slot].map(now.hasReached) ?? true }
+        func isDue(_ slot: Slot) -> Bool { failedProofs[slot].map { now.hasReached($0.due) } ?? true }
         func turn(_ slot: Slot) -> (Int64, Slot) { (lastLookups[slot]?.milliseconds ?? 0, slot) }
         let open = book.unmined.union(book.undecided).filter(isDue).sorted { turn($0) < turn($1) }
         let mined = book.mined.filter { isDue($0.key) }.sorted { ($0.value.block, $0.key) < ($1.value.block, $1.key) }
         let slots = Array(open.prefix(Self.mostLookups)) + mined.prefix(Self.mostLookups).map(\.key)
+        let lookups = slots.compactMap { lookup(of: $0, in: book) }
+        let needsFinality = isRecovering && awaitsExpiry || lookups.contains { $0.transaction == nil }
         return ExpiringSurveyRequest(
-            lookups: slots.compactMap { lookup(of: $0, in: book) }, wantsTime: earlierExpiry == nil,
-            unchangedHead: failedProofs.values.contains(where: now.hasReached) ? nil : lastHead,
-            lastFinalBlock: lastFinalBlock)
+            lookups: lookups, wantsTime: needsFinality && earlierExpiry == nil,
+            unchangedHead: failedProofs.keys.contains(where: isDue) ? nil : lastHead, needsFinality: needsFinality,
+            previousHead: previousHead)
     }
 
     private func lookup(of slot: Slot, in book: Book<Self>) -> ExpiringLookup<Chain>? {
@@ -172,14 +178,21 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         for finding in result.findings where !finding.status.isWatched { forget(finding.slot) }
         let isComplete = !result.isPartial && result.failure == nil && result.findings.isEmpty
         lastHead = isComplete ? survey.head : nil
-        lastFinalBlock = survey.finality?.block
+        if survey.failure == nil, let head = survey.head { previousHead = head }
         return result
     }
 
     private mutating func status(
         after sighting: Sighting, in slot: Slot, _ present: SlotStatus, at now: Moment
     ) -> SlotStatus {
-        failedProofs[slot] = nil
+        let failingSince = failedProofs.removeValue(forKey: slot)?.since ?? now
+        func unprovable(_ reason: String) -> SlotStatus {
+            let (pauses, time) = (Self.pausesAfterFailedProof, now.milliseconds - failingSince.milliseconds)
+            let pause = min(max(.milliseconds(time / 2), pauses.lowerBound), pauses.upperBound)
+            failedProofs[slot] = (failingSince, now.adding(pause))
+            // A node that has pruned a receipt doesn't make a payment unpaid.
+            return present.receipt == nil ? .unprovable(reason: reason) : present
+        }
         let count = (interruptions.removeValue(forKey: slot) ?? 0) + 1
         switch sighting {
         case .mined(let receipt): return .mined(receipt)
@@ -191,13 +204,10 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
             return present
         case .interrupted(let cause):
             let reason = "The transaction has expired, but the node doesn't show whether it was mined. \(cause)"
-            let lasting = status(after: .unprovable(reason: reason), in: slot, present, at: now)
+            let lasting = unprovable(reason)
             interruptions[slot] = count
             return count > Self.mostInterruptions ? lasting : present
-        case .unprovable(let reason):
-            failedProofs[slot] = now.adding(Self.pauseAfterFailedProof)
-            // A node that has pruned a receipt doesn't make a payment unpaid.
-            return present.receipt == nil ? .unprovable(reason: reason) : present
+        case .unprovable(let reason): return unprovable(reason)
         }
     }
 
@@ -226,7 +236,10 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     mutating func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot { nextSlot(at: now) }
 
-    mutating func record(loggedSlots: Set<Slot>) { lastHead = nil }
+    mutating func record(loggedSlots: Set<Slot>) {
+        lastHead = nil
+        isRecovering = true
+    }
 
     // Without a nonce, the chain shows nothing that the journal could contradict.
 

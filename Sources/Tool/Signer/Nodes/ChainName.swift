@@ -12,7 +12,9 @@ package struct ChainName: Hashable, Sendable, CustomStringConvertible {
     /// For messages.
     package static let examples = "base, ethereum, solana, tron, or an EVM chain ID"
 
-    private static let withoutIDs = ["solana", "solana-devnet", "solana-testnet", "tron", "tron-nile", "tron-shasta"]
+    private static let withoutIDs = [
+        "solana", "solana-devnet", "solana-testnet", "solana-local", "tron", "tron-nile", "tron-shasta", "tron-local",
+    ]
 
     /// As the journal has it: the digits of an EVM chain's id, and otherwise the name.
     package let id: String

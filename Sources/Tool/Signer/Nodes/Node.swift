@@ -16,6 +16,7 @@ struct Node: Sendable {
     private typealias Response = (reply: HTTPReply, isLimited: Bool)
 
     let address: NodeAddress
+    var shared: SharedView { address.view }
     private let timeLimit: Duration
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: mostAnswerBytes)
     private let budget: AnswerBudget
@@ -155,7 +156,8 @@ struct Node: Sendable {
         let node = try? JSONNode(parsing: reply.body)
         let answer = try? node?.members(["result", "error"])
         var failure: SignerError
-        if let error = answer?["error"], error.kind == .object {
+        if let given = answer?["error"], given.kind == .object {
+            let error = forClient ? given : withoutKeys(given)
             let isDenied = [401, 403].contains(reply.status)
             failure =
                 isDenied
@@ -173,6 +175,12 @@ struct Node: Sendable {
             failure.askToSlowDown(SlowDown(retryAfter: reply.headers.first(name: "Retry-After")))
         }
         throw failure
+    }
+
+    /// Some providers repeat the URL or a header in their errors.
+    private func withoutKeys(_ error: JSONNode) -> JSONNode {
+        let text = address.withoutKeys(String(decoding: error.written, as: UTF8.self))
+        return (try? JSONNode(parsing: Array(text.utf8))) ?? error
     }
 
     /// Why a reply has neither a result nor an error. It repeats no header: a redirect may hold the URL's key.

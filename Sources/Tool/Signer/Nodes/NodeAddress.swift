@@ -24,8 +24,11 @@ package struct NodeAddress: Sendable {
     /// Whether the URL has a user name or a password.
     package let hasPassword: Bool
     package var waiting = NodeWaiting()
-    /// All copies of this value share it.
+    /// All copies of this value share these two.
     private(set) var gate: NodeGate
+    let view = SharedView()
+    /// The parts of the URL and the headers that may be secret.
+    private var keys: [String] = []
     private let target: String
     private var headers: HTTPHeaders = ["User-Agent": "renclave/\(Version.product)", "Accept-Encoding": "identity"]
 
@@ -43,11 +46,23 @@ package struct NodeAddress: Sendable {
         gate = NodeGate(of: server.text)
         target = (rest.hasPrefix("/") ? "" : "/") + rest
         hasPassword = at != nil
+        keys = Self.keys(in: rest)
         guard let at else { return }
         let user = authority[..<at]
         guard let credentials = (user.contains(":") ? user : user + ":").percentDecoded else { return nil }
         headers.add(name: "Authorization", value: "Basic \(Base64.encode(credentials))")
+        keys +=
+            [Base64.encode(credentials)] + Self.keys(in: user)
+            + Self.keys(in: String(decoding: credentials, as: UTF8.self)[...])
     }
+
+    /// Leaves out short words such as `rpc`, which a node's message can also have.
+    private static func keys(in text: Substring) -> [String] {
+        let words: [Substring] = text.split(whereSeparator: { "/?&=: ".contains($0) })
+        return words.filter { $0.count >= ($0.allSatisfy(\.isLowercase) ? 12 : 6) }.map { String($0) }
+    }
+
+    func withoutKeys(_ text: String) -> String { keys.reduce(text) { $0.replacing($1, with: "***") } }
 
     /// States the provider's limit, before the first call.
     package mutating func limit(callsPerSecond rate: Double) { gate = NodeGate(of: server.text, rate: rate) }
@@ -68,6 +83,7 @@ package struct NodeAddress: Sendable {
                     "\(place) sets Authorization, but the node's URL also contains a password. Remove one of them.")
             }
             headers.replaceOrAdd(name: name, value: value)
+            keys += Self.keys(in: value[...])
         }
     }
 

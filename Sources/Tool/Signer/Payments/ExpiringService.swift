@@ -34,7 +34,10 @@ extension ExpiringService {
         try await nodes.withFailover { node throws(SignerError) in
             var survey = await reader(of: node, for: payer).survey(request)
             await addDetails(to: &survey, for: request.lookups, from: node)
-            if let failure = survey.failure, survey.finality == nil, failure.isOf(.nodeUnavailable) { throw failure }
+            if let failure = survey.failure, survey.finality == nil, survey.head == nil, failure.isOf(.nodeUnavailable)
+            {
+                throw failure
+            }
             // Another node may have the history that this one lacks, or may deliver what this one has dropped.
             let hasFailed = survey.sightings.values.contains { sighting in
                 switch sighting {
@@ -43,7 +46,7 @@ extension ExpiringService {
                 }
             }
             if hasFailed || survey.failure != nil { nodes.passOver(node) }
-            if let finality = survey.finality { nodes.note(head: finality.block, of: node) }
+            if let block = survey.finality?.block ?? survey.head { nodes.note(head: block, of: node) }
             return survey
         }
     }

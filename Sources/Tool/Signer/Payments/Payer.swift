@@ -52,11 +52,13 @@ struct SignatureLabels: Sendable {
     var flexible: FlexibleTerms?
     var toWallet: OwnWallet?
     var requiresApprovals = false
+    var opensRequest = false
 
     func write(to object: inout JSONObject) {
         object.write(WalletCalls.request.paymentID, identifier)
         object.write(WalletCalls.request.note, note)
         object.write(WalletCalls.request.requiresApprovals, requiresApprovals ? true : nil)
+        object.write(WalletCalls.request.opensRequest, opensRequest ? true : nil)
         flexible?.write(to: &object)
         toWallet?.write(to: &object)
     }
@@ -68,7 +70,8 @@ extension SignatureOrder {
     var labels: SignatureLabels {
         let flexible = maxFee.map { FlexibleTerms(identifier: id ?? "eth_sendTransaction", maxFee: $0) }
         return SignatureLabels(
-            identifier: id, note: note, flexible: flexible, toWallet: toWallet, requiresApprovals: requiresApprovals)
+            identifier: id, note: note, flexible: flexible, toWallet: toWallet, requiresApprovals: requiresApprovals,
+            opensRequest: opensRequest)
     }
 }
 

@@ -10,6 +10,12 @@ import TextFormats
 extension Node: SolanaCalls {
     static let mostSolanaAccounts = 100
 
+    /// QuickNode's trial allows no more.
+    private static let fewestAccounts = 5
+    /// These say nothing about the transaction.
+    private static let passingFailures = [
+        "BlockhashNotFound", "AccountInUse", "ClusterMaintenance", "ProgramCacheHitMaxLimit",
+    ]
     private static let historyPage = 1000
     /// Enough for all of a Token-2022 mint's extensions of fixed length, which come before its metadata.
     private static let accountBytes = 2048
@@ -22,9 +28,11 @@ extension Node: SolanaCalls {
         "4uhcVJyU9pJkvQyS88uRDiswHXSCkY3zQawwpjk2NsNY": "solana-testnet",
     ]
 
-    /// nil for a cluster without a name.
+    /// Any cluster but the public ones counts as local.
     func solanaCluster() async throws(SignerError) -> ChainName? {
-        try await read("getGenesisHash", []) { Self.genesisHashes[try $0.string()].flatMap(ChainName.init) }
+        try await read("getGenesisHash", []) {
+            ChainName(Self.genesisHashes[Base58.usual.encode(try $0.base58(count: 32))] ?? "solana-local")
+        }
     }
 
     func finalizedBlockhash() async throws(SignerError) -> SolanaBlockhash {
@@ -54,7 +62,27 @@ extension Node: SolanaCalls {
         }
     }
 
+    /// Asks for fewer at a time once the node has refused many.
     func accounts(_ keys: [[UInt8]]) async throws(SignerError) -> (slot: Int64, accounts: [SolanaAccountState?]) {
+        if keys.count <= shared.known(.accountsPerCall, youngerThan: .settled) ?? Self.mostSolanaAccounts {
+            do {
+                return try await accounts(inOneCall: keys)
+            } catch {
+                guard keys.count > Self.fewestAccounts, error.slowDown == nil else { throw error }
+            }
+        }
+        var all = (slot: Int64.max, accounts: [SolanaAccountState?]())
+        for start in stride(from: 0, to: keys.count, by: Self.fewestAccounts) {
+            let page = try await accounts(inOneCall: Array(keys[start...].prefix(Self.fewestAccounts)))
+            all = (min(all.slot, page.slot), all.accounts + page.accounts)
+        }
+        shared.record(Self.fewestAccounts, as: .accountsPerCall)
+        return all
+    }
+
+    private func accounts(
+        inOneCall keys: [[UInt8]]
+    ) async throws(SignerError) -> (slot: Int64, accounts: [SolanaAccountState?]) {
         let options: JSONValue = [
             "commitment": "confirmed", "encoding": "base64",
             "dataSlice": ["offset": 0, "length": .number(Self.accountBytes)],
@@ -79,10 +107,12 @@ extension Node: SolanaCalls {
     }
 
     func recentPrices(for keys: [[UInt8]]) async throws(SignerError) -> [UInt64] {
-        try await read("getRecentPrioritizationFees", [.array(keys.map(JSONValue.base58))]) { result in
-            try result.elements(atMost: 1000).map {
-                try $0.members(["prioritizationFee"]).required("prioritizationFee").amount(bits: 64).low
-            }
+        try await read("getRecentPrioritizationFees", [.array(keys.map(JSONValue.base58))], Self.prices)
+    }
+
+    static func prices(in result: JSONNode) throws -> [UInt64] {
+        try result.elements(atMost: 1000).map {
+            try $0.members(["prioritizationFee"]).required("prioritizationFee").amount(bits: 64).low
         }
     }
 
@@ -91,28 +121,41 @@ extension Node: SolanaCalls {
         let options: JSONValue = [
             "commitment": "confirmed", "encoding": "base64", "sigVerify": false, "replaceRecentBlockhash": true,
         ]
-        return try await read("simulateTransaction", [.string(unsigned), options]) { result in
-            let fields = try result.inContext().value.members(["err", "logs"])
-            guard let error = fields["err"] else { return nil }
-            let logs = try fields["logs"]?.elements(atMost: 10_000).map { try $0.string() } ?? []
-            return logs.last { $0.hasPrefix("Program log: Error") } ?? String(decoding: error.written, as: UTF8.self)
+        let failure = try await read("simulateTransaction", [.string(unsigned), options], Self.simulationFailure)
+        guard !Self.passingFailures.contains(where: { failure == "\"\($0)\"" }) else {
+            throw unavailable("couldn't simulate the transaction just now")
         }
+        return failure
+    }
+
+    static func simulationFailure(in result: JSONNode) throws -> String? {
+        let fields = try result.inContext().value.members(["err", "logs"])
+        guard let error = fields["err"] else { return nil }
+        let logs = try fields["logs"]?.elements(atMost: 10_000).map { try $0.string() } ?? []
+        return logs.last { $0.hasPrefix("Program log: Error") } ?? String(decoding: error.written, as: UTF8.self)
     }
 
     func statuses(of ids: [TransactionID]) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?]) {
-        func statuses(searchesHistory: Bool) async throws(SignerError) -> (Int64, [SolanaInclusion?]) {
-            let options: JSONValue = ["searchTransactionHistory": .bool(searchesHistory)]
-            return try await read("getSignatureStatuses", [.array(ids.map(JSONValue.base58)), options]) { result in
-                let (slot, value) = try result.inContext()
-                return (slot, try zip(ids, value.elements(count: ids.count)).map { try Self.inclusion($1, of: $0) })
-            }
-        }
         do {
-            return try await statuses(searchesHistory: true)
+            return try await statuses(of: ids, searchesHistory: true)
         } catch {
             // Such a node still knows the transactions of the last minutes.
             guard error.nodeCode == Self.noHistoryCode else { throw error }
-            return try await statuses(searchesHistory: false)
+            return try await statuses(of: ids, searchesHistory: false)
+        }
+    }
+
+    func cachedStatuses(of ids: [TransactionID]) async throws(SignerError) -> [SolanaInclusion?] {
+        try await statuses(of: ids, searchesHistory: false).found
+    }
+
+    private func statuses(
+        of ids: [TransactionID], searchesHistory: Bool
+    ) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?]) {
+        let options: JSONValue = ["searchTransactionHistory": .bool(searchesHistory)]
+        return try await read("getSignatureStatuses", [.array(ids.map(JSONValue.base58)), options]) { result in
+            let (slot, value) = try result.inContext()
+            return (slot, try zip(ids, value.elements(count: ids.count)).map { try Self.inclusion($1, of: $0) })
         }
     }
 

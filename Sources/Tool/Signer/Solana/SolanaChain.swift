@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Chains
+import Contract
 import Intent
 import Networks
 import Primitives
@@ -32,6 +33,9 @@ struct SolanaChain: ExpiringChain {
     static let longestLifetime: Int64 = 2 * blockhashLifetime
     /// The newest block is about 32 beyond the finalized one, so half a minute is left.
     static let shortestLifetime: Int64 = 105
+    /// A finalized block is usually 13 seconds old, and its hash lasts a minute.
+    static let oldestView = Duration.seconds(45)
+    static let finalityPause = Duration.seconds(6)
 
     private static let signatureFee: UInt64 = 5000
     /// An account with fewer lamports, other than none, makes its transaction fail.
@@ -65,25 +69,43 @@ struct SolanaChain: ExpiringChain {
         return signatureFee + priority + (withRent && transfer.createsAccount ? rent : 0)
     }
 
-    /// The first attempt offers at most a tenth of the highest price, and each later one four times as much.
+    /// The first attempt offers at most a tenth of the highest price. Nodes report each block's lowest price, which is
+    /// mostly 0, so after an expiry the price rises to a floor that doesn't depend on them.
     static func price(atMarket market: UInt64, expiredCount: Int) -> UInt64 {
         let first = min(max(market, lowestPrice), highestPrice / 10)
-        return min(first << (2 * min(expiredCount, 8)), highestPrice)
+        let floor = [0, highestPrice / 100, highestPrice / 10, highestPrice][min(expiredCount, 3)]
+        return min(max(first << (2 * min(expiredCount, 8)), floor), highestPrice)
     }
 
-    func transaction(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> SolanaTransaction {
+    func transactions(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> [SolanaTransaction] {
+        let (transfer, first) = (draft.transfer, Self.price(atMarket: terms.price, expiredCount: 0))
+        let wanted = Self.price(atMarket: terms.price, expiredCount: draft.expiredCount)
+        let prices = sequence(first: wanted) { $0 > first ? max($0 / 2, first) : nil }
+        let offers = prices.map { transaction(for: draft, at: $0, terms) }
+        if let cheapest = offers.last, let shortage = shortage(for: cheapest, beside: draft.inFlight, terms) {
+            throw shortage
+        }
+        guard let failure = terms.failure else {
+            return offers.filter { shortage(for: $0, beside: draft.inFlight, terms) == nil }
+        }
+        guard transfer.token == nil, terms.isDestinationMissing, transfer.amount < Self.smallestBalance else {
+            throw SignerError(expectedToFail: failure)
+        }
+        let smallest = Amount(Self.smallestBalance).text(decimals: 9)
+        throw SignerError(
+            RequestError(
+                .outOfRange, "amount", "must be at least \(smallest) SOL, because the recipient's account is new"))
+    }
+
+    private func transaction(for draft: ExpiringDraft<Self>, at price: UInt64, _ terms: Terms) -> SolanaTransaction {
         let (transfer, blockhash) = (draft.transfer, terms.blockhash)
-        let price = Self.price(atMarket: terms.price, expiredCount: draft.expiredCount)
-        let transaction = SolanaTransaction(
+        return SolanaTransaction(
             transfer: transfer,
             message: transfer.message(
                 from: address, reference: reference(for: draft.paymentID), blockhash: blockhash.hash, price: price),
             firstSlot: blockhash.slot, lastValidHeight: blockhash.lastValidHeight,
             fee: Self.fee(for: transfer, price: price, withRent: terms.isDestinationMissing),
             networkFee: Amount(Self.fee(for: transfer, price: price, withRent: false)))
-        if let shortage = shortage(for: transaction, beside: draft.inFlight, terms) { throw shortage }
-        if let failure = terms.failure { throw SignerError(expectedToFail: failure) }
-        return transaction
     }
 
     private func shortage(

@@ -6,53 +6,127 @@ import Primitives
 import TextFormats
 
 // Proves that an expired transaction was never mined. A node doesn't say when its history has a gap, so an empty
-// status or history proves nothing by itself.
+// status or history proves nothing by itself. Behind a load balancer, neither does any other call's response. So a proof
+// either reads the blocks, or asks for *witnesses* in the same call: other transactions from the ends of the span. Every
+// block has some, because validators vote with transactions.
+
+/// The blocks that one survey has read.
+struct SolanaScan {
+    /// The block after each slot, or nil if the node doesn't have it.
+    fileprivate var successors: [Int64: SolanaBlock?] = [:]
+    fileprivate var verifiedSignatures = 0
+
+    /// A block has thousands of signatures, and nothing is sent again until the survey ends.
+    fileprivate static let mostBlocks = 32
+    fileprivate static let mostVerified = 10_000
+}
 
 extension SolanaNode {
-    /// Bounds one survey, because a block has thousands of signatures.
-    private static var mostBlocks: Int { 64 }
-    /// Anyone can add transactions to an account's history.
-    private static var mostPages: Int { 20 }
     /// How far from its entry in the audit log a transaction can have been mined, if the enclave's clock is wrong.
     private static var clockError: Duration { .seconds(600) }
     /// More than the chain makes in twice `clockError`.
     private static var blocksAroundLogEntry: Int64 { 8000 }
+    /// Agave's `MAX_CACHE_ENTRIES`, in runtime/src/status_cache.rs.
+    private static var cachedBlocks: Int64 { 300 }
+    private static var witnessesInHistory: Int { 5 }
+
+    /// - Returns: nil if the survey has read enough blocks for other transactions.
+    func outcome(
+        of lookup: Lookup, _ transaction: SolanaTransaction, at finality: Finality, _ scan: inout SolanaScan
+    ) async throws(SignerError) -> Sighting? {
+        if lookup.searchedBlock == nil {
+            let first = transaction.lastValidHeight - SolanaChain.blockhashLifetime
+            if let id = lookup.id {
+                if finality.mark - first < Self.cachedBlocks,
+                    let known = try await outcomeInCache(of: id, from: transaction.firstSlot, through: finality.block)
+                {
+                    return known
+                }
+            } else if let found = try await findInHistory(lookup, at: finality) {
+                return found
+            }
+        }
+        return try await search(for: lookup, transaction, &scan)
+    }
+
+    // MARK: By witnesses
+
+    /// The status cache has no gaps, because a validator needs it to refuse duplicates.
+    private func outcomeInCache(
+        of id: TransactionID, from first: Int64, through last: Int64
+    ) async throws(SignerError) -> Sighting? {
+        guard let witnesses = try await witnesses(in: [first, last]) else { return nil }
+        return Self.outcome(in: try await calls.cachedStatuses(of: [id] + witnesses))
+    }
+
+    /// - Parameter statuses: the attempt's, and then those of its witnesses.
+    private static func outcome(in statuses: [SolanaInclusion?]) -> Sighting? {
+        if let own = statuses[0] { return own.sighting }
+        return statuses.dropFirst().allSatisfy({ $0?.isFinal == true }) ? .absent : nil
+    }
+
+    /// One transaction from each block; nil if the node can't name them all.
+    private func witnesses(in slots: [Int64]) async throws(SignerError) -> [TransactionID]? {
+        var found: [TransactionID] = []
+        for slot in slots {
+            guard let text = try await block(in: slot)?.signatures.min(), let id = Base58.usual.decode(text) else {
+                return nil
+            }
+            found.append(id)
+        }
+        return found
+    }
+
+    /// The audit log tells only when a transaction was signed, and that span has too many blocks to read. So the node
+    /// must list all of them, and know a witness from each part of the span.
+    func outcome(ofLogged lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
+        if let found = try await findInHistory(lookup, at: finality) { return found }
+        // A node's first block can't be read, and that one lies before the span.
+        guard let id = lookup.id, let slots = try await slots(around: lookup.requested, at: finality), slots.count > 1
+        else { return .missingBlocks }
+        let places = (0..<Self.witnessesInHistory).map { 1 + (slots.count - 2) * $0 / (Self.witnessesInHistory - 1) }
+        guard let witnesses = try await witnesses(in: places.map { slots[$0] }) else { return .missingBlocks }
+        return Self.outcome(in: try await calls.statuses(of: [id] + witnesses).found)
+            ?? .unprovable(
+                reason: "The node has no transaction statuses from the time when this payment was signed, so it may "
+                    + "have been made. Add a node with a longer history, or look it up in a block explorer.")
+    }
 
     // MARK: By the blocks
 
     /// Reads each block of the transaction's lifetime. Each response names its parent and lists all signatures, so it
     /// doesn't matter which node has sent it.
-    ///
-    /// - Parameter successors: the block after each slot, or nil if the node doesn't have it. One survey shares them.
-    /// - Returns: nil if the survey has read enough blocks for other transactions.
-    func search(
-        for id: TransactionID, of transaction: SolanaTransaction, after searched: Int64?,
-        in successors: inout [Int64: SolanaBlock?]
+    private func search(
+        for lookup: Lookup, _ transaction: SolanaTransaction, _ scan: inout SolanaScan
     ) async throws(SignerError) -> Sighting? {
-        let (first, signature) = (searched ?? transaction.firstSlot, Base58.usual.encode(id))
+        let first = lookup.searchedBlock ?? transaction.firstSlot
         var last = first
         var slots: ArraySlice<Int64> = []
         // Before any obstacle, the progress is reported, so that the next survey doesn't read the same blocks.
         var progress: Sighting? { last == first ? nil : .searched(through: last) }
-        while successors[last] != nil || successors.count < Self.mostBlocks {
-            if successors[last] == nil {
+        while scan.successors[last] != nil || scan.successors.count < SolanaScan.mostBlocks {
+            guard scan.verifiedSignatures < SolanaScan.mostVerified else { break }
+            if scan.successors[last] == nil {
                 do throws(SignerError) {
                     slots = slots.drop { $0 <= last }
                     if slots.isEmpty {
-                        slots = try await calls.slots(from: last + 1, count: Int64(Self.mostBlocks))[...]
+                        slots = try await calls.slots(from: last + 1, count: Int64(SolanaScan.mostBlocks))[...]
                     }
-                    successors[last] = .some(try await block(in: slots.first))
+                    scan.successors[last] = .some(try await block(in: slots.first))
                 } catch {
                     guard progress != nil else { throw error }
                     break
                 }
             }
-            guard let block = successors[last] ?? nil, block.parent == last else { return progress ?? .missingBlocks }
-            guard !block.signatures.contains(signature) else {
+            guard let block = scan.successors[last] ?? nil, block.parent == last else {
+                return progress ?? .missingBlocks
+            }
+            if let id = find(lookup, in: block, &scan) {
+                if let progress { return progress }
                 let reason =
                     "The transaction is in slot \(block.slot), but the node doesn't report whether it "
                     + "succeeded. Add a node that keeps its transaction history."
-                return progress ?? .unprovable(reason: reason)
+                return try await calls.statuses(of: [id]).found[0]?.sighting ?? .unprovable(reason: reason)
             }
             if block.height >= SolanaChain.expiry(of: transaction) { return .absent }
             last = block.slot
@@ -60,35 +134,26 @@ extension SolanaNode {
         return progress
     }
 
+    private func find(_ lookup: Lookup, in block: SolanaBlock, _ scan: inout SolanaScan) -> TransactionID? {
+        if let id = lookup.id { return block.signatures.contains(Base58.usual.encode(id)) ? id : nil }
+        scan.verifiedSignatures += block.signatures.count
+        return block.signatures.compactMap { Base58.usual.decode($0) }.first { isTransaction($0, of: lookup) }
+    }
+
     private func block(in slot: Int64?) async throws(SignerError) -> SolanaBlock? {
         guard let slot else { return nil }
-        return try await calls.block(inSlot: slot)
+        return try await calls.shared.readOnce(.block(slot)) { () throws(SignerError) in
+            try await calls.block(inSlot: slot)
+        }
     }
 
     // MARK: By the reference account
 
-    /// For a transaction whose signature or lifetime the signer doesn't know. It was never mined if the history of its
-    /// reference account doesn't have it, on a node that has every block of its lifetime. That is checked before the
-    /// search, because a node indexes blocks late, and after it, because a node prunes.
-    func searchHistory(for lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
-        let hadHistory = try await hasHistory(for: lookup, at: finality)
-        let reference = chain.reference(for: lookup.paymentID)
-        var last: TransactionID?
-        for _ in 0..<Self.mostPages {
-            guard let page = try await calls.history(of: reference, before: last, reaching: finality.block) else {
-                return .missingBlocks
-            }
-            if let own = page.found.first(where: { isTransaction($0.id, of: lookup) }) { return own.sighting }
-            last = page.found.last?.id
-            guard page.isLastPage else { continue }
-            guard hadHistory, try await hasHistory(for: lookup, at: finality) else { return .missingBlocks }
-            return .absent
-        }
-        return .unprovable(
-            reason: """
-                The transaction has expired, but its reference account's history is too long to check whether it was \
-                mined. Look it up in a block explorer before you pay again.
-                """)
+    /// A shortcut to a transaction that was mined. nil proves nothing.
+    private func findInHistory(_ lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting? {
+        let page = try await calls.history(
+            of: chain.reference(for: lookup.paymentID), before: nil, reaching: finality.block)
+        return page?.found.first { isTransaction($0.id, of: lookup) }?.sighting
     }
 
     /// A transaction's ID is its payer's signature, so that shows whether it has the attempt's message.
@@ -97,28 +162,17 @@ extension SolanaNode {
         return lookup.transaction.map { Ed25519.verify(id, of: $0.message, publicKey: chain.address) } ?? false
     }
 
-    private func hasHistory(for lookup: Lookup, at finality: Finality) async throws(SignerError) -> Bool {
-        guard let transaction = lookup.transaction else {
-            return try await hasHistory(around: lookup.requested, at: finality)
-        }
-        let end = SolanaChain.expiry(of: transaction)
-        guard let start = try await calls.height(ofSlot: transaction.firstSlot),
-            (1...2 * SolanaChain.longestLifetime).contains(end - start)
-        else { return false }
-        let slots = try await calls.slots(from: transaction.firstSlot, count: end - start + 1)
-        guard slots.count == end - start + 1, slots[0] == transaction.firstSlot else { return false }
-        return try await hasNoGap(slots, from: start)
-    }
+    // MARK: The span around a moment
 
-    /// The audit log tells only when a transaction was signed.
-    private func hasHistory(around signed: Moment, at finality: Finality) async throws(SignerError) -> Bool {
+    /// nil unless the node has every block of it.
+    private func slots(around signed: Moment, at finality: Finality) async throws(SignerError) -> [Int64]? {
         guard let first = try await slot(before: signed.adding(.zero - Self.clockError), finality),
             let start = try await calls.height(ofSlot: first)
-        else { return false }
+        else { return nil }
         let slots = try await calls.slots(from: first, count: Self.blocksAroundLogEntry).filter { $0 <= finality.block }
-        guard slots.first == first, let last = slots.last, try await hasNoGap(slots, from: start) else { return false }
-        if last == finality.block { return true }
-        return try await calls.time(ofSlot: last)?.hasReached(signed.adding(Self.clockError)) == true
+        guard slots.first == first, let last = slots.last, try await hasNoGap(slots, from: start) else { return nil }
+        if last == finality.block { return slots }
+        return try await calls.time(ofSlot: last)?.hasReached(signed.adding(Self.clockError)) == true ? slots : nil
     }
 
     /// Across a gap, the same number of blocks would reach a greater height.

@@ -4,7 +4,7 @@
 import TextFormats
 
 /// The calls of a Solana node that payments need. Behind a load balancer, each call can reach another node.
-protocol SolanaCalls {
+protocol SolanaCalls: ViewedNode {
     func finalizedBlockhash() async throws(SignerError) -> SolanaBlockhash
     /// The newest finalized block's.
     func finalizedPosition() async throws(SignerError) -> (slot: Int64, height: Int64)
@@ -15,6 +15,8 @@ protocol SolanaCalls {
     func failure(simulating message: [UInt8]) async throws(SignerError) -> String?
     /// - Returns: nil for a transaction that is not confirmed, which proves nothing.
     func statuses(of ids: [TransactionID]) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?])
+    /// The same from the status cache alone, which has every transaction of the node's last 300 blocks.
+    func cachedStatuses(of ids: [TransactionID]) async throws(SignerError) -> [SolanaInclusion?]
     /// One page of an account's finalized transactions, the newest first. It fails unless the node has reached `slot`.
     ///
     /// - Returns: nil if the node keeps no history.
@@ -62,69 +64,122 @@ struct SolanaInclusion: Sendable {
     }
 }
 
+/// What a payer has, and in which slot.
+private struct SolanaFunds: Sendable {
+    let slot: Int64
+    let lamports: UInt64
+    let tokens: UInt64
+}
+
 /// Asks a node about the payments of one address.
 struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
     typealias Lookup = ExpiringLookup<SolanaChain>
 
     private static var mostStatuses: Int { 256 }
-    /// Bounds one survey, because each search of a history takes several calls.
-    private static var mostHistories: Int { 32 }
+    /// Bounds one survey, because each proof for an attempt from the audit log takes dozens of calls.
+    private static var mostHistories: Int { 4 }
 
     let calls: Calls
     let chain: SolanaChain
 
     func terms(for transfer: SolanaTransfer, paymentID: String) async throws(SignerError) -> SolanaChain.Terms {
-        let keys = [chain.address] + (transfer.token.map { [$0.source, $0.destination] } ?? [transfer.recipient])
-        let (slot, accounts) = try await calls.accounts(keys)
-        let prices = try await calls.recentPrices(for: keys).sorted()
+        let (view, own) = (calls.shared, [chain.address] + [transfer.token?.source].compactMap(\.self))
+        let ages = view.beginQuote(of: chain.address)
+        defer { view.endQuote(of: chain.address) }
+        let (funds, hasDestination) = try await funds(in: own, for: transfer, youngerThan: ages.account)
+        let prices = try await view.read(.prices(of: own.flatMap(\.self)), youngerThan: ages.account) {
+            () throws(SignerError) in try await calls.recentPrices(for: own + [transfer.creditedAccount]).sorted()
+        }
         let trial = transfer.message(
             from: chain.address, reference: chain.reference(for: paymentID),
             blockhash: [UInt8](repeating: 0, count: 32), price: 0)
         let failure = try await calls.failure(simulating: trial)
         // Last, so that it is as fresh as it can be.
-        let blockhash = try await calls.finalizedBlockhash()
+        let blockhash = try await view.read(.anchor, youngerThan: ages.chain) { () throws(SignerError) in
+            let blockhash = try await calls.finalizedBlockhash()
+            try SolanaChain.requireFresh(await calls.time(ofSlot: blockhash.slot), at: view.now)
+            return blockhash
+        }
         return SolanaChain.Terms(
-            blockhash: blockhash, block: slot, lamports: accounts[0]?.lamports ?? 0,
-            tokens: transfer.token == nil ? 0 : accounts[1]?.tokenBalance ?? 0,
-            isDestinationMissing: accounts[keys.count - 1] == nil, price: prices.isEmpty ? 0 : prices[prices.count / 2],
+            blockhash: blockhash, block: funds.slot, lamports: funds.lamports, tokens: funds.tokens,
+            isDestinationMissing: !hasDestination, price: prices.isEmpty ? 0 : prices[prices.count / 2],
             failure: failure)
     }
 
+    private func funds(
+        in own: [[UInt8]], for transfer: SolanaTransfer, youngerThan age: Duration
+    ) async throws(SignerError) -> (SolanaFunds, hasDestination: Bool) {
+        let (view, fact) = (calls.shared, NodeView.Fact.account(own.flatMap(\.self)))
+        // A wallet that is short may have been funded since.
+        if let funds: SolanaFunds = view.known(fact, youngerThan: age),
+            (transfer.token == nil ? funds.lamports : funds.tokens) >= transfer.amount,
+            let exists: Bool = view.known(.existence(transfer.creditedAccount), youngerThan: .seconds(60))
+        {
+            return (funds, exists)
+        }
+        let (slot, accounts) = try await calls.accounts(own + [transfer.creditedAccount])
+        let funds = SolanaFunds(
+            slot: slot, lamports: accounts[0]?.lamports ?? 0,
+            tokens: transfer.token == nil ? 0 : accounts[1]?.tokenBalance ?? 0)
+        view.record(funds, as: fact)
+        return (funds, accounts[own.count] != nil)
+    }
+
     func finality(withTime: Bool) async throws(SignerError) -> Finality {
-        let (slot, height) = try await calls.finalizedPosition()
-        return Finality(mark: height, block: slot, time: withTime ? try await calls.time(ofSlot: slot) : nil)
+        let position = try await calls.shared.read(.finality, youngerThan: .sameSurvey) { () throws(SignerError) in
+            let (slot, height) = try await calls.finalizedPosition()
+            return Finality(mark: height, block: slot, time: nil)
+        }
+        guard withTime else { return position }
+        return Finality(mark: position.mark, block: position.block, time: try await calls.time(ofSlot: position.block))
     }
 
     func examine(
-        _ request: ExpiringSurveyRequest<SolanaChain>, at finality: Finality, into survey: inout ExpiringSurvey
+        _ request: ExpiringSurveyRequest<SolanaChain>, into survey: inout ExpiringSurvey
     ) async throws(SignerError) {
-        var expired = request.lookups.filter { $0.id == nil && $0.hasExpired(by: finality) }
         survey.examined = request.lookups.map(\.slot)
-        var signed = request.lookups.filter { $0.id != nil }[...]
-        while !signed.isEmpty {
-            let page = signed.prefix(Self.mostStatuses)
-            signed = signed.dropFirst(page.count)
+        let unsigned = request.lookups.filter { $0.id == nil }
+        var unseen = try await readStatuses(of: request.lookups.filter { $0.id != nil }, into: &survey)
+        unseen.removeAll { lookup, slot in
+            // A slot has at most one block, so such a transaction can't have expired.
+            lookup.receipt == nil
+                && lookup.transaction.map { slot <= $0.firstSlot + SolanaChain.blockhashLifetime } == true
+        }
+        guard request.needsFinality || !unsigned.isEmpty || !unseen.isEmpty else { return }
+        let finality = try await finality(withTime: request.wantsTime)
+        survey.finality = finality
+        var expired = unsigned.filter { $0.hasExpired(by: finality) }
+        for (lookup, slot) in unseen {
+            if lookup.hasExpired(by: finality) {
+                if slot >= finality.block { expired.append(lookup) }
+            } else if let receipt = lookup.receipt, min(slot, finality.block) >= receipt.block {
+                // Any earlier, another node behind the same URL may just not have seen the block confirmed.
+                survey.sightings[lookup.slot] = .reorged
+            }
+        }
+        var (scan, historyCount) = (SolanaScan(), 0)
+        await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
+            if let transaction = lookup.transaction {
+                return try await outcome(of: lookup, transaction, at: finality, &scan)
+            }
+            historyCount += 1
+            return historyCount > Self.mostHistories ? nil : try await outcome(ofLogged: lookup, at: finality)
+        }
+    }
+
+    /// - Returns: those without a status, each with the newest slot of the node that said so.
+    private func readStatuses(
+        of lookups: [Lookup], into survey: inout ExpiringSurvey
+    ) async throws(SignerError) -> [(Lookup, Int64)] {
+        var unseen: [(Lookup, Int64)] = []
+        for start in stride(from: 0, to: lookups.count, by: Self.mostStatuses) {
+            let page = lookups[start...].prefix(Self.mostStatuses)
             let (slot, statuses) = try await calls.statuses(of: page.compactMap(\.id))
             survey.head = slot
             for (lookup, status) in zip(page, statuses) {
-                if let status {
-                    survey.sightings[lookup.slot] = status.sighting
-                } else if lookup.hasExpired(by: finality) {
-                    if slot >= finality.block { expired.append(lookup) }
-                } else if let receipt = lookup.receipt, min(slot, finality.block) >= receipt.block {
-                    // Any earlier, another node behind the same URL may just not have seen the block confirmed.
-                    survey.sightings[lookup.slot] = .reorged
-                }
+                if let status { survey.sightings[lookup.slot] = status.sighting } else { unseen.append((lookup, slot)) }
             }
         }
-        var successors: [Int64: SolanaBlock?] = [:]
-        var historyCount = 0
-        await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
-            if let id = lookup.id, let transaction = lookup.transaction {
-                return try await search(for: id, of: transaction, after: lookup.searchedBlock, in: &successors)
-            }
-            historyCount += 1
-            return historyCount > Self.mostHistories ? nil : try await searchHistory(for: lookup, at: finality)
-        }
+        return unseen
     }
 }

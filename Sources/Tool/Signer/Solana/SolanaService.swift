@@ -46,7 +46,9 @@ struct SolanaService: ExpiringService {
         var asksNode = survey.failure == nil
         func detailed(_ receipt: Receipt, _ transaction: SolanaTransaction?) async -> Receipt {
             if asksNode, times[receipt.block] == nil {
-                times[receipt.block] = try? await node.time(ofSlot: receipt.block)
+                times[receipt.block] = try? await node.shared.readOnce(.blockTime(receipt.block)) {
+                    () throws(SignerError) in try await node.time(ofSlot: receipt.block)
+                }
                 asksNode = times[receipt.block] != nil
             }
             var receipt = receipt
@@ -81,7 +83,14 @@ struct SolanaService: ExpiringService {
         _ transfers: [NamedTransfer], from payer: Payer
     ) async throws -> [Result<SolanaTransfer, SignerError>] {
         let mints = Set(transfers.compactMap(\.asset.contract?.bytes))
-        var accounts = try await existing(among: mints.union(transfers.map(\.recipient.bytes)))
+        var wanted = mints.union(transfers.map(\.recipient.bytes))
+        if transfers.count == 1, let mint = mints.first {
+            // Its quote follows, and then needs no call to learn whether the token account exists.
+            let owner = transfers[0].recipient.bytes
+            wanted.formUnion(
+                [SolanaProgram.token, .token2022].compactMap { $0.associatedAccount(of: owner, mint: mint) })
+        }
+        var accounts = try await existing(among: wanted)
         let keyless = transfers.filter { Self.kind(ofRecipient: $0, accounts) == .keyless }
         let ofVaults = Set(keyless.compactMap { Self.tokenAccount(ofRecipient: $0, accounts) })
         accounts.merge(try await existing(among: ofVaults)) { first, _ in first }
@@ -100,8 +109,12 @@ struct SolanaService: ExpiringService {
         var accounts: Accounts = [:]
         for start in stride(from: 0, to: keys.count, by: Node.mostSolanaAccounts) {
             let page = Array(keys[start...].prefix(Node.mostSolanaAccounts))
-            let found = try await nodes.withFailover { node throws(SignerError) in try await node.accounts(page) }
-            for (key, account) in zip(page, found.accounts) { accounts[key] = account }
+            try await nodes.withFailover { node throws(SignerError) in
+                for (key, account) in zip(page, try await node.accounts(page).accounts) {
+                    accounts[key] = account
+                    node.shared.record(account != nil, as: .existence(key))
+                }
+            }
         }
         return accounts
     }

@@ -30,7 +30,9 @@ struct SolanaTransfer: Equatable, Sendable {
     /// The transaction creates the account idempotently, so it stays the same whether or not that exists.
     var createsAccount: Bool { token.map { $0.destination != recipient } ?? false }
 
-    var effect: [UInt8] { Self.effect(to: token?.destination ?? recipient, mint: token?.mint, amount: amount) }
+    var creditedAccount: [UInt8] { token?.destination ?? recipient }
+
+    var effect: [UInt8] { Self.effect(to: creditedAccount, mint: token?.mint, amount: amount) }
 
     /// - Parameter account: the one that is credited, because the audit log doesn't always show its owner.
     static func effect(to account: [UInt8], mint: [UInt8]?, amount: UInt64) -> [UInt8] {

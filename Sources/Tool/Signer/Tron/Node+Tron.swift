@@ -13,14 +13,15 @@ extension Node: TronCalls {
         "0000000000000000d698d4192c56cb6be724a558448e2684802de4d6cd8690dc": "tron-nile",
         "0000000000000000de1aa88295e1fcf982742f773e0419c5a9c134c994a9059e": "tron-shasta",
     ]
+    private static let closedOnLiteNode = Array("this API is closed".utf8)
     private static let mostInBlock = 1 << 17
     /// Keeps the product of two figures within 63 bits.
     private static let figures = 0...1 << 28
 
-    /// nil for a network without a name.
+    /// Any network but the public ones counts as local; nil if the node has no first block.
     func tronNetwork() async throws(SignerError) -> ChainName? {
         let genesis = try await solidBlock(0, withTransactions: false)
-        return genesis.flatMap { Self.genesisBlocks[Hex.encode($0.id)] }.flatMap(ChainName.init)
+        return genesis.flatMap { ChainName(Self.genesisBlocks[Hex.encode($0.id)] ?? "tron-local") }
     }
 
     func newestBlock(solid: Bool) async throws(SignerError) -> TronBlock {
@@ -58,12 +59,22 @@ extension Node: TronCalls {
     }
 
     func account(_ address: [UInt8]) async throws(SignerError) -> TronAccount? {
-        try await read("wallet/getaccount", ["address": .tron(address)]) { result in
-            let fields = try result.members(["address", "balance", "type"])
-            guard fields["address"] != nil else { return nil }
-            return try TronAccount(
-                balance: fields["balance"]?.count() ?? 0, isContract: fields["type"]?.string() == "Contract")
+        try await read("wallet/getaccount", ["address": .tron(address)], Self.tronAccount)
+    }
+
+    static func tronAccount(_ node: JSONNode) throws -> TronAccount? {
+        let fields = try node.members(["address", "balance", "type", "owner_permission"])
+        guard let address = try fields["address"]?.string() else { return nil }
+        var account = try TronAccount(
+            balance: fields["balance"]?.count() ?? 0, isContract: fields["type"]?.string() == "Contract")
+        if let owner = try fields["owner_permission"]?.members(["threshold", "keys"]) {
+            let threshold = try owner["threshold"]?.amount(bits: 64) ?? .zero
+            account.obeysOwnKey = try (owner["keys"]?.elements(atMost: 64) ?? []).contains { key in
+                let key = try key.members(["address", "weight"])
+                return try key["address"]?.string() == address && key["weight"]?.amount(bits: 64) ?? .zero >= threshold
+            }
         }
+        return account
     }
 
     func resources(of address: [UInt8]) async throws(SignerError) -> TronResources {
@@ -101,6 +112,10 @@ extension Node: TronCalls {
         guard result.failure?.contains("does not support constant") != true else {
             throw unavailable("can't simulate contract calls. Set vm.supportConstant in its configuration")
         }
+        // The node has paused or is busy. In a block, the producer's time counts.
+        guard !["OutOfTimeException", "CPU timeout"].contains(where: { result.failure?.contains($0) == true }) else {
+            throw unavailable("ran out of time while it simulated a contract call")
+        }
         return result
     }
 
@@ -119,8 +134,31 @@ extension Node: TronCalls {
         let path = "\(solid ? "walletsolidity" : "wallet")/gettransactioninfobyid"
         let body = try await post(["value": .hex(id)], to: path)
         // Such a node still has the blocks.
-        guard !body.starts(with: "this API is closed".utf8) else { return nil }
+        guard !body.starts(with: Self.closedOnLiteNode) else { return nil }
         return try parsed(try? JSONNode(parsing: body), of: path) { try Self.receipt($0.unlessError, of: id) }
+    }
+
+    func isHistoryClosed() async throws(SignerError) -> Bool {
+        let request: JSONValue = ["value": .hex([UInt8](repeating: 0, count: 32))]
+        return try await post(request, to: "walletsolidity/gettransactioninfobyid").starts(with: Self.closedOnLiteNode)
+    }
+
+    func receipts(inBlock number: Int64, solid: Bool) async throws(SignerError) -> [TransactionID: TronReceipt]? {
+        let body: [UInt8]
+        do {
+            body = try await post(
+                ["num": .number(number)], to: "\(solid ? "walletsolidity" : "wallet")/gettransactioninfobyblocknum")
+        } catch {
+            guard error.slowDown == nil else { throw error }
+            return nil
+        }
+        guard let list = try? JSONNode(parsing: body) else { return nil }
+        // A block without transactions is an empty object.
+        if (try? list.object().names.isEmpty) == true { return [:] }
+        return try? list.elements(atMost: Self.mostInBlock).reduce(into: [:]) { found, each in
+            let id = try each.members(["id"]).required("id").hex(count: 32)
+            found[id] = try? Self.receipt(each, of: id)
+        }
     }
 
     static func receipt(_ node: JSONNode, of id: TransactionID) throws -> TronReceipt? {
@@ -157,7 +195,7 @@ extension Node: TronCalls {
             return ["SUCCESS", "DUP_TRANSACTION_ERROR"].contains(code)
                 ? nil : "\(code): \(try fields["message"]?.string() ?? "")"
         }
-        if let refusal { throw SignerError(nodeMessage: refusal) }
+        if let refusal { throw SignerError(nodeMessage: address.withoutKeys(refusal)) }
     }
 
     private func read<Value>(

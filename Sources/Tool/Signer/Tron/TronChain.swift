@@ -20,9 +20,11 @@ struct TronChain: ExpiringChain {
         let prices: TronPrices
         /// nil for TRX.
         var token: TokenTerms?
+        /// The newest block when the payer's balances were read, if that was earlier.
+        var balancesBlock: Int64?
 
         var mark: Int64 { head.time }
-        var block: Int64 { head.number }
+        var block: Int64 { balancesBlock ?? head.number }
     }
 
     /// What a node says about a token transfer.
@@ -36,6 +38,8 @@ struct TronChain: ExpiringChain {
     static let lifetime: Int64 = 120_000
     static let shortestLifetime: Int64 = 60_000
     static let longestLifetime: Int64 = 300_000
+    static let oldestView = Duration.milliseconds(lifetime - shortestLifetime)
+    static let finalityPause = Duration.seconds(32)
 
     /// What the enclave counts beside `fee_limit`, in sun: the bandwidth, and a new account.
     private static let mostOtherFees: UInt64 = 2_000_000
@@ -58,7 +62,7 @@ struct TronChain: ExpiringChain {
         return UInt64((energy + energy / 5) * terms.prices.energy)
     }
 
-    func transaction(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> TronTransaction {
+    func transactions(for draft: ExpiringDraft<Self>, on terms: Terms) throws(SignerError) -> [TronTransaction] {
         let (transfer, expiration) = (draft.transfer, terms.head.time + Self.lifetime)
         guard expiration - terms.solid.time <= Self.longestLifetime else {
             throw SignerError(
@@ -67,6 +71,12 @@ struct TronChain: ExpiringChain {
                 The node's latest solidified block is several minutes behind its newest block. Try again later, or \
                 use another node.
                 """)
+        }
+        if let payer = terms.payer, !payer.obeysOwnKey {
+            throw SignerError(
+                RequestError(
+                    .outOfRange, "from", "is an account that another key controls, so this wallet can't pay from it",
+                    hint: "check its owner permission in a block explorer, and don't fund it"))
         }
         let kind: AccountKind = terms.recipient?.isContract == true ? .contract : .wallet
         do { try kind.requirePayable(isInRules: transfer.isNamed) } catch { throw SignerError(error) }
@@ -87,7 +97,7 @@ struct TronChain: ExpiringChain {
             inFlight: Self.sun(for: draft.inFlight + [transaction], terms).reduced(by: needs)
         ) { "\($0.text(decimals: 6)) TRX" }
         if let shortage { throw shortage }
-        return transaction
+        return [transaction]
     }
 
     private func tokenShortage(

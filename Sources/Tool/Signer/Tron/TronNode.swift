@@ -4,74 +4,19 @@
 import Intent
 import TextFormats
 
-/// The calls of a Tron node that payments need. Behind a load balancer, each call can reach another node.
-protocol TronCalls {
-    func newestBlock(solid: Bool) async throws(SignerError) -> TronBlock
-    /// nil if the node doesn't have it, or it isn't solidified there.
-    func solidBlock(_ number: Int64, withTransactions: Bool) async throws(SignerError) -> TronBlock?
-    func account(_ address: [UInt8]) async throws(SignerError) -> TronAccount?
-    func resources(of address: [UInt8]) async throws(SignerError) -> TronResources
-    func prices() async throws(SignerError) -> TronPrices
-    func call(_ contract: [UInt8], data: [UInt8], from sender: [UInt8]) async throws(SignerError) -> TronCallResult
-    /// nil proves nothing: a node whose history is switched off has no receipts at all.
-    func receipt(of id: TransactionID, solid: Bool) async throws(SignerError) -> TronReceipt?
+/// The blocks from which a transaction is built.
+private struct TronAnchor: Sendable {
+    let solid: TronBlock
+    let head: TronBlock
 }
 
-/// A block, or only its header.
-struct TronBlock: Sendable {
-    let id: [UInt8]
-    let number: Int64
-    let time: Int64
-    /// Whether each transaction has succeeded.
-    var transactions: [TransactionID: Bool] = [:]
-}
-
-/// An account that exists.
-struct TronAccount: Sendable {
-    /// In sun.
-    let balance: Int64
-    let isContract: Bool
-}
-
-/// What an account can still use without burning TRX.
-struct TronResources: Sendable {
-    var energy: Int64 = 0
-    var stakedBandwidth: Int64 = 0
-    var freeBandwidth: Int64 = 0
-}
-
-/// In sun.
-struct TronPrices: Sendable {
-    let energy: Int64
-    let bandwidth: Int64
-    /// For paying TRX to an account that doesn't exist.
-    let activation: Int64
-}
-
-/// What a call of a contract would do.
-struct TronCallResult: Sendable {
-    var output: [UInt8] = []
-    var energy: Int64 = 0
-    var failure: String?
-
-    /// nil unless the call returns one word.
-    var number: Amount? { failure == nil && output.count == 32 ? Amount(bytes: output) : nil }
-}
-
-/// A receipt as the node gives it.
-struct TronReceipt: Sendable {
-    /// A TRC-20 `Transfer` event.
-    struct TransferEvent: Sendable {
-        let token: [UInt8]
-        let sender: [UInt8]
-        let recipient: [UInt8]
-        let amount: Amount
-    }
-
+/// What a payer has, with all transactions up to a block.
+private struct TronFunds: Sendable {
     let block: Int64
-    let succeeded: Bool
-    var transfers: [TransferEvent] = []
-    var details = ReceiptDetails()
+    let account: TronAccount?
+    let resources: TronResources
+    /// Of the asset that is paid.
+    let balance: Amount
 }
 
 /// Asks a node about the payments of one address.
@@ -80,7 +25,11 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
 
     private static var blockTime: Int64 { 3000 }
     /// Bounds one survey, because a block can have a megabyte.
-    private static var mostBlocks: Int { 64 }
+    private static var mostBlocks: Int { 32 }
+    /// The receipts of a whole block are one call, but a long response.
+    private static var fewestForWholeBlock: Int { 3 }
+    /// With 27 producers, at least so many blocks follow the solidified one.
+    private static var longestKnownLag: Int64 { 18 }
     /// How far from its entry in the audit log a transaction can have been built, if the enclave's clock is wrong.
     private static var clockError: Int64 { 300_000 }
 
@@ -88,23 +37,72 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
     let chain: TronChain
 
     func terms(for transfer: TronTransfer, paymentID: String) async throws(SignerError) -> TronChain.Terms {
+        let (view, address) = (calls.shared, chain.address.bytes)
+        let ages = view.beginQuote(of: address)
+        defer { view.endQuote(of: address) }
+        let before = try await anchor(youngerThan: ages.chain).head.number
+        try await requireHistory()
+        let funds = try await funds(for: transfer, after: before, youngerThan: ages.account)
+        // The chain's parameters change at most every six hours.
+        let prices = try await view.read(.prices(of: []), youngerThan: ages.chain * 12) { () throws(SignerError) in
+            try await calls.prices()
+        }
+        let recipient = try await calls.account(transfer.recipient)
+        var tokenTerms: TronChain.TokenTerms?
+        if let token = transfer.token {
+            // USDT's `transfer` returns false when it succeeds, so the call's output says nothing.
+            tokenTerms = try await TronChain.TokenTerms(
+                balance: funds.balance, isForNewHolder: balance(of: transfer.recipient, in: token) == .zero,
+                trial: calls.call(token, data: transfer.callData, from: address))
+        }
+        let anchor = try await anchor(youngerThan: SharedView.oldestAnchor)
+        return TronChain.Terms(
+            solid: anchor.solid, head: anchor.head, payer: funds.account, recipient: recipient,
+            resources: funds.resources, prices: prices, token: tokenTerms, balancesBlock: funds.block)
+    }
+
+    private func anchor(youngerThan age: Duration) async throws(SignerError) -> TronAnchor {
+        try await calls.shared.read(.anchor, youngerThan: age) { () throws(SignerError) in
+            let anchor = try await TronAnchor(
+                solid: calls.newestBlock(solid: true), head: calls.newestBlock(solid: false))
+            try TronChain.requireFresh(Moment(milliseconds: anchor.head.time), at: calls.shared.now)
+            calls.shared.record(anchor.head.number - anchor.solid.number, as: .finalityLag)
+            return anchor
+        }
+    }
+
+    /// Otherwise the recipient would be paid, and the signer could never say so.
+    private func requireHistory() async throws(SignerError) {
+        let isOpen = try await calls.shared.readOnce(.hasHistory) { () throws(SignerError) -> Bool? in
+            try await calls.isHistoryClosed() ? nil : true
+        }
+        guard isOpen == nil else { return }
+        throw SignerError(
+            .nodeUnavailable,
+            "The node is a lite node that doesn't look up transactions, so it couldn't confirm this payment. Set "
+                + "node.openHistoryQueryWhenLiteFN = true in its configuration, or use another node.")
+    }
+
+    private func funds(
+        for transfer: TronTransfer, after block: Int64, youngerThan age: Duration
+    ) async throws(SignerError) -> TronFunds {
         let address = chain.address.bytes
-        let solid = try await calls.newestBlock(solid: true)
-        var terms = try await TronChain.Terms(
-            solid: solid, head: calls.newestBlock(solid: false), payer: calls.account(address),
-            recipient: calls.account(transfer.recipient), resources: calls.resources(of: address),
-            prices: calls.prices())
-        guard let token = transfer.token else { return terms }
-        guard let balance = try await balance(of: address, in: token) else {
+        let fact = NodeView.Fact.account(address + (transfer.token ?? []))
+        // A wallet that is short may have been funded since.
+        if let funds: TronFunds = calls.shared.known(fact, youngerThan: age), funds.balance >= transfer.amount {
+            return funds
+        }
+        let (account, resources) = try await (calls.account(address), calls.resources(of: address))
+        var held: Amount? = Amount(UInt64(account?.balance ?? 0))
+        if let token = transfer.token { held = try await balance(of: address, in: token) }
+        guard let held else {
             throw SignerError(
                 .nodeRefused, "The token contract doesn't report a balance on the node's network.",
                 hint: #"check that the asset's "contract" in the rules is correct for that network"#)
         }
-        // USDT's `transfer` returns false when it succeeds, so the call's output says nothing.
-        terms.token = try await TronChain.TokenTerms(
-            balance: balance, isForNewHolder: self.balance(of: transfer.recipient, in: token) == .zero,
-            trial: calls.call(token, data: transfer.callData, from: address))
-        return terms
+        let funds = TronFunds(block: block, account: account, resources: resources, balance: held)
+        calls.shared.record(funds, as: fact)
+        return funds
     }
 
     /// nil if the contract tells none.
@@ -119,15 +117,23 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
     }
 
     func examine(
-        _ request: ExpiringSurveyRequest<TronChain>, at finality: Finality, into survey: inout ExpiringSurvey
+        _ request: ExpiringSurveyRequest<TronChain>, into survey: inout ExpiringSurvey
     ) async throws(SignerError) {
-        let head = try await calls.newestBlock(solid: false).number
-        survey.head = head
-        guard head != request.unchangedHead || finality.block != request.lastFinalBlock else { return }
+        let head = try await calls.shared.read(.head, youngerThan: .sameSurvey) { () throws(SignerError) in
+            try await calls.newestBlock(solid: false)
+        }
+        survey.head = head.number
+        guard head.number != request.unchangedHead else { return }
+        if request.needsFinality || request.lookups.contains(where: { mayBeDecided($0, below: head) }) {
+            survey.finality = try await finality(withTime: true)
+        }
+        let finality = survey.finality ?? Finality(mark: 0, block: 0, time: nil)
+        let listed = try await readWholeBlocks(for: request, head: head.number, finality, into: &survey)
         var expired: [Lookup] = []
         for lookup in request.lookups {
             survey.examined.append(lookup.slot)
             let hasExpired = lookup.hasExpired(by: finality)
+            guard !listed.contains(lookup.slot) else { continue }
             // Until then, a transaction that the gateway has kept changes nothing for the signer.
             guard let id = lookup.id ?? (hasExpired ? lookup.transaction?.id : nil) else { continue }
             if let known = lookup.receipt, known.block > finality.block, !hasExpired { continue }
@@ -146,6 +152,53 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
         await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
             try await search(for: lookup, at: finality, in: &blocks)
         }
+    }
+
+    /// Whether the solidified block can have reached its receipt or its expiry.
+    private func mayBeDecided(_ lookup: Lookup, below head: TronBlock) -> Bool {
+        if let expiry = lookup.expiry, head.time > expiry { return true }
+        let lag: Int64 = calls.shared.known(.finalityLag, youngerThan: .settled) ?? 0
+        return lookup.receipt.map { head.number >= $0.block + min(lag, Self.longestKnownLag) } == true
+    }
+
+    /// Finds the transactions of a list with one call for each block.
+    ///
+    /// - Returns: the slots that need no call of their own in this survey.
+    private func readWholeBlocks(
+        for request: ExpiringSurveyRequest<TronChain>, head: Int64, _ finality: Finality,
+        into survey: inout ExpiringSurvey
+    ) async throws(SignerError) -> Set<Slot> {
+        let byBlock = Dictionary(grouping: request.lookups) { $0.receipt?.block ?? .max }
+        for (block, lookups) in byBlock.sorted(by: { $0.key < $1.key })
+        where block <= finality.block && lookups.count >= Self.fewestForWholeBlock {
+            guard try await find(lookups, inBlock: block, solid: true, into: &survey) else { break }
+        }
+        let unmined = request.lookups.filter {
+            $0.receipt == nil && $0.id != nil && $0.transaction != nil && !$0.hasExpired(by: finality)
+        }
+        guard let previous = request.previousHead,
+            unmined.count >= max(Int64(Self.fewestForWholeBlock), head - previous)
+        else { return Set(survey.sightings.keys) }
+        for block in stride(from: previous + 1, through: head, by: 1) {
+            guard try await find(unmined, inBlock: block, solid: false, into: &survey) else {
+                return Set(survey.sightings.keys)
+            }
+        }
+        // An older one gets its own call, because a node that lags lists no receipts.
+        let recent = unmined.filter { !calls.shared.now.hasReached($0.requested.adding(.seconds(15))) }
+        return Set(survey.sightings.keys).union(recent.map(\.slot))
+    }
+
+    /// - Returns: false if the node can't list the block's receipts.
+    private func find(
+        _ lookups: [Lookup], inBlock block: Int64, solid: Bool, into survey: inout ExpiringSurvey
+    ) async throws(SignerError) -> Bool {
+        guard let receipts = try await calls.receipts(inBlock: block, solid: solid) else { return false }
+        for lookup in lookups {
+            guard let id = lookup.id, let found = receipts[id].map({ receipt($0, of: id, lookup) }) else { continue }
+            survey.sightings[lookup.slot] = solid ? .final(found) : .mined(found)
+        }
+        return true
     }
 
     /// A token counts as paid only with its `Transfer` event. Nodes keep no earlier balances to compare.
@@ -183,7 +236,9 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
         while blocks[last + 1] != nil || blocks.count < Self.mostBlocks {
             if blocks[last + 1] == nil {
                 do throws(SignerError) {
-                    blocks[last + 1] = try await calls.solidBlock(last + 1, withTransactions: true)
+                    blocks[last + 1] = try await calls.shared.readOnce(.block(last + 1)) { () throws(SignerError) in
+                        try await calls.solidBlock(last + 1, withTransactions: true)
+                    }
                 } catch {
                     guard progress != nil else { throw error }
                     break

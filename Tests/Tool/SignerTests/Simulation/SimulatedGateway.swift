@@ -69,6 +69,9 @@ final class SimulatedGateway<World: SimulatedWorld> {
     func dryRun(_ order: SignatureOrder<Family>, at now: Moment) -> Result<DryRun, SignerError> {
         var verdict = DryRun.Verdict.wouldSign
         if let error = objection(to: order, isDryRun: true, at: now) {
+            if order.opensRequest, error.setback == .needsApprovals {
+                return .failure(objection(to: order, isDryRun: false, at: now) ?? error)
+            }
             let entry = error.openRequest == nil ? nil : Refusal(error, after: nil)
             verdict = error.setback == .needsApprovals ? .needsApprovals(entry: entry) : .refused(error)
         }

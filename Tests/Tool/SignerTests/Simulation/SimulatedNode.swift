@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Synchronization
+import TextFormats
 
 @testable import Signer
 
@@ -25,6 +27,8 @@ final class SimulatedNode {
         var drops = 0.0
         /// A Tron node can have all blocks, but no receipts. So can a balancer on Solana, for statuses.
         var hasReceipts = true
+        /// Solana's histories of accounts.
+        var hasHistories = true
     }
 
     static let limited = error("Too many requests", isLimited: true)
@@ -37,11 +41,24 @@ final class SimulatedNode {
     var beforeCall: () -> Void = {}
     private(set) var callCount = 0
     let chain: SimulatedChain
+    /// nil for a node without a plan.
+    var gate: SimulatedGate?
+    private(set) var shared = SharedView()
+    private let clock = SimulatedClock()
 
     init(_ chain: SimulatedChain, dice: Dice) {
         self.chain = chain
         self.dice = dice
+        forgetSigner()
     }
+
+    /// The view and the queue are in the signer's memory.
+    func forgetSigner() {
+        shared = SharedView { [clock] in clock.time.withLock { $0 } }
+        gate?.queue = NodeQueue()
+    }
+
+    func setClock(to now: Moment) { clock.time.withLock { $0 = now } }
 
     static func error(_ message: String, isLimited: Bool = false) -> SignerError {
         let json = Array(#"{"code":-32000,"message":"\#(message)"}"#.utf8)
@@ -50,7 +67,13 @@ final class SimulatedNode {
     }
 
     /// The blocks that the node of this call has.
-    func view() throws(SignerError) -> View {
+    func view(for method: String = #function) throws(SignerError) -> View {
+        let (now, isBroadcast) = (shared.now.milliseconds, ["submit(_:)", "send(_:)"].contains(method))
+        if gate?.call(method, isBroadcast: isBroadcast, at: now) == false {
+            var error = Self.limited
+            error.askToSlowDown(SlowDown(retryAfter: nil))
+            throw error
+        }
         callCount += 1
         beforeCall()
         if dice.chance(faults.limits) { throw Self.limited }

@@ -95,8 +95,25 @@ extension SimulatedNode: SolanaCalls {
         return (2 * Int64(view.blocks.count - 1), ids.map { faults.hasReceipts ? inclusion(of: $0, in: view) : nil })
     }
 
-    private func inclusion(of id: TransactionID, in view: View) -> SolanaInclusion? {
-        guard let block = block(of: id, in: view), hasIndexed(block.number) else { return nil }
+    /// It doesn't depend on the ledger.
+    func cachedStatuses(of ids: [TransactionID]) throws(SignerError) -> [SolanaInclusion?] {
+        let view = try view()
+        let oldest = lastFinalBlock(in: view).number - 300
+        return ids.map { id in
+            inclusion(of: id, in: view, needsLedger: false).flatMap {
+                faults.hasReceipts && $0.slot / 2 > oldest ? $0 : nil
+            }
+        }
+    }
+
+    /// Each block has one vote, whose ID is its height.
+    private static func vote(at height: Int64) -> TransactionID { [1] + Amount(UInt64(height)).word.suffix(3) }
+
+    private func inclusion(of id: TransactionID, in view: View, needsLedger: Bool = true) -> SolanaInclusion? {
+        let found =
+            id.count == 4
+            ? view.blocks.dropFirst(Int(Amount(bytes: Array(id[1...])).low)).first : block(of: id, in: view)
+        guard let block = found, !needsLedger || hasIndexed(block.number) else { return nil }
         return SolanaInclusion(
             id: id, slot: 2 * block.number, succeeded: chain.signed[id]?.result == .paid,
             isFinal: block.number <= lastFinalBlock(in: view).number)
@@ -109,6 +126,7 @@ extension SimulatedNode: SolanaCalls {
         guard 2 * lastFinalBlock(in: view).number >= slot else {
             throw Self.error("Minimum context slot is not reached")
         }
+        guard faults.hasHistories else { return ([], true) }
         return (chain.signedByKey[key, default: []].compactMap { inclusion(of: $0, in: view) }.filter(\.isFinal), true)
     }
 
@@ -122,8 +140,11 @@ extension SimulatedNode: SolanaCalls {
     }
 
     func block(inSlot slot: Int64) throws(SignerError) -> SolanaBlock? {
-        guard let height = try height(ofSlot: slot) else { return nil }
-        let signatures = chain.blocks[Int(height)].transactions.map { Base58.usual.encode($0.id) }
+        let height = slot / 2
+        guard try height <= lastFinalBlock(in: view()).number, hasIndexed(height) else { return nil }
+        let signatures = (chain.blocks[Int(height)].transactions.map(\.id) + [Self.vote(at: height)]).map {
+            Base58.usual.encode($0)
+        }
         return SolanaBlock(slot: slot, parent: slot - 2, height: height, signatures: Set(signatures))
     }
 

@@ -84,8 +84,22 @@ extension SimulatedNode: TronCalls {
         return TronCallResult(output: Amount(1 << 60).word, energy: 65_000)
     }
 
-    func receipt(of id: TransactionID, solid: Bool) throws(SignerError) -> TronReceipt? {
+    func isHistoryClosed() throws(SignerError) -> Bool {
+        _ = try view()
+        return false
+    }
+
+    func receipts(inBlock number: Int64, solid: Bool) throws(SignerError) -> [TransactionID: TronReceipt]? {
         let view = try view()
+        let ids = view.blocks.dropFirst(Int(number)).first?.transactions.map(\.id) ?? []
+        return ids.reduce(into: [:]) { $0[$1] = receipt(of: $1, solid: solid, in: view) }
+    }
+
+    func receipt(of id: TransactionID, solid: Bool) throws(SignerError) -> TronReceipt? {
+        receipt(of: id, solid: solid, in: try view())
+    }
+
+    private func receipt(of id: TransactionID, solid: Bool, in view: View) -> TronReceipt? {
         guard faults.hasReceipts, let block = block(of: id, in: view), let transaction = chain.signed[id],
             hasIndexed(block.number), !solid || block.number <= lastFinalBlock(in: view).number
         else { return nil }

@@ -30,6 +30,24 @@ extension Simulation {
         return now.milliseconds - start.milliseconds
     }
 
+    /// Makes payments wait through a freeze of ten minutes.
+    ///
+    /// - Returns: the calls to the node after the payments were accepted.
+    func callsDuringFreeze() async throws -> Int {
+        for amount: UInt64 in 1...3 { _ = invoices.add(amount: amount, continues: true) }
+        try beginChain()
+        try startSigner()
+        gateway.isFrozen = true
+        for tick in 1...10 { try await passTick(tick, requesting: 3, isCalm: true, repeatsList: false) }
+        let (before, end) = (node.callCount, now.adding(.seconds(600)))
+        while !now.hasReached(end) { try await passTick(1, requesting: 3, isCalm: true, repeatsList: false) }
+        let calls = node.callCount - before
+        gateway.isFrozen = false
+        for tick in 0..<200 { try await passTick(tick, requesting: 3, isCalm: true, repeatsList: false) }
+        guard unsettled.isEmpty else { throw Violation(description: "the payments don't resume") }
+        return calls
+    }
+
     func run() async throws {
         writeInvoices()
         try beginChain()
@@ -226,6 +244,7 @@ extension Simulation {
             let keepsDropping = node.faults.drops == 100 && dice.chance(85)
             faults.drops = keepsDropping || dice.chance(12) ? 100 : Double(dice.number(0...30))
             faults.hasReceipts = !dice.chance(15)
+            faults.hasHistories = faults.hasReceipts || dice.chance(50)
             isHalted = dice.chance(8)
         }
         node.faults = faults

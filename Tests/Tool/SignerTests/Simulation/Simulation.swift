@@ -104,6 +104,7 @@ final class Simulation<World: SimulatedWorld> {
     func crash() {
         seen["crash", default: 0] += 1
         signer.crash()
+        node.forgetSigner()
         calls = [:]
         inFlight = []
     }
@@ -161,12 +162,13 @@ final class Simulation<World: SimulatedWorld> {
         }
     }
 
-    private func post(_ message: Message, calls: Int = 1) {
+    private func post(_ message: Message, calls: Int = 0) {
         var due = now.milliseconds + Int64(dice.chance(2) ? dice.number(100...1200) : dice.number(1...20))
         if let latency {
             due = now.milliseconds
             if case .event = message { due += latency * Int64(max(calls, 1)) }
         }
+        if calls > 0, let gate = node.gate { due = max(due, gate.time) }
         messages.insert((due, signer.generation, message), at: messages.firstIndex { $0.due > due } ?? messages.count)
     }
 
@@ -199,6 +201,7 @@ final class Simulation<World: SimulatedWorld> {
             // A broadcast can arrive after its sender has crashed.
             case .action(let action):
                 let before = node.callCount
+                node.setClock(to: now)
                 if let event = await perform(action), next.generation == signer.generation {
                     post(.event(event), calls: node.callCount - before)
                 }

@@ -92,6 +92,39 @@ struct PaymentSimulationTests {
         #expect(try await ratio(on: SimulatedTron.self) <= 50)
     }
 
+    @Test("a list is paid under each plan's limit, and the node refuses few calls", arguments: SimulatedPlan.all)
+    func plans(plan: SimulatedPlan) async throws {
+        func pay<World: SimulatedWorld>(on _: World.Type) async throws {
+            let simulation = try Simulation<World>(seed: 0)
+            simulation.node.gate = SimulatedGate(plan)
+            _ = try await simulation.timeToPay(40, latency: 30)
+            #expect(
+                try #require(simulation.node.gate).plan.refusedCount <= simulation.node.callCount / 10, "\(World.name)")
+        }
+        try await pay(on: SimulatedEVM.self)
+        try await pay(on: SimulatedSolana.self)
+        try await pay(on: SimulatedTron.self)
+    }
+
+    @Test("no ID is mined twice when the faults come on top of a plan's limit")
+    func faultsUnderPlans() async throws {
+        func run<World: SimulatedWorld>(_: World.Type, under plan: SimulatedPlan) async throws {
+            let simulation = try Simulation<World>(seed: 1)
+            simulation.node.gate = SimulatedGate(plan)
+            try await simulation.run()
+        }
+        try await run(SimulatedEVM.self, under: .quickNode)
+        try await run(SimulatedSolana.self, under: .helius)
+        try await run(SimulatedTron.self, under: .tronGrid)
+    }
+
+    @Test("payments that wait through a freeze make no calls to the node")
+    func freeze() async throws {
+        #expect(try await Simulation<SimulatedEVM>(seed: 0).callsDuringFreeze() == 0)
+        #expect(try await Simulation<SimulatedSolana>(seed: 0).callsDuringFreeze() == 0)
+        #expect(try await Simulation<SimulatedTron>(seed: 0).callsDuringFreeze() == 0)
+    }
+
     @Test("a seed replays exactly, and another seed differs")
     func replay() async throws {
         func traces<World: SimulatedWorld>(on _: World.Type) async throws -> [UInt64] {

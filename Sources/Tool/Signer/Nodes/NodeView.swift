@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Synchronization
+import TextFormats
+
+/// What a chain's node has said lately, for all payments from all addresses. It does no I/O.
+///
+/// No proof rests on the age of an entry, because any node can lag. Each fallback node has its own view, so that one
+/// survey never mixes two nodes.
+struct NodeView: Sendable {
+    /// What an entry is about.
+    enum Fact: Hashable, Sendable {
+        case head, finality, finalityLag
+        /// The blocks that a new transaction refers to.
+        case anchor
+        case prices(of: [UInt8])
+        case account([UInt8])
+        case existence([UInt8])
+        /// A finalized block with its transactions, which never changes.
+        case block(Int64)
+        case blockTime(Int64)
+        case hasHistory, accountsPerCall
+    }
+
+    /// So many quotes must follow each other closely before they share what they read. A single payment reads afresh.
+    private static let shortestBurst = 8
+    private static let longestGapInBurst = Duration.seconds(3)
+    /// One lifetime of a Solana transaction, whose blocks have thousands of signatures each.
+    private static let mostBlocks = 160
+
+    private var entries: [Fact: (value: any Sendable, time: Moment)] = [:]
+    private var blocks: [Fact] = []
+    /// By paying address, and for the whole chain under nil.
+    private var bursts: [[UInt8]?: (length: Int, last: Moment)] = [:]
+    private var nextCleaning = Moment(milliseconds: 0)
+
+    /// nil if it's missing or too old. An entry from the future is too, in case the clock was set back.
+    func value<Value>(of fact: Fact, youngerThan age: Duration, at now: Moment) -> Value? {
+        guard let entry = entries[fact], now.hasReached(entry.time), !now.hasReached(entry.time.adding(age)) else {
+            return nil
+        }
+        return entry.value as? Value
+    }
+
+    mutating func record(_ value: some Sendable, as fact: Fact, at time: Moment) {
+        if time.hasReached(nextCleaning) { forgetOldEntries(at: time) }
+        guard entries.updateValue((value, time), forKey: fact) == nil, case .block = fact else { return }
+        blocks.append(fact)
+        if blocks.count > Self.mostBlocks { entries[blocks.removeFirst()] = nil }
+    }
+
+    private mutating func forgetOldEntries(at now: Moment) {
+        nextCleaning = now.adding(.seconds(60))
+        entries = entries.filter { !now.hasReached($0.value.time.adding(.settled)) }
+        blocks.removeAll { entries[$0] == nil }
+        bursts = bursts.filter { !now.hasReached($0.value.last.adding(.seconds(60))) }
+    }
+
+    /// Counts the start of a quote.
+    ///
+    /// - Returns: whether it's part of a burst.
+    mutating func beginQuote(of payer: [UInt8]?, at now: Moment) -> Bool {
+        var length = 1
+        if let burst = bursts[payer], !now.hasReached(burst.last.adding(Self.longestGapInBurst)) {
+            length += burst.length
+        }
+        bursts[payer] = (length, now)
+        return length > Self.shortestBurst
+    }
+
+    /// The time that a slow node takes is no gap.
+    mutating func endQuote(of payer: [UInt8]?, at now: Moment) { bursts[payer]?.last = now }
+}
+
+extension Duration {
+    /// The age up to which a ``NodeView`` keeps what rarely or never changes.
+    static let settled = Duration.seconds(600)
+    /// The age up to which the surveys of several addresses share a head. They begin with the same tick.
+    static let sameSurvey = Duration.milliseconds(200)
+}
+
+/// A ``NodeView`` with its clock and its lock.
+final class SharedView: Sendable {
+    /// How old the entries that a quote uses may be.
+    struct Ages {
+        let chain: Duration
+        let account: Duration
+    }
+
+    /// No transaction that expires is built from an older anchor.
+    static let oldestAnchor = Duration.seconds(5)
+
+    private let view = Mutex(NodeView())
+    private let clock: @Sendable () -> Moment
+
+    init(clock: @escaping @Sendable () -> Moment = { .now }) { self.clock = clock }
+
+    var now: Moment { clock() }
+
+    func known<Value: Sendable>(_ fact: NodeView.Fact, youngerThan age: Duration) -> Value? {
+        view.withLock { $0.value(of: fact, youngerThan: age, at: now) }
+    }
+
+    func record(_ value: some Sendable, as fact: NodeView.Fact) {
+        view.withLock { $0.record(value, as: fact, at: now) }
+    }
+
+    /// Asks the node, unless the view has the fact.
+    func read<Value: Sendable>(
+        _ fact: NodeView.Fact, youngerThan age: Duration, _ ask: () async throws(SignerError) -> Value
+    ) async throws(SignerError) -> Value {
+        if let value: Value = known(fact, youngerThan: age) { return value }
+        let start = now
+        let value = try await ask()
+        view.withLock { $0.record(value, as: fact, at: start) }
+        return value
+    }
+
+    /// The same for what never changes once the node has it.
+    func readOnce<Value: Sendable>(
+        _ fact: NodeView.Fact, _ ask: () async throws(SignerError) -> Value?
+    ) async throws(SignerError) -> Value? {
+        if let value: Value = known(fact, youngerThan: .settled) { return value }
+        guard let value = try await ask() else { return nil }
+        record(value, as: fact)
+        return value
+    }
+
+    /// Call ``endQuote(of:)`` afterwards.
+    func beginQuote(of payer: [UInt8]) -> Ages {
+        view.withLock { view in
+            Ages(
+                chain: view.beginQuote(of: nil, at: now) ? Self.oldestAnchor : .zero,
+                account: view.beginQuote(of: payer, at: now) ? .seconds(10) : .zero)
+        }
+    }
+
+    func endQuote(of payer: [UInt8]) {
+        view.withLock { view in
+            for each in [nil, payer] { view.endQuote(of: each, at: now) }
+        }
+    }
+}
+
+/// A node whose responses go into a view.
+protocol ViewedNode {
+    var shared: SharedView { get }
+}
