@@ -5,13 +5,15 @@
 import base64
 import json
 import struct
+import time
 
 import pytest
 import requests
-from solana_chain import TOKEN_2022, USDC
+from solana_chain import FULL_BLOCK, TOKEN_2022, USDC, VOTE
 from solana_cluster import ACCOUNTS, ANN, SOL, TOKEN, readable, writable
 from solana_node import MAINNET, SEND, SolanaNode
 from solana_rpc import BEHIND, CLEANED_UP, NO_HISTORY, NOT_AVAILABLE, NOT_IN_ARCHIVE, NOT_INDEXED, SKIPPED, RPCError
+from solders.compute_budget import set_compute_unit_price
 from solders.hash import Hash
 from solders.instruction import Instruction
 from solders.keypair import Keypair
@@ -176,3 +178,41 @@ def test_errors_arrive_over_http(node):
         assert post(SEND, "AAAA", BASE64).json()["error"]["code"] == -32602
         node.http_status = 429
         assert (post("getGenesisHash").status_code, node.count("getGenesisHash")) == (429, 2)
+
+
+def test_a_vote_is_known_like_any_transaction_until_the_node_loses_its_index(node):
+    own = send(node, signed(node, pay()))
+    node.pass_blocks(400)
+    slot, listed = status(node, own)["slot"], {"transactionDetails": "signatures"}
+    vote, last = call(node, "getBlock", slot, listed)["signatures"]
+    assert status(node, vote) == status(node, own) and [each.signature for each in node.chain.mined()] == [last]
+    assert call(node, "getSignaturesForAddress", str(VOTE), {"before": own})[0]["signature"] == vote
+    node.indexed_from = slot + 1
+    assert (status(node, vote), status(node, own), history(node)) == (None, None, [])
+    assert [call(node, "getTransaction", each, BASE64)["slot"] for each in (vote, own)] == [slot, slot]
+    node.chain.votes_per_block = FULL_BLOCK
+    node.pass_blocks()
+    assert len({*call(node, "getBlock", node.chain.head.slot, listed | CONFIRMED)["signatures"]}) == FULL_BLOCK
+
+
+def test_a_busy_leader_drops_what_offers_too_little(node):
+    node.chain.lowest_price = 50_000
+    _, enough = (send(node, signed(node, set_compute_unit_price(price), pay())) for price in (49_999, 50_000))
+    node.pass_blocks()
+    assert [each.signature for each in node.chain.mined()] == [enough]
+
+
+def test_an_idle_node_is_behind_only_if_the_test_says_so(node):
+    def finalized_time():
+        return call(node, "getBlockTime", call(node, "getLatestBlockhash")["context"]["slot"])
+
+    began, head = int(time.time()), node.chain.head
+    for block in node.chain.blocks:
+        block.time -= 600
+    assert finalized_time() >= began and node.chain.head is head
+    node.fall_behind()
+    send(node, signed(node, pay()))
+    node.pass_blocks()
+    assert finalized_time() <= time.time() - 3600 and not node.chain.mined()
+    node.catch_up()
+    assert finalized_time() >= began

@@ -9,9 +9,21 @@ import time
 
 import pytest
 from tron_account import TronAccount, call_data
-from tron_chain import DAY, GENESIS, NEW_HOLDER_ENERGY, REVERT_ENERGY, SLOT, TRANSFER_ENERGY, TRX, USDT, Token
+from tron_api import BROADCAST, LITE_NODE
+from tron_chain import (
+    DAY,
+    FULL_BLOCK,
+    GENESIS,
+    NEW_HOLDER_ENERGY,
+    REVERT_ENERGY,
+    SLOT,
+    TRANSFER_ENERGY,
+    TRX,
+    USDT,
+    Token,
+)
 from tron_chain import Transaction as Parsed
-from tron_node import API_KEY_HEADER, BROADCAST, LITE_NODE, TronNode
+from tron_node import API_KEY_HEADER, TronNode
 from tronpy.keys import to_hex_address
 
 OWNER, ANN, OTHER_TOKEN, SERIALS = TronAccount(), "41" + "a1" * 20, "41" + "70" * 20, itertools.count()
@@ -168,3 +180,34 @@ def test_a_node_can_hide_a_mined_transaction(node):
 def test_a_hosted_node_requires_its_key_and_limits_the_rate(node):
     node.api_key, node.rate_limited, key = "key", 1, {API_KEY_HEADER: "key"}
     assert [post(node, "wallet/getchainparameters", headers)[0] for headers in ({}, key, key)] == [401, 429, 200]
+
+
+def test_a_full_block_has_a_receipt_for_each_transaction_except_on_a_lite_node(node):
+    node.chain.traffic_per_block, path = FULL_BLOCK, "wallet/gettransactioninfobyblocknum"
+    own, number = pay(node), node.head.number
+    block, receipts = call(node, "wallet/getblock", detail=True), call(node, path, num=number)
+    assert [each["txID"] for each in block["transactions"]] == [each["id"] for each in receipts]
+    assert len(json.dumps(block)) > 500_000 and receipts[-1] == own and len(node.mined()) == 1
+    assert call(node, "wallet/gettransactioninfobyid", value=receipts[0]["id"]) == receipts[0]
+    assert (call(node, path, num=0), call(node, "walletsolidity/gettransactioninfobyblocknum", num=number)) == ({}, [])
+    node.pruned_below = 2
+    assert post(node, path, num=number) == (200, LITE_NODE)
+
+
+def test_an_account_that_another_key_controls_cannot_sign(node):
+    node.change_control(OWNER.address, ANN)
+    account = call(node, "wallet/getaccount", address=to_hex_address(OWNER.address))
+    assert account["owner_permission"]["keys"][0]["address"] == ANN and send(node, signed(node)) == "SIGERROR"
+
+
+def test_an_idle_node_is_behind_only_if_the_test_says_so(node):
+    def head_time():
+        return call(node, "wallet/getblock")["block_header"]["raw_data"]["timestamp"] / 1000
+
+    began = time.time()
+    node.head.time -= 600_000
+    assert head_time() >= began
+    node.fall_behind()
+    assert head_time() < time.time() - 3500
+    node.catch_up()
+    assert head_time() >= began

@@ -13,8 +13,10 @@ import os
 import struct
 import threading
 import time
+from collections.abc import Iterator
 
 from solana_cluster import ACCOUNTS, SOL, TOKEN, readable, writable
+from solders import compute_budget
 from solders.account import Account
 from solders.hash import Hash
 from solders.instruction import Instruction
@@ -29,6 +31,9 @@ USDC = Pubkey.from_string("EPjFWdd5AufqSSqeM2qN1xzybapC8G4wEGGkZwyTDt1v")
 BLOCKHASH_AGE, FINALITY = 150, 32  # blocks
 FIRST_SLOT, FIRST_HEIGHT, SLOT_SECONDS = 400_000_000, 378_000_000, 0.4
 TOKEN_ACCOUNT_SIZE, DECIMALS_OFFSET = 165, 44
+VOTE, VALIDATOR = Pubkey.from_string("Vote111111111111111111111111111111111111111"), Keypair.from_seed(b"v" * 32)
+FULL_BLOCK = 1790  # the signatures in a recorded block of mainnet
+LONGEST_IDLE = 25  # seconds; at the real pace, a finalized block is younger
 
 Address = Pubkey | str
 
@@ -41,12 +46,21 @@ def token_amount(account: Account) -> int:
     return int.from_bytes(account.data[64:72], "little")
 
 
-@dataclasses.dataclass(frozen=True)
+def unit_price(transaction: VersionedTransaction) -> int:
+    """In micro-lamports per compute unit."""
+    message = transaction.message
+    return next((int.from_bytes(each.data[1:], "little") for each in message.instructions
+                 if message.account_keys[each.program_id_index] == compute_budget.ID and each.data[:1] == b"\3"), 0)
+
+
+@dataclasses.dataclass
 class Block:
     height: int
     slot: int
     time: float
     hash: Hash = dataclasses.field(default_factory=lambda: Hash(os.urandom(32)))
+    executed: list[str] = dataclasses.field(default_factory=list)  # signatures
+    votes: list[str] | None = None  # signed when the block is first read
 
     @property
     def last_valid_height(self) -> int:
@@ -79,6 +93,11 @@ class Mined:
     outcome: Outcome
     before: list[Account | None]
     after: list[Account | None]
+    index: int  # Votes come first in a block, and have negative ones.
+
+    @property
+    def position(self) -> tuple[int, int]:
+        return self.block.height, self.index
 
     @property
     def signature(self) -> str:
@@ -89,16 +108,19 @@ class SolanaChain:
     """A block is confirmed at once, and finalized `finality` blocks later. Every seventh block follows skipped slots.
 
     The first block is an hour old. A new block has the wall clock's time, or its parent's plus 0.4 seconds per slot if
-    that is later.
+    that is later. Each block has votes, which nodes report like other transactions, but `mined` leaves out.
     """
 
     def __init__(self, finality: int = FINALITY) -> None:
         self.lock, self.finality = threading.RLock(), finality
         self.svm = LiteSVM().with_blockhash_check(False).with_transaction_history(0)
+        self.votes_per_block = 1  # or FULL_BLOCK
+        self.lowest_price = 0  # Leaders drop a transaction that offers fewer micro-lamports per compute unit.
         self.blocks: list[Block] = []
         self.pending: list[VersionedTransaction] = []
         self.by_signature: dict[str, Mined] = {}
         self.by_address: dict[Pubkey, list[Mined]] = collections.defaultdict(list)
+        self._votes: dict[str, tuple[Block, int]] = {}
         self._by_hash: dict[Hash, Block] = {}
         self._by_message: dict[bytes, Mined] = {}
         self._earlier: dict[Pubkey, list[tuple[int, Account | None]]] = collections.defaultdict(list)
@@ -132,8 +154,38 @@ class SolanaChain:
                 parent, pending, self.pending = self.head, self.pending, []
                 self._grow()
                 for transaction in pending:
-                    if not self._obstacle(transaction, parent):
+                    if not self._obstacle(transaction, parent) and unit_price(transaction) >= self.lowest_price:
                         self._execute(transaction)
+
+    def keep_time(self) -> None:
+        """Redate the newest blocks, so that an idle chain doesn't look behind. New ones would finalize transactions."""
+        now = time.time()
+        if now - self.ancestor(self.head, self.finality).time > LONGEST_IDLE:
+            for block in self.blocks[-1 - self.finality:]:
+                block.time = max(block.time, now)
+
+    def _vote(self, block: Block, index: int) -> Mined:
+        """It has a valid signature, but isn't executed."""
+        instruction = Instruction(VOTE, struct.pack("<Qq", block.slot, index), [])
+        message = Message.new_with_blockhash([instruction], VALIDATOR.pubkey(), self.ancestor(block, 1).hash)
+        before, after = ([Account(lamports, b"", Pubkey.default()), None] for lamports in (SOL, SOL - 5000))
+        return Mined(VersionedTransaction(message, [VALIDATOR]), block, Outcome(None, 5000, 2100), before, after, index)
+
+    def votes(self, block: Block) -> list[str]:
+        if block.votes is None:
+            places = {self._vote(block, index).signature: (block, index) for index in range(-self.votes_per_block, 0)}
+            block.votes = [*places]
+            self._votes |= places
+        return block.votes
+
+    def find(self, signature: str) -> Mined | None:
+        return self._vote(*self._votes[signature]) if signature in self._votes else self.by_signature.get(signature)
+
+    def history(self, address: Pubkey) -> Iterator[Mined]:
+        """Newest first."""
+        if address in (VOTE, VALIDATOR.pubkey()):
+            return (self.find(each) for block in reversed(self.blocks) for each in reversed(self.votes(block)))
+        return reversed(self.by_address.get(address, []))
 
     def submit(self, raw: bytes) -> str:
         """Hand a transaction to the next block's leader, past all nodes. Return its signature."""
@@ -161,7 +213,8 @@ class SolanaChain:
         after = [*map(self.account, addresses)]
         if outcome.err and before[0] == after[0]:
             return  # No fee was paid, so the transaction isn't in the block.
-        mined = Mined(transaction, self.head, outcome, before, after)
+        mined = Mined(transaction, self.head, outcome, before, after, len(self.head.executed))
+        self.head.executed.append(mined.signature)
         self.by_signature[mined.signature] = self._by_message[to_bytes_versioned(transaction.message)] = mined
         for address, old, new in zip(addresses, before, after):
             self.by_address[address].append(mined)

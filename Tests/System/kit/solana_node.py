@@ -13,7 +13,7 @@ from typing import Any
 
 from geth_node import HTTPFailure
 from http_double import JSONServer
-from solana_chain import FINALITY, SolanaChain
+from solana_chain import BLOCKHASH_AGE, FINALITY, SolanaChain
 from solana_rpc import METHODS, RPCError, View
 
 MAINNET = "5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d"
@@ -35,6 +35,7 @@ class SolanaNode(JSONServer):
         self.has_history = True  # Agave's --enable-rpc-transaction-history
         self.pruned_below = 0  # a slot
         self.has_archive = False  # long-term storage still serves the pruned slots
+        self.indexed_from = 0  # Earlier slots have blocks and transactions, but no statuses or histories.
         self.gap = range(0)  # slots that the ledger doesn't have, as after a restart from a snapshot
         self.status_cache_blocks = 300  # getSignatureStatuses knows this many finalized blocks without the ledger
         self.priority_fee = 0  # micro-lamports per compute unit, in each recent block
@@ -55,6 +56,18 @@ class SolanaNode(JSONServer):
     def finalize(self) -> None:
         """Mine the pending transactions, and pass blocks until they are finalized."""
         self.pass_blocks(1 + self.chain.finality)
+
+    def fall_behind(self, seconds: int = 3600) -> None:
+        """The blocks so far become this much older, and this node sees no later one until `catch_up`."""
+        with self.chain.lock:
+            for block in self.chain.blocks:
+                block.time -= seconds
+            last = self.chain.head.height
+            self.lag = lambda: self.chain.head.height - last
+            self.pass_blocks(BLOCKHASH_AGE + 2 + self.chain.finality)
+
+    def catch_up(self) -> None:
+        self.lag = lambda: 0
 
     @contextlib.contextmanager
     def mining(self, seconds: float, blocks: int = 1) -> Iterator[None]:
@@ -117,6 +130,7 @@ class SolanaNode(JSONServer):
         if method not in METHODS:
             raise RPCError("Method not found", -32601)
         with self.chain.lock:
+            self.chain.keep_time()
             try:
                 return METHODS[method](View(self), *parameters)
             except (TypeError, ValueError) as error:

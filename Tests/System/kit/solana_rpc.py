@@ -8,6 +8,7 @@ The error messages are our own, so a client can rely only on the codes. The only
 
 import base64
 import bisect
+import itertools
 import operator
 from collections.abc import Callable
 from typing import Any
@@ -120,6 +121,9 @@ class View:
     def in_history(self, mined: Mined | None, tip: Block) -> bool:
         return bool(mined) and self.stores(mined.block) and mined.block.slot <= min(tip.slot, self.indexed.slot)
 
+    def in_index(self, mined: Mined | None, tip: Block) -> bool:
+        return self.in_history(mined, tip) and mined.block.slot >= self.node.indexed_from
+
     def confirmation(self, mined: Mined) -> str:
         return "finalized" if mined.block.slot <= self.finalized.slot else "confirmed"
 
@@ -166,7 +170,7 @@ class View:
         return str(transaction.signatures[0])
 
     def find(self, signature: str) -> Mined | None:
-        return self.chain.by_signature.get(str(Signature.from_string(signature)))
+        return self.chain.find(str(Signature.from_string(signature)))
 
     def statuses(self, signatures: list[str], config: Config = None) -> dict:
         """Agave ignores a commitment and minContextSlot here."""
@@ -178,7 +182,7 @@ class View:
     def _status(self, mined: Mined | None, searches: bool) -> dict | None:
         forgotten = self.finalized.height - self.node.status_cache_blocks
         is_cached = mined and forgotten < mined.block.height <= self.head.height
-        if not is_cached and not (searches and self.in_history(mined, self.finalized)):
+        if not is_cached and not (searches and self.in_index(mined, self.finalized)):
             return None
         confirmation = self.confirmation(mined)
         return status(mined.outcome) | {
@@ -192,14 +196,15 @@ class View:
             raise RPCError("The limit must be between 1 and 1000")
         self.require_history()
         tip = self.tip(config, allows_processed=False)
-        order = {each.signature: place for place, each in enumerate(self.chain.mined()) if self.in_history(each, tip)}
-        before, until = option(config, "before"), option(config, "until")
-        places = range(order.get(until, -1) + 1, order.get(before, 0) if before else len(self.chain.by_signature))
-        found = [each for each in self.chain.by_address.get(key(address), [])
-                 if order.get(each.signature, -1) in places]
+        found = (each for each in self.chain.history(key(address)) if self.in_index(each, tip))
+        before, until = (self.chain.find(option(config, name)) for name in ("before", "until"))
+        if option(config, "before"):
+            found = (each for each in found if each.position < before.position) if self.in_index(before, tip) else ()
+        if self.in_index(until, tip):
+            found = itertools.takewhile(lambda each: each.position > until.position, found)
         return [{"signature": each.signature, "slot": each.block.slot, "err": each.outcome.err, "memo": None,
                  "blockTime": int(each.block.time), "confirmationStatus": self.confirmation(each)}
-                for each in found[::-1][:limit]]
+                for each in itertools.islice(found, limit)]
 
     def transaction(self, signature: str, config: Config = None) -> dict | None:
         self.require_history()
@@ -212,7 +217,7 @@ class View:
         if version != "legacy" and not knows_versions:
             raise RPCError("This transaction needs maxSupportedTransactionVersion", UNSUPPORTED_VERSION)
         meta = status(mined.outcome) | {
-            "fee": mined.outcome.fee, "computeUnitsConsumed": mined.outcome.units,
+            "fee": mined.outcome.fee, "computeUnitsConsumed": mined.outcome.units, "costUnits": mined.outcome.units,
             "logMessages": list(mined.outcome.logs), "innerInstructions": None, "rewards": [],
             "loadedAddresses": {"writable": [], "readonly": []}}
         for prefix, accounts in ("pre", mined.before), ("post", mined.after):
@@ -272,7 +277,7 @@ class View:
         found = {"blockHeight": block.height, "blockTime": int(block.time), "blockhash": str(block.hash),
                  "parentSlot": parent.slot, "previousBlockhash": str(parent.hash)}
         if details == "signatures":
-            found["signatures"] = [each.signature for each in self.chain.mined() if each.block is block]
+            found["signatures"] = self.chain.votes(block) + block.executed
         return found | ({"rewards": []} if option(config, "rewards", True) else {})
 
 

@@ -3,7 +3,7 @@
 """The blocks, accounts and pool behind tron_node.py.
 
 Checks, their order, fees and error texts follow java-tron 4.8.0: Wallet, Manager, BandwidthProcessor, ReceiptCapsule,
-TransferActuator and VMActuator. No bytecode runs, used resources never recover, each account has only its own key, and
+TransferActuator and VMActuator. No bytecode runs, used resources never recover, each account has only one key, and
 there are no maintenance periods. Addresses are hex with the prefix 41, amounts are sun, and times are milliseconds.
 """
 
@@ -29,6 +29,8 @@ PARAMETERS = {"getCreateAccountFee": 100_000, "getTransactionFee": 1_000, "getCr
               "getMaxFeeLimit": 15_000 * TRX, "getFreeNetLimit": 600, "getMemoFee": TRX,
               "getConsensusLogicOptimization": 0}
 TRANSFER_ENERGY, NEW_HOLDER_ENERGY, REVERT_ENERGY, READ_ENERGY = 64_285, 130_285, 8_624, 4_062
+FULL_BLOCK = 400  # token transfers, which are half a megabyte of JSON
+LONGEST_IDLE = 30_000
 RESULT_BYTES = 64  # Every transaction also pays bandwidth for the result that a block adds to it.
 TRANSFER, BALANCE_OF = keccak256(b"transfer(address,uint256)")[:4], keccak256(b"balanceOf(address)")[:4]
 TRANSFER_EVENT = keccak256(b"Transfer(address,address,uint256)").hex()
@@ -67,7 +69,7 @@ class Transaction:
         elif self.call:
             self.token, (self.to, self.amount) = self.call.contract_address.hex(), arguments(self.call.data)
 
-    def verify(self) -> None:
+    def verify(self, controllers: dict[str, str]) -> None:
         if not self.call:
             raise invalid("the mock runs only TransferContract and TriggerSmartContract")
         problem = None
@@ -81,7 +83,7 @@ class Transaction:
         else:
             try:
                 key = Signature(signature[:65]).recover_public_key_from_msg_hash(bytes.fromhex(self.id))
-                if key.to_hex_address() != self.sender:
+                if key.to_hex_address() != controllers.get(self.sender, self.sender):
                     problem = (f"{signature.hex()} is signed by {key.to_base58check_address()} "
                                "but it is not contained of permission.")
             except BadSignature as error:
@@ -160,6 +162,9 @@ class TronChain:
         self.solid_lag, self.pool_timeout, self.parameters = solid_lag, 60_000, dict(PARAMETERS)
         self.contracts: dict[str, Token | None] = {USDT: Token(returns=False)}
         self.blacklist: set[str] = set()  # As with USDT, these accounts can receive tokens but not send them.
+        self.controllers: dict[str, str] = {}  # the key in an account's permissions, if it isn't its own
+        self.traffic_per_block = 0  # or FULL_BLOCK: strangers' transfers, which change no state
+        self._traffic: dict[str, tuple[Block, int]] = {}
         self.blocks = [Block(0, genesis, 0, State({("balance", USDT): 0}), [])]
         self.places: dict[str, tuple[Block, Receipt]] = {}
         self.pool: dict[Transaction, int] = {}  # with the head's time on arrival
@@ -184,6 +189,22 @@ class TronChain:
         self._append(max(self.head.time + SLOT, current_slot()) + missed_slots * SLOT, state, receipts)
         return self.head
 
+    def keep_time(self) -> None:
+        """Adds an empty block to an idle chain, so that it doesn't look behind. The pool stays as it is."""
+        if current_slot() - self.head.time > LONGEST_IDLE:
+            self.mine()
+
+    def contents(self, block: Block) -> list[Receipt]:
+        """With the strangers' transfers."""
+        traffic = [stranger_transfer(block, index) for index in range(self.traffic_per_block if block.number else 0)]
+        self._traffic |= {each.transaction.id: (block, index) for index, each in enumerate(traffic)}
+        return traffic + block.receipts
+
+    def find(self, name: str) -> tuple[Block, Receipt] | None:
+        if place := self._traffic.get(name):
+            return place[0], stranger_transfer(*place)
+        return self.places.get(name)
+
     def undo(self) -> list[Transaction]:
         """Removes the head. `refresh_pool` must follow."""
         assert self.head.number > self.solid, "A reorg cannot remove a solid block."
@@ -201,7 +222,7 @@ class TronChain:
             raise invalid("No contract!")
         if transaction.raw.expiration < self.head.time + SLOT:
             raise Rejection(*EXPIRED)
-        transaction.verify()
+        transaction.verify(self.controllers)
         state, _ = self._apply(transaction, self.pending, {each.id for each in self.pool})
         if keeps:
             self.pending, self.pool[transaction] = state, self.head.time
@@ -296,8 +317,7 @@ class TronChain:
             run = Run("SUCCESS", READ_ENERGY, f"{state[address, to]:064x}")
         elif selector == TRANSFER and sender not in self.blacklist and amount <= state[address, sender]:
             energy = TRANSFER_ENERGY if state[address, to] or not amount else NEW_HOLDER_ENERGY
-            event = {"address": address[2:], "topics": [TRANSFER_EVENT, sender[2:].zfill(64), to[2:].zfill(64)],
-                     "data": f"{amount:064x}"}
+            event = transfer_event(address, sender, to, amount)
             run = Run("SUCCESS", energy, f"{token.returns:064x}", (event,) if token.moves else ())
         if run.energy > limit:
             return Run("OUT_OF_ENERGY", limit)
@@ -305,6 +325,26 @@ class TronChain:
             state[address, sender] -= amount
             state[address, to] += amount
         return run
+
+
+def transfer_event(token: str, sender: str, to: str, amount: int) -> dict:
+    return {"address": token[2:], "topics": [TRANSFER_EVENT, sender[2:].zfill(64), to[2:].zfill(64)],
+            "data": f"{amount:064x}"}
+
+
+def stranger_transfer(block: Block, index: int) -> Receipt:
+    """It has the fields and the size of a USDT transfer, but no valid signature."""
+    noise = hashlib.sha512(f"{block.id} {index}".encode()).digest()
+    call = tron_pb2.TriggerSmartContract(owner_address=b"\x41" + noise[:20], contract_address=bytes.fromhex(USDT),
+                                         data=TRANSFER + bytes(12) + noise[20:40] + (10**6).to_bytes(32))
+    parameter = {"type_url": "type.googleapis.com/protocol.TriggerSmartContract", "value": call.SerializeToString()}
+    sent = Transaction(tron_pb2.Transaction(signature=[noise + b"\1"], raw_data={
+        "contract": [{"type": "TriggerSmartContract", "parameter": parameter}], "ref_block_bytes": noise[40:42],
+        "ref_block_hash": noise[42:50], "expiration": block.time + 60_000, "timestamp": block.time,
+        "fee_limit": 30 * TRX}).SerializeToString())
+    run = Run("SUCCESS", TRANSFER_ENERGY, "00" * 32, (transfer_event(USDT, sent.sender, sent.to, sent.amount),))
+    return Receipt(sent, 0, {"energy_usage": run.energy, "energy_usage_total": run.energy, "net_usage": sent.bandwidth,
+                             "result": run.result}, run)
 
 
 def current_slot() -> int:

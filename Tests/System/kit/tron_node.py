@@ -2,27 +2,23 @@
 # Copyright (c) the renclave authors
 """A mock of a Tron node's HTTP API, with the faults that a test gives it.
 
-Responses follow the servlets of java-tron 4.8.0, in framework/src/main/java/org/tron/core/services/http. The mock has
-not been compared with a running node. It makes a block only when it is told to. Helpers accept base58 or hex addresses.
+`tron_api.py` has its calls, and `tron_chain.py` its blocks and accounts. It mines only when it is told to.
+Helpers accept base58 or hex addresses.
 """
 
 import contextlib
-import hashlib
 import json
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from geth_node import is_wanted
 from google.protobuf.message import DecodeError
 from http_double import JSONServer
-from tron_chain import GENESIS, USDT, Block, Receipt, Rejection, State, Token, Transaction, TronChain
+from tron_api import BROADCAST, PATHS, View
+from tron_chain import GENESIS, USDT, Block, Receipt, Rejection, Token, Transaction, TronChain
 from tronpy.keys import to_hex_address
-from tronpy.proto import tron_pb2
 
-BROADCAST, API_KEY_HEADER = "wallet/broadcasthex", "TRON-PRO-API-KEY"
-LITE_NODE = b"this API is closed because this node is a lite fullnode"
-MESSAGES = {"REVERT": "REVERT opcode executed", "OUT_OF_ENERGY": "Not enough energy for 'SSTORE' operation executing"}
+API_KEY_HEADER = "TRON-PRO-API-KEY"
 
 
 class TronNode(JSONServer):
@@ -42,6 +38,7 @@ class TronNode(JSONServer):
         self.is_history_open = False  # whether a lite node looks up transaction IDs at all
         self.serves_solidity = True  # java-tron serves walletsolidity/ on another port than wallet/.
         self.supports_constant = True  # java-tron's default is off.
+        self.pauses = 0  # The next so many constant calls run out of time, as during a garbage collection.
         self.has_peers = True  # Without peers, a broadcast fails before the pool.
         self.reaches_peers = True  # If not, a broadcast fails after the pool has the transaction.
         self.id_cache: set[str] | None = None  # With a set, each ID is accepted once, whatever became of it.
@@ -84,6 +81,10 @@ class TronNode(JSONServer):
             self.chain.blacklist.add(to_hex_address(address))
             self.chain.refresh_pool()
 
+    def change_control(self, address: str, controller: str) -> None:
+        """As after an AccountPermissionUpdateContract that leaves out the account's own key."""
+        self.chain.controllers[to_hex_address(address)] = to_hex_address(controller)
+
     def balance(self, address: str, token: str | None = None) -> int:
         """The balance in the newest block, without the pool."""
         return self.head.state[to_hex_address(token) if token else "balance", to_hex_address(address)]
@@ -92,7 +93,7 @@ class TronNode(JSONServer):
         """One block with the valid ones of these transactions, or else with those of the pool."""
         with self.lock:
             for each in transactions:
-                each.verify()
+                each.verify(self.chain.controllers)
             block = self.chain.mine(transactions or self.chain.pool, missed_slots)
             self.chain.refresh_pool()
             return block
@@ -107,6 +108,18 @@ class TronNode(JSONServer):
     def solidify(self) -> None:
         """Passes blocks until the current head is solid."""
         self.pass_blocks(self.chain.solid_lag)
+
+    def fall_behind(self, seconds: int = 3600) -> None:
+        """The blocks so far become this much older, and this node's reads see no later one until `catch_up`."""
+        with self.lock:
+            for block in self.chain.blocks[1:]:
+                block.time -= 1000 * seconds
+            last = self.head.number
+            self.lag = lambda: self.head.number - last
+            self.pass_blocks(1 + self.chain.solid_lag)
+
+    def catch_up(self) -> None:
+        self.lag = lambda: 0
 
     def undo(self, count: int = 1, returns_to_pool: bool = True) -> None:
         """A reorg removes the newest blocks. Their replacements have other IDs."""
@@ -186,11 +199,12 @@ class TronNode(JSONServer):
         response = self.faults[path](request) if path in self.faults else self.honest(path, request)
         return 200, response if isinstance(response, bytes) else json.dumps(response).encode() + b"\n"
 
-    def honest(self, path: str, request: dict) -> dict | bytes:
+    def honest(self, path: str, request: dict) -> dict | list | bytes:
         if not isinstance(request, dict):
             return {"Error": "class com.alibaba.fastjson.JSONException : syntax error"}
         try:
             with self.lock:
+                self.chain.keep_time()
                 return PATHS[path](View(self, path), request)
         except DecodeError as error:
             return {"Error": f"class com.google.protobuf.InvalidProtocolBufferException : {error}"}
@@ -209,158 +223,3 @@ class TronNode(JSONServer):
             self.held.append(transaction)
         if not self.reaches_peers:
             raise Rejection("NOT_ENOUGH_EFFECTIVE_CONNECTION", "P2P broadcast failed.")
-
-
-def sparse(**fields: Any) -> dict:
-    """Protobuf's JSON leaves out zeros, empty texts and empty lists."""
-    return {name: value for name, value in fields.items() if value or value == {}}
-
-
-def message_json(message: Any) -> dict:
-    """The scalar fields of a protobuf message."""
-    return {field.name: value.hex() if isinstance(value, bytes) else value
-            for field, value in message.ListFields() if not field.message_type}
-
-
-def transaction_json(transaction: Transaction, outcome: dict) -> dict:
-    parameter = {"value": message_json(transaction.call), "type_url": transaction.raw.contract[0].parameter.type_url}
-    return sparse(ret=[outcome], signature=[each.hex() for each in transaction.signatures], txID=transaction.id,
-                  raw_data={"contract": [{"parameter": parameter, "type": transaction.kind}]}
-                  | message_json(transaction.raw), raw_data_hex=transaction.raw.SerializeToString().hex())
-
-
-class View:
-    """The chain as one call sees it. As in java-tron, the state under wallet/ includes the pool's transactions."""
-
-    def __init__(self, node: TronNode, path: str) -> None:
-        self.node, self.chain = node, node.chain
-        lag, is_solid = 0 if path == BROADCAST else node.lag(), path.startswith("walletsolidity/")
-        self.head = self.chain.blocks[max(0, (node.solid if is_solid else node.head).number - lag)]
-        self.state = self.head.state if lag or is_solid else self.chain.pending
-
-    def block(self, request: dict) -> dict:
-        name = request.get("id_or_num") or str(self.head.number)
-        if not isinstance(name, str):
-            raise TypeError("Expected string.")
-        if len(name) != 64 and name.removeprefix("-").isdigit():
-            if (number := int(name)) < 0:
-                return {"Error": "num must be non-positive number."}
-        elif len(name) != 64 or (number := int(name[:16], 16)) > self.head.number:
-            return {"Error": "id must be legal block hash."}
-        elif self.chain.blocks[number].id != name.lower():
-            return {}
-        if number > self.head.number or 0 < number < self.node.pruned_below:
-            return {}
-        block = self.chain.blocks[number]
-        root = hashlib.sha256(b"".join(each.transaction.signed for each in block.receipts)).hexdigest()
-        header = sparse(number=number, txTrieRoot=root if block.receipts else "00" * 32,
-                        witness_address="41" + f"{number % 27 + 1:02x}" * 20,
-                        parentHash=self.chain.blocks[number - 1].id if number else "00" * 32,
-                        version=number and 32, timestamp=block.time)
-        return sparse(blockID=block.id, block_header=sparse(raw_data=header, witness_signature=number and "01" * 65),
-                      transactions=request.get("detail") and [
-                          transaction_json(each.transaction, {"contractRet": each.result}) for each in block.receipts])
-
-    def account(self, request: dict) -> dict:
-        address = bytes.fromhex(request.get("address", "")).hex()
-        if not self.state.is_active(address):
-            return {}
-        fields = sparse(address=address, balance=self.state["balance", address],
-                        frozenV2=[{}, {"type": "ENERGY"}, {"type": "TRON_POWER"}])
-        if address in self.chain.contracts:
-            return {"type": "Contract"} | fields
-        permission = {"threshold": 1, "keys": [{"address": address, "weight": 1}]}
-        first = next((each.number for each in self.chain.blocks if each.state.is_active(address)), self.head.number)
-        return fields | sparse(
-            create_time=self.chain.blocks[max(1, first - 1)].time, free_net_usage=self.state["free_net_used", address],
-            owner_permission={"permission_name": "owner"} | permission,
-            active_permission=[{"type": "Active", "id": 2, "permission_name": "active",
-                                "operations": "7fff1fc0033e".ljust(64, "0")} | permission])
-
-    def resources(self, request: dict) -> dict:
-        address, state = bytes.fromhex(request.get("address", "")).hex(), self.state
-        return {} if not state.is_active(address) else sparse(
-            freeNetUsed=state["free_net_used", address], freeNetLimit=self.chain.parameters["getFreeNetLimit"],
-            NetUsed=state["net_used", address], NetLimit=state["net", address], TotalNetLimit=43_200_000_000,
-            TotalNetWeight=27_000_000_000, EnergyUsed=state["energy_used", address],
-            EnergyLimit=state["energy", address], TotalEnergyLimit=180_000_000_000, TotalEnergyWeight=18_000_000_000)
-
-    def parameters(self, _request: dict) -> dict:
-        """Real lists also have negative values."""
-        values = self.chain.parameters | {"getRemoveThePowerOfTheGr": -1}
-        return {"chainParameter": [sparse(key=key, value=value) for key, value in values.items()]}
-
-    def constant_call(self, request: dict) -> dict:
-        """A revert also has `result.result` true. Only the message and the transaction's `ret` show it."""
-        def failure(code: str, message: str) -> dict:
-            return {"result": {"code": code, "message": message.encode().hex()}}
-
-        if not request.get("owner_address"):
-            return failure("OTHER_ERROR", "class java.security.InvalidParameterException : owner_address isn't set.")
-        call = tron_pb2.TriggerSmartContract(call_value=request.get("call_value", 0), **{
-            name: bytes.fromhex(request.get(name, "")) for name in ("owner_address", "contract_address", "data")})
-        if call.contract_address.hex() not in self.chain.contracts:
-            return failure("CONTRACT_VALIDATE_ERROR", "Smart contract is not exist.")
-        if not self.node.supports_constant:
-            return failure("CONTRACT_VALIDATE_ERROR", "this node does not support constant")
-        run, whole, reference = self.chain.run(call, State(self.state)), tron_pb2.Transaction(), self.head.id
-        whole.raw_data.contract.add(type="TriggerSmartContract", parameter={
-            "type_url": "type.googleapis.com/protocol.TriggerSmartContract", "value": call.SerializeToString()})
-        whole.raw_data.ref_block_bytes, whole.raw_data.ref_block_hash = map(
-            bytes.fromhex, (reference[12:16], reference[16:32]))
-        whole.raw_data.expiration, message = self.head.time + 60_000, MESSAGES.get(run.result, "").encode().hex()
-        transaction = transaction_json(Transaction(whole.SerializeToString()), sparse(ret=message and "FAILED"))
-        return sparse(result=sparse(result=True, message=message), energy_used=run.energy, constant_result=[run.output],
-                      logs=list(run.logs), transaction=transaction | {"visible": False})
-
-    def broadcast(self, request: dict) -> dict:
-        """Unlike other calls, this one has its message in plain text, and keeps default values."""
-        transaction, code, message = Transaction(bytes.fromhex(request["transaction"])), "SUCCESS", ""
-        try:
-            self.node.broadcast(transaction)
-        except Rejection as rejection:
-            code, message = rejection.code, str(rejection)
-        echo = {"raw_data": message_json(transaction.raw), "signature": [each.hex() for each in transaction.signatures]}
-        return {"result": code == "SUCCESS", "code": code, "txid": transaction.id, "message": message,
-                "transaction": json.dumps(echo)}
-
-    def info(self, request: dict) -> dict | bytes:
-        if self.node.pruned_below and not self.node.is_history_open:
-            return LITE_NODE
-        block, receipt = self.chain.places.get(bytes.fromhex(request.get("value", "")).hex(), (None, None))
-        if not (block and self.node.has_history and self.node.pruned_below <= block.number <= self.head.number):
-            return {}
-        run, message = receipt.run, MESSAGES.get(receipt.result, "").encode().hex()
-        return sparse(id=receipt.transaction.id, fee=receipt.fee, blockNumber=block.number, blockTimeStamp=block.time,
-                      contractResult=[run.output if run else ""], contract_address=receipt.transaction.token,
-                      receipt=sparse(**receipt.resources), log=run and list(run.logs), result=message and "FAILED",
-                      resMessage=message)
-
-    def json_rpc(self, request: dict) -> dict:
-        """Only eth_getLogs, after TronJsonRpcImpl and LogFilterWrapper. Addresses there have no prefix 41."""
-        query, reply = request["params"][0], {"jsonrpc": "2.0", "id": request["id"]}
-        first, last = (int(query[name], 16) for name in ("fromBlock", "toBlock"))
-        if last - first > 5000:
-            return reply | {"error": {"code": -32005, "message": "exceed max block range: 5000"}}
-        logs = [{"address": f"0x{log['address'][-40:]}", "topics": [f"0x{each}" for each in log["topics"]],
-                 "data": f"0x{log['data']}", "blockNumber": hex(block.number),
-                 "transactionHash": f"0x{receipt.transaction.id}"}
-                for block in self.chain.blocks[max(first, self.node.pruned_below):min(last, self.head.number) + 1]
-                for receipt in block.receipts if receipt.run and self.node.has_history for log in receipt.run.logs]
-        return reply | {"result": [log for log in logs if is_wanted(log, query)]}
-
-
-PATHS: dict[str, Callable[[View, dict], dict | bytes]] = {
-    "wallet/getblock": View.block,
-    "walletsolidity/getblock": View.block,
-    "wallet/getaccount": View.account,
-    "walletsolidity/getaccount": View.account,
-    "wallet/getaccountresource": View.resources,
-    "wallet/getchainparameters": View.parameters,
-    "wallet/triggerconstantcontract": View.constant_call,
-    "walletsolidity/triggerconstantcontract": View.constant_call,
-    "jsonrpc": View.json_rpc,
-    BROADCAST: View.broadcast,
-    "wallet/gettransactioninfobyid": View.info,
-    "walletsolidity/gettransactioninfobyid": View.info,
-}
