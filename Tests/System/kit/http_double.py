@@ -12,7 +12,7 @@ class Hangup(Exception):
 
 
 class JSONServer(http.server.ThreadingHTTPServer):
-    """Serves answer(method, path, headers, body), which returns a status and bytes."""
+    """Serves answer(method, path, headers, body), which returns a status, bytes, and any headers as pairs."""
 
     request_queue_size = 256
 
@@ -22,12 +22,14 @@ class JSONServer(http.server.ThreadingHTTPServer):
         def do_POST(self):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             try:
-                status, answer = self.server.answer(self.command, self.path, self.headers, body)
+                status, answer, *headers = self.server.answer(self.command, self.path, self.headers, body)
             except Hangup:
                 self.close_connection = True
                 return
             self.send_response(status)
             self.send_header("Content-Length", str(len(answer)))
+            for name, value in headers:
+                self.send_header(name, value)
             self.end_headers()
             self.wfile.write(answer)
 
