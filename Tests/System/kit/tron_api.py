@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from geth_node import is_wanted
-from tron_chain import Block, Receipt, Rejection, State, Transaction
+from tron_chain import TRANSFER, Block, Receipt, Rejection, State, Transaction
 from tronpy.proto import tron_pb2
 
 BROADCAST = "wallet/broadcasthex"
@@ -125,7 +125,7 @@ class View:
             return failure("CONTRACT_VALIDATE_ERROR", "Smart contract is not exist.")
         if not self.node.supports_constant:
             return failure("CONTRACT_VALIDATE_ERROR", "this node does not support constant")
-        if self.node.pauses:
+        if self.node.pauses and call.data.startswith(TRANSFER):
             self.node.pauses -= 1
             return failure("OTHER_ERROR", OUT_OF_TIME)
         run, whole, reference = self.chain.run(call, State(self.state)), tron_pb2.Transaction(), self.head.id

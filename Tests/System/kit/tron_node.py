@@ -38,7 +38,7 @@ class TronNode(JSONServer):
         self.is_history_open = False  # whether a lite node looks up transaction IDs at all
         self.serves_solidity = True  # java-tron serves walletsolidity/ on another port than wallet/.
         self.supports_constant = True  # java-tron's default is off.
-        self.pauses = 0  # The next so many constant calls run out of time, as during a garbage collection.
+        self.pauses = 0  # The next so many trial transfers run out of time, as during a garbage collection.
         self.has_peers = True  # Without peers, a broadcast fails before the pool.
         self.reaches_peers = True  # If not, a broadcast fails after the pool has the transaction.
         self.id_cache: set[str] | None = None  # With a set, each ID is accepted once, whatever became of it.
@@ -179,7 +179,8 @@ class TronNode(JSONServer):
             thread.join()
 
     def answer(self, _method: str, path: str, headers: Any, body: bytes) -> tuple[int, bytes]:
-        """The URL may have a prefix, where some hosted nodes put the API key."""
+        """The URL may have a prefix or a query, where some hosted nodes put the API key."""
+        path = path.partition("?")[0]
         path = "jsonrpc" if path.endswith("/jsonrpc") else "/".join(path.split("/")[-2:])
         request, self.last_headers = body, headers
         with contextlib.suppress(ValueError):
