@@ -27,6 +27,7 @@ import bench_fleet
 import bench_forwarding
 import bench_machine
 import bench_network
+import bench_nodes
 import bench_ratios
 import bench_signing
 from bench_load import watch_host
@@ -45,6 +46,7 @@ def measure_network(chosen, _folder):
 PARTS = {
     "signing": ("signatures under rules", bench_signing.measure),
     "calls": ("other calls, TLS and the signer", bench_calls.measure),
+    "nodes": ("the calls that payments cost a node", bench_nodes.measure),
     "ceremony": ("ceremonies", bench_ceremony.measure),
     "forwarding": ("the start, and key forwarding", bench_forwarding.measure),
     "fleet": ("a rolling restart behind HAProxy", bench_fleet.measure),
@@ -80,6 +82,18 @@ GOALS = (
     ("calls to the node for each payment in a list of 1,000", "≤ 3", "list_node_calls"),
     ("the signer's CPU for each of them, over the baseline's", "≤ 0.5", "baseline_list_cpu_ratio"),
     ("the signer's memory while it pays 10,000 rows, MB", "< 100", "list_memory_mb"),
+    ("node calls for each row of 1,000 token payments, EVM", "≤ 3", "node_long_list_ethereum"),
+    ("the same on Solana", "≤ 4", "node_long_list_solana"),
+    ("the same on Tron", "≤ 5", "node_long_list_tron"),
+    ("node calls for one token payment until it is final, EVM", "reported", "node_one_payment_ethereum"),
+    ("the same on Solana", "≤ 20", "node_one_payment_solana"),
+    ("the same on Tron", "≤ 25", "node_one_payment_tron"),
+    ("time of 200 rows at 15 calls a second, over their calls ÷ 15, EVM", "≤ 1.5", "node_limited_list_ethereum"),
+    ("the same on Solana", "≤ 1.5", "node_limited_list_solana"),
+    ("the same on Tron", "≤ 1.5", "node_limited_list_tron"),
+    ("node calls a minute while payments wait through a freeze, EVM", "≤ 1", "node_frozen_payments_ethereum"),
+    ("the same on Solana", "≤ 1", "node_frozen_payments_solana"),
+    ("the same on Tron", "≤ 1", "node_frozen_payments_tron"),
     ("signatures a second with two peers copying, over none", "≥ 0.85", "copying_ratio"),
     ("payments a second on PostgreSQL, over SQLite", "≥ 0.7", "postgres_ratio"),
     ("bytes written for 120 waiting requests, over the baseline's", "≤ 0.05", "baseline_inbox_ratio"),
