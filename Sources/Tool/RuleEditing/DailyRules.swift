@@ -239,8 +239,34 @@ package struct DailyRules {
 
     var chainName: String { known?.name ?? chainWord.description }
 
-    /// A warning if only the author vouches for the token's decimals; whole sentences.
-    package var remarks: [String] {
+    /// What the author should know about the new rule; whole sentences.
+    package var remarks: [String] { decimalsWarnings + feeBudgetNotes }
+
+    /// What a token payment takes from a fee budget in the smallest unit, where that can be far more than it costs.
+    private var countedFee: (units: UInt32, cause: String)? {
+        switch terms.network.family {
+        // The rent, one signature and the lowest priority fee.
+        case .solana: (2_044_380, "the rent of a token account, even if the recipient has one")
+        // The signer's `fee_limit` for USDT at 100 sun for each unit of energy, and the bandwidth.
+        case .tron: (15_800_000, "its whole fee limit, even with staked or rented energy")
+        default: nil
+        }
+    }
+
+    private var feeBudgetNotes: [String] {
+        guard limits.count == 2, let fee = countedFee,
+            let budget = Amount(String(limits[1].text.prefix { $0 != " " }), decimals: terms.network.coin.decimals)
+        else { return [] }
+        let count = budget.divided(by: fee.units).quotient.description.withThousands
+        return [
+            "Note: The fee budget of \(limits[1].text.withThousands) covers up to about \(count) token "
+                + "\(count == "1" ? "payment" : "payments") a day, because each counts \(fee.cause). To change it: "
+                + "renclave rules budget AMOUNT \(coin) --name \(feeBudget.shellWord)"
+        ]
+    }
+
+    /// A warning if only the author vouches for the token's decimals.
+    private var decimalsWarnings: [String] {
         guard let token, terms.contract != nil, terms.network.family.tokenDecimals == nil else { return [] }
         let isListed = known?.tokens.contains { $0.contract.lowercased() == token.contract.lowercased() } ?? false
         guard !isListed, known?.peggedDecimals(of: token.symbol) != token.decimals else { return [] }
