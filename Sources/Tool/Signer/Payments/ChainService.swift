@@ -88,8 +88,17 @@ struct FeeSample: Sendable {
     var price = Amount.zero
     /// nil if the node expects the payment to fail, as it does when the balance is short.
     let highestFee: Amount?
-    /// What the account's own resources take off the sum of these fees.
-    var credit = Amount.zero
+    /// On Tron, fees don't simply add up, because all payments draw on the account's energy and bandwidth.
+    var tron: (transaction: TronTransaction, terms: TronChain.Terms)?
+
+    /// The highest fees of so many payments like each sample; nil if one has no estimate.
+    static func total(of rows: [(sample: FeeSample, count: UInt64)]) -> Amount? {
+        let fees = rows.compactMap { $0.sample.highestFee?.times($0.count) }
+        guard fees.count == rows.count else { return nil }
+        guard let terms = rows.first?.sample.tron?.terms else { return fees.reduce(.zero, +) }
+        let transactions = rows.flatMap { repeatElement($0.sample.tron?.transaction, count: Int($0.count)) }
+        return TronService.fees(of: transactions.compactMap(\.self), on: terms)
+    }
 }
 
 /// A plain payment as the audit log shows it.

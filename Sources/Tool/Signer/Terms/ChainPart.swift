@@ -74,13 +74,14 @@ struct ChainPart {
     }
 
     /// Why the signer takes no new ids.
-    func obstacle() async -> SignerError? {
+    func obstacle() async throws(SignerError) -> SignerError? {
         guard !sums.isEmpty else { return nil }
         do {
             try await chain.check(payer)
             return nil
         } catch {
             let error = SignerError(error)
+            guard error.slowDown == nil else { throw error }
             return hasNewIDs || error.isOf(.needsConfirmation) ? error : nil
         }
     }
@@ -96,9 +97,9 @@ struct ChainPart {
 
     /// The highest fees, against the coins that the payments leave; nil without an estimate.
     func fees() async throws -> WrittenJSON? {
-        let each = sums.values.compactMap { sum in sum.sample.highestFee?.times(sum.count) }
-        guard !sums.isEmpty, each.count == sums.count else { return nil }
-        let fees = each.reduce(.zero, +).reduced(by: sums.values.map(\.sample.credit).max() ?? .zero)
+        guard !sums.isEmpty, let fees = FeeSample.total(of: sums.values.map { ($0.sample, $0.count) }) else {
+            return nil
+        }
         let left = try await balance(of: names.coin).reduced(by: sums[names.coin]?.amount ?? .zero)
         return .object(Self.comparison(fees, with: left, of: names.coin))
     }

@@ -54,7 +54,7 @@ struct ListCheck: Sendable {
         var (chains, totals): ([WrittenJSON.Members], [WrittenJSON]) = ([], [])
         var obstacle: SignerError?
         for part in parts.values.sorted(by: { $0.firstRow < $1.firstRow }) {
-            if obstacle == nil { obstacle = await part.obstacle() }
+            if obstacle == nil { obstacle = try await part.obstacle() }
             totals += try await part.totals()
             chains.append(part.identity + [("fees", try await part.fees())])
         }

@@ -13,9 +13,6 @@ struct TronService: ExpiringService {
     typealias Chain = TronChain
     typealias Family = ExpiringFamily<TronChain>
 
-    /// About those of a token transfer.
-    private static let transferBytes: Int64 = 350
-
     let context: ChainContext
 
     func chain(of payer: Payer) -> TronChain { TronChain(address: payer.address) }
@@ -65,13 +62,11 @@ struct TronService: ExpiringService {
         let terms = try await nodes.withFailover { node throws(SignerError) in
             try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
         }
-        let (prices, resources, feeLimit) = (terms.prices, terms.resources, TronChain.feeLimit(on: terms))
-        // Another row of TRX may go to a new account.
-        let others = transfer.token == nil ? prices.activation : Self.transferBytes * prices.bandwidth
-        let highestFee = terms.token?.trial.failure == nil ? Amount(feeLimit + UInt64(others)) : nil
-        let energy = Amount(UInt64(resources.energy)).times(UInt64(prices.energy))
-        return FeeSample(
-            limit: Amount(feeLimit), highestFee: highestFee, credit: transfer.token == nil ? .zero : energy)
+        // Another row may go to a new account, or use all the energy that its limit allows.
+        let energy = Int64(TronChain.feeLimit(on: terms)) / max(1, terms.prices.energy)
+        let sample = Self.sample(of: transfer, energy: energy, isToNewAccount: true, on: terms)
+        let highestFee = terms.token?.trial.failure == nil ? Self.fees(of: [sample], on: terms) : nil
+        return FeeSample(limit: Amount(sample.feeLimit), highestFee: highestFee, tron: (sample, terms))
     }
 
     func content(of transfer: TronTransfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON {
@@ -88,8 +83,28 @@ struct TronService: ExpiringService {
             try await reader(of: node, for: payer).terms(for: transfer, paymentID: "")
         }
         if let failure = terms.token?.trial.failure { throw SignerError(expectedToFail: failure) }
-        let energy = max(0, (terms.token?.trial.energy ?? 0) - terms.resources.energy)
-        let activation = transfer.token == nil && terms.recipient == nil ? terms.prices.activation : 0
-        return Amount(UInt64(energy * terms.prices.energy + Self.transferBytes * terms.prices.bandwidth + activation))
+        let sample = Self.sample(
+            of: transfer, energy: terms.token?.trial.energy ?? 0, isToNewAccount: terms.recipient == nil, on: terms)
+        return Self.fees(of: [sample], on: terms)
+    }
+
+    /// What the transactions burn, by the formula that decides whether each may be signed.
+    static func fees(of transactions: [TronTransaction], on terms: TronChain.Terms) -> Amount {
+        let paid = transactions.map(\.transfer).filter { $0.token == nil }.map(\.amount)
+        return TronChain.sun(for: transactions, terms).reduced(by: paid.reduce(.zero, +))
+    }
+
+    /// A transaction that takes at least the bandwidth of any payment of this asset. It's never signed.
+    private static func sample(
+        of transfer: TronTransfer, energy: Int64, isToNewAccount: Bool, on terms: TronChain.Terms
+    ) -> TronTransaction {
+        let longest = TronTransfer(
+            recipient: transfer.recipient, amount: Amount(UInt64(Int64.max)), token: transfer.token)
+        let (time, feeLimit) = (terms.head.time, TronChain.feeLimit(on: terms))
+        let rawData = longest.rawData(
+            from: transfer.recipient, reference: terms.solid, expiration: time, timestamp: time, feeLimit: feeLimit)
+        return TronTransaction(
+            transfer: transfer, rawData: rawData, referenceBlock: terms.solid.number, expiration: time,
+            feeLimit: feeLimit, energy: energy, activates: transfer.token == nil && isToNewAccount)
     }
 }
