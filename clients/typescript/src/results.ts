@@ -94,6 +94,8 @@ export interface Balance {
   /** What payments that are not mined yet will take of it, without their fees. */
   in_flight?: string;
   error?: string;
+  /** When to ask again, if the node is rate limiting requests. */
+  retry_after_ms?: number;
 }
 
 /** What would become of a payment. It only informs: the enclave decides. */

@@ -31,11 +31,13 @@ struct EVMHistory: HistoryReader {
                 // The search needs old states, but the nonces alone are proof.
                 let lacking = scope.log.countOfLacking(try nonces(of: address, in: history), of: address)
                 guard lacking > 0, !scope.log.delegators.contains(address) else { throw error }
+                let isRateLimit = (error as? ChainReader.Failure)?.isRateLimit == true
+                let advice = isRateLimit ? "Run this again when the node stops rate limiting" : "Use an archive node"
                 history.findings.append(
                     Finding(
                         .unexplained,
-                        "\(address) has used \(lacking) nonces that are missing from the audit log. Use an "
-                            + "archive node to identify those transactions."))
+                        "\(address) has used \(lacking) nonces that are missing from the audit log. "
+                            + "\(advice) to identify those transactions."))
             }
         }
         history.findings += try await delegations(of: scope, at: Set([before.number, last.number]))
@@ -89,7 +91,7 @@ struct EVMHistory: HistoryReader {
     private func openingState(at block: BlockMark, of scope: ChainScope) async throws -> ChainState {
         do {
             return try await state(at: block, of: scope, known: scope.earlier)
-        } catch let failure as ChainReader.Failure {
+        } catch let failure as ChainReader.Failure where !failure.isRateLimit {
             throw ChainReader.Failure(
                 "\(failure.sentence) Reading the balances at block \(block.number) may require an archive node.")
         }

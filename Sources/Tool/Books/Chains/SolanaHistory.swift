@@ -14,7 +14,8 @@ import TextFormats
 /// must form an unbroken line, or the node's history has a gap.
 struct SolanaHistory: HistoryReader {
     private static let page = 1000
-    private static let mostAccounts = 100
+    /// The most that QuickNode's trial accepts in one call. Each account's history takes a call of its own anyway.
+    private static let mostAccounts = 5
     private static let finality: JSONValue = ["commitment": "finalized"]
 
     /// An account at a finalized slot.

@@ -68,7 +68,7 @@ struct TransferEvents: Sendable {
             let logs: JSONNode?
             do {
                 logs = try await getLogs(filter)
-            } catch let failure as ChainReader.Failure {
+            } catch let failure as ChainReader.Failure where !failure.isRateLimit {
                 guard size > Self.pageBlocks.lowerBound else { throw failure }
                 size /= 2
                 continue

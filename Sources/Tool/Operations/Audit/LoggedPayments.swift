@@ -13,7 +13,7 @@ package import TextFormats
 package struct LoggedPayments: Sendable {
     /// One address on one chain.
     package struct Account: Sendable {
-        fileprivate let network: Network
+        package let network: Network
         fileprivate let chainID: String
         /// In its usual form.
         package let address: String

@@ -26,13 +26,14 @@ package struct Balance: Sendable {
 
     private var json: JSONValue {
         func number(_ amount: Amount?) -> JSONValue? { amount.map { .string($0.text(decimals: asset.decimals)) } }
-        var problem: String?
-        if case .failure(let error) = amount { problem = error.sentence }
+        var problem: SignerError?
+        if case .failure(let error) = amount { problem = error }
         return .fields([
             "wallet": wallet.map(JSONValue.string), "chain": .string(chain.word),
             "address": .string(address.description), "asset": .string(symbol),
             "token": asset.contract.map { .string($0.description) }, "balance": number(try? amount.get()),
-            "in_flight": number(inFlight), "error": problem.map(JSONValue.string),
+            "in_flight": number(inFlight), "error": problem.map { .string($0.sentence) },
+            "retry_after_ms": problem?.nodePause.map { .number(1000 * $0.components.seconds) },
         ])
     }
 }
@@ -64,13 +65,16 @@ extension Nodes {
     /// The coin and each token that the rules name on this chain.
     func balances(
         of address: Address, named wallet: String?, _ names: ChainNames, inFlight: AmountsInFlight?,
-        where isWanted: (Currency) -> Bool = { _ in true }
+        patience: NodePatience = .never, where isWanted: (Currency) -> Bool = { _ in true }
     ) async -> [Balance] {
         var balances: [Balance] = []
         for asset in [names.coin] + names.currencies.filter({ $0.contract != nil }) where isWanted(asset) {
             let amount: Result<Amount, SignerError>
             do {
-                amount = .success(try await requireBalance(of: asset, heldBy: address))
+                let found = try await patience.retrying { () throws(SignerError) in
+                    try await requireBalance(of: asset, heldBy: address)
+                }
+                amount = .success(found)
             } catch {
                 amount = .failure(error)
             }

@@ -41,7 +41,8 @@ extension ChainReader {
                 throw CommandFailure.forged
             }
             let inFlight = try journal?.reading { try $0.amountsInFlight(from: address, on: chain) }
-            balances += await nodes.balances(of: address, named: wallet.name?.text, names, inFlight: inFlight)
+            balances += await nodes.balances(
+                of: address, named: wallet.name?.text, names, inFlight: inFlight, patience: patience)
         }
         return balances
     }

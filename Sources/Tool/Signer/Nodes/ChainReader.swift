@@ -15,16 +15,21 @@ package struct ChainReader: Sendable {
         package let sentence: String
         /// Whether the node has run the call, and a contract has failed.
         package let isRevert: Bool
+        /// Whether the node was still rate limiting after the wait. That says nothing about the call or its history.
+        package let isRateLimit: Bool
 
-        package init(_ sentence: String, isRevert: Bool = false) {
+        package init(_ sentence: String, isRevert: Bool = false, isRateLimit: Bool = false) {
             self.sentence = sentence
             self.isRevert = isRevert
+            self.isRateLimit = isRateLimit
         }
     }
 
     let nodes: Nodes
+    let patience: NodePatience
 
-    package init(_ given: ChainNodes, chainID: Amount?, timeLimit: Duration) {
+    package init(_ given: ChainNodes, chainID: Amount?, timeLimit: Duration, patience: NodePatience) {
+        self.patience = patience
         let budget = AnswerBudget()
         let all = given.nodes.map { Node($0, timeLimit: timeLimit, budget: budget) }
         nodes = Nodes(all, on: given.chain ?? chainID.map(ChainName.init))
@@ -34,7 +39,7 @@ package struct ChainReader: Sendable {
 
     /// As the command line says. Only without a name there, a node is asked.
     package func name() async throws(Failure) -> ChainName {
-        do { return try await nodes.name() } catch { throw Failure(error.sentence) }
+        try await patiently { () throws(SignerError) in try await nodes.name() }
     }
 
     /// Calls JSON-RPC. The result `null` is nil.
@@ -45,7 +50,8 @@ package struct ChainReader: Sendable {
     /// Calls an API that has a path for each method.
     package func post(_ request: JSONValue, to path: String) async throws(Failure) -> JSONNode {
         try await ask { node throws(SignerError) in
-            try node.parsed(try? JSONNode(parsing: await node.post(request, to: path)), of: path) { $0 }
+            let body = try await node.post(request, to: path)
+            return try node.parsed(try? JSONNode(parsing: body), of: path) { $0 }
         }
     }
 
@@ -59,8 +65,13 @@ package struct ChainReader: Sendable {
     }
 
     private func ask<Value>(_ work: (Node) async throws(SignerError) -> Value) async throws(Failure) -> Value {
-        do { return try await nodes.withFailover(work) } catch {
-            throw Failure(error.sentence, isRevert: error.isOfNode && error.isOfExecution)
+        try await patiently { () throws(SignerError) in try await nodes.withFailover(work) }
+    }
+
+    private func patiently<Value>(_ work: () async throws(SignerError) -> Value) async throws(Failure) -> Value {
+        do { return try await patience.retrying(work) } catch {
+            throw Failure(
+                error.sentence, isRevert: error.isOfNode && error.isOfExecution, isRateLimit: error.slowDown != nil)
         }
     }
 }

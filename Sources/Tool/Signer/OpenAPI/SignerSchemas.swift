@@ -132,6 +132,7 @@ enum SignerSchemas {
                 ("balance", .text, "The balance at the newest block, in whole units."),
                 ("in_flight", .text, "The amount committed to payments that haven't been mined yet, excluding fees."),
                 ("error", .text, "Why the balance couldn't be read."),
+                ("retry_after_ms", .count, "With error: when to ask again, if the node is rate limiting requests."),
             ])
         return .object(required: [("balances", .list(of: balance), "One entry for each address, chain and asset.")])
     }

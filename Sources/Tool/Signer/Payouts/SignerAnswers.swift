@@ -59,17 +59,20 @@ package struct ReportedPayment: Sendable {
 }
 
 /// A signer's error.
-package struct SignerRefusal: Error, Sendable {
+package struct SignerRefusal: Error, NodeDelay, Sendable {
     package let json: JSONValue
     package let reason: String
     package let sentence: String
+    /// When the call may be repeated, if a node's rate limit has stopped it.
+    package let nodePause: Duration?
 
     /// nil if it is not an error.
-    init?(_ json: JSONValue?) {
+    init?(_ json: JSONValue?, slowDown: SlowDown? = nil) {
         guard let json, let reason = json.text("reason"), let sentence = json.text("error") else { return nil }
         self.json = json
         self.reason = reason
         self.sentence = sentence
+        nodePause = reason == SignerError.Cause.nodeUnavailable.rawValue ? slowDown?.pause : nil
     }
 
     /// What to do next, for a person who does not see its fields.

@@ -3,6 +3,7 @@
 
 import GatewayAccess
 import HTTPClient
+import NIOHTTP1
 package import Session
 package import TextFormats
 
@@ -17,16 +18,22 @@ package struct SignerClient: Sendable {
     /// A check of the longest list is one call, and a payment is several to the node and the gateway.
     private static let timeLimit = Duration.seconds(280)
 
+    /// Each call is repeated while the signer reports that its node is rate limiting it.
+    package let patience: NodePatience
     private let address: GatewayAddress
     private let gate: SendingGate?
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 64 << 20)
 
     /// - Parameters:
     ///   - source: where the URL is from, for the error.
+    ///   - patience: the command's.
     ///   - gate: of a signer inside this process.
-    package init(url: String, from source: String, gate: SendingGate? = nil) throws(CommandFailure) {
+    package init(
+        url: String, from source: String, patience: NodePatience, gate: SendingGate? = nil
+    ) throws(CommandFailure) {
         guard let address = GatewayAddress(url) else { throw .misuse("\(source) \(GatewayAddress.rule).") }
         self.address = address
+        self.patience = patience
         self.gate = gate
     }
 
@@ -79,8 +86,18 @@ package struct SignerClient: Sendable {
         }
     }
 
-    /// The response of `GET balances`.
-    package func balances() async throws -> JSONValue { try JSONValue(answer: await send("/balances", nil)) }
+    /// The response of `GET balances`, which reports a rate limit for each balance instead of failing.
+    package func balances() async throws -> JSONValue {
+        do {
+            return try await patience.retrying {
+                let answer = try JSONValue(answer: await send("/balances", nil))
+                if let delayed = DelayedBalances(answer) { throw delayed }
+                return answer
+            }
+        } catch let delayed as DelayedBalances {
+            return delayed.answer
+        }
+    }
 
     /// The newest payments below a number.
     package func list(state: String? = nil, before: Int64?, limit: Int) async throws -> [ReportedPayment] {
@@ -131,7 +148,7 @@ package struct SignerClient: Sendable {
     }
 
     private func call(_ path: String, _ body: JSONValue? = nil) async throws -> [UInt8] {
-        try await send("/payments\(path)", body)
+        try await patience.retrying { try await send("/payments\(path)", body) }
     }
 
     private func send(_ path: String, _ body: JSONValue?) async throws -> [UInt8] {
@@ -146,9 +163,25 @@ package struct SignerClient: Sendable {
                 hint: "Is renclave signer running there?")
         }
         guard reply.status != 200 else { return reply.body }
-        guard let refusal = SignerRefusal(try JSONValue(answer: reply.body)) else {
+        let slowDown =
+            reply.status == SlowDown.status ? SlowDown(retryAfter: reply.headers.first(name: "Retry-After")) : nil
+        guard let refusal = SignerRefusal(try JSONValue(answer: reply.body), slowDown: slowDown) else {
             throw CommandFailure.unexpectedAnswer
         }
         throw refusal
+    }
+}
+
+/// A response of `GET balances` that is incomplete because of a rate limit.
+private struct DelayedBalances: NodeDelay {
+    let answer: JSONValue
+    let sentence: String
+    let nodePause: Duration?
+
+    init?(_ answer: JSONValue) {
+        guard let last = answer.list("balances").last(where: { $0.member("retry_after_ms") != nil }) else { return nil }
+        self.answer = answer
+        sentence = last.text("error") ?? ""
+        nodePause = last.integer("retry_after_ms").map { .milliseconds(max($0, 1000)) }
     }
 }

@@ -24,7 +24,16 @@ struct DepositSweep: Sendable {
         let funder: SignerClient
     }
 
+    /// A wait that the balances have decided. Reading them takes several calls to the node, so it backs off.
+    private struct BalanceWait {
+        /// It ends early if these change.
+        let steps: [SweepPlan.Recorded?]
+        let length: Duration
+        let start = ContinuousClock.now
+    }
+
     private static let mostSurveys = 8
+    private static let balanceWaits = Duration.milliseconds(500)...Duration.seconds(60)
 
     private let route: Route
     private let payer: Payer
@@ -33,6 +42,7 @@ struct DepositSweep: Sendable {
     private var number: Int?
     private var topUpCount = 0
     private var hasWaited = false
+    private var balanceWait: BalanceWait?
     private(set) var result: SweepResult
     private(set) var isOver = false
 
@@ -47,14 +57,18 @@ struct DepositSweep: Sendable {
     mutating func advance() async {
         do {
             while !isOver {
-                try await readJournal()
-                switch try await nextStep() {
+                let patience = route.mover.patience
+                switch try await patience.retrying({ try await nextStep() }) {
                 case .wait: return hasWaited = true
                 case .topUp(let amount, let isNew): try await topUp(amount, isNew: isNew)
                 case .move(let amount): try await move(amount)
                 case .stop(let outcome): end(with: outcome)
                 }
             }
+        } catch let delay as any NodeDelay where delay.nodePause != nil {
+            // The pause outlasts the timeout, so the sweep stays pending.
+            isOver = true
+            result.problem = delay.sentence
         } catch let refusal as SignerRefusal {
             fail(refusal.sentence, hint: hint(for: refusal), needsConfirmation: refusal.needsConfirmation)
         } catch let failure as CommandFailure {
@@ -87,8 +101,12 @@ struct DepositSweep: Sendable {
         }
         plan.move = try result.move.map { try Self.recorded($0, in: route.asset) }
         guard !plan.isCoin, plan.move.map({ [.needsRequest, .lacksCoins].contains($0.stage) }) ?? true else { return }
-        while try await route.funder.find(topUpID(topUpCount + 1)) != nil { topUpCount += 1 }
-        result.topUp = topUpCount == 0 ? nil : try await route.funder.find(topUpID(topUpCount))
+        // Showing a final payment costs the signer a call to the node.
+        if result.topUp?.isFinal == false { result.topUp = try await route.funder.find(topUpID(topUpCount)) }
+        while let next = try await route.funder.find(topUpID(topUpCount + 1)) {
+            topUpCount += 1
+            result.topUp = next
+        }
         plan.topUp = try result.topUp.map { try Self.recorded($0, in: route.names.coin) }
     }
 
@@ -101,11 +119,14 @@ struct DepositSweep: Sendable {
             if try await route.mover.find(moveID(middle)) == nil { unknown = middle } else { known = middle }
         }
         guard known > 0 else { return 1 }
+        var last = try await route.mover.show(moveID(known))
         // No signer has watched it since the last run.
-        for _ in 0..<Self.mostSurveys where try await route.mover.show(moveID(known)).isFinal == false {
-            guard try await route.chain.survey(payer) == .surveyed(isUpToDate: false) else { break }
+        for _ in 0..<Self.mostSurveys where !last.isFinal {
+            let survey = try await route.chain.survey(payer)
+            last = try await route.mover.show(moveID(known))
+            guard survey == .surveyed(isUpToDate: false) else { break }
         }
-        return try await Self.isOver(route.mover.show(moveID(known))) ? known + 1 : known
+        return Self.isOver(last) ? known + 1 : known
     }
 
     /// A payment that was cancelled before its signature becomes final only when the next one takes its nonce.
@@ -132,7 +153,20 @@ struct DepositSweep: Sendable {
     // MARK: The steps
 
     private mutating func nextStep() async throws -> SweepPlan.Step {
+        try await readJournal()
         if let step = plan.stepWithoutBalances { return step }
+        let steps = [plan.move, plan.topUp]
+        var length = Self.balanceWaits.lowerBound
+        if let last = balanceWait, last.steps == steps {
+            guard .now >= last.start + last.length else { return .wait }
+            length = min(last.length * 2, Self.balanceWaits.upperBound)
+        }
+        let step = try await stepByBalances()
+        balanceWait = step == .wait ? BalanceWait(steps: steps, length: length) : nil
+        return step
+    }
+
+    private mutating func stepByBalances() async throws -> SweepPlan.Step {
         let nodes = route.chain.context.nodes
         let deposit = try await nodes.requireBalance(of: route.asset, heldBy: payer.address)
         if let move = plan.move, move.stage == .lacksCoins, deposit < move.amount {

@@ -50,7 +50,7 @@ package struct SweepResult: Sendable {
     package internal(set) var topUp: ReportedPayment?
     /// The payment of the deposit itself.
     package internal(set) var move: ReportedPayment?
-    /// Why it has failed, unless one of its payments tells that.
+    /// Why it has failed or is delayed, unless one of its payments tells that.
     package internal(set) var problem: String?
     /// Whether the wallet holds none of the asset, and the journal has no sweep of it.
     var isUnused = false
@@ -68,7 +68,7 @@ extension Signer {
     /// - Parameter options: with one chain. Its wallets are those beside the deposits.
     package static func sweep(
         _ deposits: [String], _ order: SweepOrder, options: SignerOptions, client: WalletClient, logger: Logger,
-        until deadline: ContinuousClock.Instant
+        patience: NodePatience
     ) async throws -> [SweepResult] {
         let wallets = deposits.map { WalletSource(seedType: order.seedType, seedData: $0, strength: nil) }
         var options = options
@@ -77,12 +77,15 @@ extension Signer {
             guard let terms = signer.paymentCalls?.terms else {
                 throw CommandFailure.misuse("A sweep requires --node.")
             }
-            let route = try await route(of: order, terms, through: SignerClient(url: url, from: "The signer's URL"))
+            let mover = try SignerClient(url: url, from: "The signer's URL", patience: patience)
+            let route = try await route(of: order, terms, through: mover)
             var sweeps = route.chain.context.payers.prefix(deposits.count).map { DepositSweep(of: $0, on: route) }
             var pause = sweepPauses.lowerBound
             while true {
                 await advance(&sweeps)
-                guard sweeps.contains(where: { !$0.isOver }), .now < deadline else { return sweeps.map(\.result) }
+                guard sweeps.contains(where: { !$0.isOver }), patience.timeLeft > .zero else {
+                    return sweeps.map(\.result)
+                }
                 try await Task.sleep(for: pause)
                 pause = min(pause * 2, sweepPauses.upperBound)
             }
@@ -96,7 +99,8 @@ extension Signer {
         let names: ChainNames
         do {
             try terms.payments.journal.requireDurable()
-            names = try await terms.rules.names(on: chain.context.nodes.chain())
+            let name = try await client.patience.retrying { try await chain.context.nodes.chain() }
+            names = try await terms.rules.names(on: name)
         } catch let error as SignerError {
             throw CommandFailure.failed(error.sentence, hint: error.hint)
         }

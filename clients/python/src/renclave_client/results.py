@@ -147,6 +147,8 @@ class Balance(Result):
     in_flight: str | None = None
     """What payments that are not mined yet will take of it, without their fees."""
     error: str | None = None
+    retry_after_ms: int | None = None
+    """When to ask again, if the node is rate limiting requests."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

@@ -24,7 +24,7 @@ struct BalanceCommand: ToolCommand {
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
-        guard source.running.signer == nil || node.node.isEmpty else {
+        guard source.running.signer == nil || node.node.isEmpty && node.nodeRate.isEmpty else {
             throw ValidationError("Use either --signer or --node.")
         }
     }

@@ -8,6 +8,7 @@ import CommandKit
 import Contract
 import GatewayAccess
 import Members
+import Networks
 import Operations
 import Protocol
 import Quorum
@@ -26,8 +27,10 @@ struct PaymentsRecoverCommand: ToolCommand {
             """,
         examples: ["renclave payments recover", "renclave payments recover audit.jsonl.1 audit.jsonl"])
 
-    /// A survey that still finds news after so many is only following new blocks.
+    /// On an EVM chain, a survey that still finds news after so many is only following new blocks.
     private static let mostSurveys = 1000
+    /// Most recoveries take fewer surveys than this, so these get no pause and no remark.
+    private static let quickSurveys = 10
 
     @Argument(
         help: ArgumentHelp("Copies of the gateways' AUDIT_FILE, oldest first.", valueName: "file"),
@@ -59,11 +62,9 @@ struct PaymentsRecoverCommand: ToolCommand {
             obstacles += try await importRequests(of: log, into: client)
             var conflicts: Set<String> = []
             for page in log.pages(of: SignerClient.recoveryPage) + [[]] {
-                var answer = try await client.recover(page)
+                let answer = try await client.recover(page)
                 conflicts.formUnion(answer.texts("conflicts"))
-                for _ in 0..<Self.mostSurveys where answer.member("up_to_date") != .bool(true) {
-                    answer = try await client.recover([])
-                }
+                try await awaitOutcomes(after: answer, of: log, at: client, in: session)
             }
             obstacles += conflicts.sorted().map {
                 """
@@ -95,6 +96,23 @@ struct PaymentsRecoverCommand: ToolCommand {
             guard let chain = account.text("chain_id").flatMap(ChainName.init), let address = account.text("address")
             else { return nil }
             return LoggedPayments.Account(network: chain.network, chainID: chain.id, address: address)
+        }
+    }
+
+    /// On Solana and Tron, proving that a transaction was never mined takes any number of surveys.
+    private func awaitOutcomes(
+        after first: JSONValue, of log: LoggedPayments, at client: SignerClient, in session: CommandSession
+    ) async throws {
+        let provesAbsence = log.accounts.contains { $0.network != .ethereum }
+        var answer = first
+        for count in 0..<(provesAbsence ? Int.max : Self.mostSurveys) {
+            if answer.member("up_to_date") == .bool(true) { return }
+            if count == Self.quickSurveys {
+                session.output.remark("Waiting for the node, while the signer finds out which transactions were mined.")
+            }
+            let next = ContinuousClock.now + .milliseconds(250)
+            answer = try await client.recover([])
+            if provesAbsence, count >= Self.quickSurveys { try await Task.sleep(until: next) }
         }
     }
 

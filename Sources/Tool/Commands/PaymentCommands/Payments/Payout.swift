@@ -60,9 +60,8 @@ struct Payout {
     /// Requests each payment, and waits until none is open or the time is over. The signer responds once a payment is
     /// sent or waits, so a row that waits for approvals holds up no other.
     ///
-    /// - Parameter limit: how long to wait in all. The time in which rows are paid doesn't count.
-    mutating func run(for limit: Duration) async throws {
-        var timeLeft = limit
+    /// All waits count against the client's patience. The time in which rows are paid doesn't.
+    mutating func run() async throws {
         estimate.begin(done: minedCount)
         for (place, item) in plan.items.enumerated() {
             guard item.isDue else {
@@ -71,7 +70,7 @@ struct Payout {
                 tell(payment, of: item)
                 continue
             }
-            guard try await wait(&timeLeft, while: { $0.queued.count >= Self.mostQueued }) else { return }
+            guard try await wait(while: { $0.queued.count >= Self.mostQueued }) else { return }
             do {
                 record(try await patiently { try await client.pay(item.request, from: item.entry.from) }, at: place)
             } catch let refusal as SignerRefusal where refusal.isOfOnePayment {
@@ -81,13 +80,14 @@ struct Payout {
             try await refresh()
             showProgress()
         }
-        _ = try await wait(&timeLeft) { !$0.open.isEmpty }
+        _ = try await wait { !$0.open.isEmpty }
     }
 
     /// - Returns: false if the time is over.
-    private mutating func wait(_ timeLeft: inout Duration, while isWaiting: (Payout) -> Bool) async throws -> Bool {
+    private mutating func wait(while isWaiting: (Payout) -> Bool) async throws -> Bool {
         var pause = Duration.milliseconds(100)
         while isWaiting(self) {
+            let timeLeft = client.patience.timeLeft
             guard timeLeft > .zero else {
                 output.remark("Timed out. To keep waiting, run the same command again.")
                 return false
@@ -96,7 +96,7 @@ struct Payout {
             try await Task.sleep(for: min(pause, timeLeft))
             pause = min(pause * 2, Self.longestPause)
             try await refresh()
-            if queued.count >= before { timeLeft -= .now - start }
+            if queued.count >= before { client.patience.recordWait(since: start) }
             if isTimeForProgress { showProgress() }
         }
         return true
@@ -135,6 +135,9 @@ struct Payout {
         for pause in Self.retryPauses {
             do {
                 return try await call()
+            } catch let refusal as SignerRefusal where refusal.nodePause != nil {
+                // The client has already waited as long as the timeout allows.
+                throw refusal
             } catch  where error is CommandFailure || (error as? SignerRefusal)?.isTemporary == true {
                 try await Task.sleep(for: pause)
             }

@@ -68,7 +68,7 @@ struct SendCommand: ToolCommand {
     @Flag(help: "Pay without asking.")
     var yes = false
 
-    @Option(help: ArgumentHelp("How long to wait for approvals and blocks.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long to wait for approvals, blocks and the node.", valueName: "seconds"))
     var timeout: UInt32 = 3600
 
     @Flag(help: "Print one JSON object: the payment, or for a list, payments.")
@@ -101,7 +101,9 @@ struct SendCommand: ToolCommand {
         var list = try list(in: session)
         if let chain { list.require(chain: chain) }
         do {
-            return try await signer.withClient(in: session) { try await send(list, through: $0, in: session) }
+            return try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) {
+                try await send(list, through: $0, in: session)
+            }
         } catch  where !list.faults.isEmpty && !(error is BadRows) {
             // Without a signer, names and symbols stay unchecked. The faults of the file are known all the same.
             if let failure = error as? CommandFailure { session.output.failure(failure) }
@@ -146,7 +148,7 @@ struct SendCommand: ToolCommand {
         var payout = Payout(plan, client: client, access: signer, output: session.output)
         var interruption: (any Error)?
         do {
-            try await payout.run(for: .seconds(timeout))
+            try await payout.run()
         } catch {
             interruption = error
         }

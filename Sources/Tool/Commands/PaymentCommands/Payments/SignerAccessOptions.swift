@@ -40,7 +40,7 @@ struct SignerAccessOptions: ParsableArguments {
 
     /// Whether an option is given that only a signer inside the command could obey.
     private var isForOwnSigner: Bool {
-        let texts = [node.node.first, path, journal.state, journal.maxFee, access.caller.caller]
+        let texts = [node.node.first, node.nodeRate.first, path, journal.state, journal.maxFee, access.caller.caller]
         return namesWallet || node.chainId != nil || texts.contains { $0 != nil }
     }
 
@@ -59,17 +59,21 @@ struct SignerAccessOptions: ParsableArguments {
 
     /// Provides a client, and puts the signer's refusals into words.
     func withClient<Value>(
-        in session: CommandSession, _ body: (SignerClient) async throws -> Value
+        waiting limit: NodePatience.Limit = .standstill, in session: CommandSession,
+        _ body: (SignerClient) async throws -> Value
     ) async throws -> Value {
+        let patience = session.patience(limit)
         do {
-            if !isForOwnSigner, let client = try running.client(in: session) { return try await body(client) }
-            var options = try await options(in: session)
+            if !isForOwnSigner, let client = try running.client(patience: patience, in: session) {
+                return try await body(client)
+            }
+            var options = try await options(waiting: patience.waiting, in: session)
             let gate = SendingGate()
             options.sending.gate = gate
             let logger = try Self.logger(in: session)
             return try await access.withClient(in: session) { client in
                 try await Signer.withRunning(options, client: client, logger: logger) { url in
-                    try await body(SignerClient(url: url, from: "The signer's URL", gate: gate))
+                    try await body(SignerClient(url: url, from: "The signer's URL", patience: patience, gate: gate))
                 }
             }
         } catch let refusal as SignerRefusal {
@@ -104,7 +108,7 @@ struct SignerAccessOptions: ParsableArguments {
         return node.repeated + given.compactMap { name, value in value.map { " --\(name) \($0.shellWord)" } }.joined()
     }
 
-    private func options(in session: CommandSession) async throws -> SignerOptions {
+    private func options(waiting: NodeWaiting, in session: CommandSession) async throws -> SignerOptions {
         let missing = CommandFailure.misuse(
             "Specify a running signer, or a node and a wallet.",
             hint: "Set \(SignerURLOptions.variable), and omit all node, wallet, caller and journal options. Or add "
@@ -115,7 +119,7 @@ struct SignerAccessOptions: ParsableArguments {
             address: address, token: try SignerCommand.newToken())
         options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         options.caller = access.caller.name(in: session)
-        try node.apply(to: &options, in: session)
+        try node.apply(to: &options, waiting: waiting, in: session)
         guard !options.chains.isEmpty else { throw missing }
         try journal.apply(to: &options, in: session)
         return options
@@ -130,11 +134,13 @@ struct SignerURLOptions: ParsableArguments {
     var signer: String?
 
     /// nil if no signer is named.
-    func client(in session: CommandSession) throws(CommandFailure) -> SignerClient? {
+    func client(patience: NodePatience? = nil, in session: CommandSession) throws(CommandFailure) -> SignerClient? {
         guard let url = signer ?? session.environment(Self.variable).flatMap({ $0.isEmpty ? nil : $0 }) else {
             return nil
         }
-        let client = try SignerClient(url: url, from: signer == nil ? Self.variable : "--signer")
+        let client = try SignerClient(
+            url: url, from: signer == nil ? Self.variable : "--signer",
+            patience: patience ?? session.patience(.standstill))
         if client.isExposed { session.output.remark("Warning: Others on the network can read the signer's token.") }
         return client
     }

@@ -70,7 +70,7 @@ struct SweepCommand: ToolCommand {
     @Flag(help: "Confirm the journal for each deposit wallet, as renclave payments confirm does.")
     var confirm = false
 
-    @Option(help: ArgumentHelp("How long to wait for blocks.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long to wait for blocks and the node.", valueName: "seconds"))
     var timeout: UInt32 = 3600
 
     @OptionGroup var format: AnswerFormatOptions
@@ -89,17 +89,19 @@ struct SweepCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        var options = try options(in: session)
+        let patience = session.patience(.deadline(.now + .seconds(timeout)))
+        var options = try options(waiting: patience.waiting, in: session)
         let given = try deposits(on: options.chains[0].chain, in: session)
         let (deposits, rules) = (given.map(\.data), try await access.rulesInForce(in: session))
-        let (logger, deadline) = (try SignerAccessOptions.logger(in: session), ContinuousClock.now + .seconds(timeout))
+        let logger = try SignerAccessOptions.logger(in: session)
         var results = try await access.withClient(in: session) { client in
-            let order = try await order(under: rules, of: deposits, client: client, options: &options, in: session)
+            let order = try await order(
+                under: rules, of: deposits, client: client, options: &options, patience: patience, in: session)
             var results: [SweepResult] = []
             for start in stride(from: 0, to: deposits.count, by: Signer.mostDeposits) {
                 let some = try await Signer.sweep(
                     Array(deposits[start...].prefix(Signer.mostDeposits)), order, options: options, client: client,
-                    logger: logger, until: deadline)
+                    logger: logger, patience: patience)
                 if !format.json { try session.output.lines(some.filter { $0.state != .empty }.map(line)) }
                 results += some
             }
@@ -145,11 +147,11 @@ struct SweepCommand: ToolCommand {
                 : "The rules cover \(others.joined(separator: " and "))")
     }
 
-    private func options(in session: CommandSession) throws(CommandFailure) -> SignerOptions {
+    private func options(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> SignerOptions {
         guard let address = ListenAddress("127.0.0.1:0") else { throw .failed("The signer has no address.") }
         var options = SignerOptions(wallets: [], address: address, token: try SignerCommand.newToken())
         options.caller = access.caller.name(in: session)
-        try node.apply(to: &options, in: session)
+        try node.apply(to: &options, waiting: waiting, in: session)
         if let chain { options.chains.removeAll { $0.chain == nil || $0.chain != ChainName(chain) } }
         guard options.chains.count == 1 else {
             throw .misuse(
@@ -162,7 +164,7 @@ struct SweepCommand: ToolCommand {
 
     private func order(
         under rules: SigningRules, of deposits: [String], client: WalletClient, options: inout SignerOptions,
-        in session: CommandSession
+        patience: NodePatience, in session: CommandSession
     ) async throws -> SweepOrder {
         let network = options.chains[0].chain?.network ?? .ethereum
         try requireRuleForType(among: rules, on: network)
@@ -189,7 +191,7 @@ struct SweepCommand: ToolCommand {
         order.confirmsJournal = confirm
         guard let gasFrom else { return order }
         order.gasAddress = try await client.firstAddress(of: wallet(gasFrom), on: network)
-        order.gasSigner = try running.client(in: session)
+        order.gasSigner = try running.client(patience: patience, in: session)
         if order.gasSigner == nil { options.wallets = [try wallet(gasFrom)] }
         return order
     }

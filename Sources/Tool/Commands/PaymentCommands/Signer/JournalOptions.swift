@@ -69,7 +69,7 @@ struct JournalOptions: ParsableArguments {
         session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
     }
 
-    /// Call it after ``NodeOptions/apply(to:in:)``.
+    /// Call it after ``NodeOptions/apply(to:waiting:in:)``.
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
         guard maxFee == nil || !options.chains.isEmpty else { throw .misuse("--max-fee requires --node.") }
         options.maxFee = maxFee.flatMap(FeeCap.init)

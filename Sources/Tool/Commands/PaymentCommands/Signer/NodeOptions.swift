@@ -13,6 +13,8 @@ import TextFormats
 package struct NodeOptions: ParsableArguments {
     private static let urlVariable = "RENCLAVE_NODE"
     private static let headerVariable = "RENCLAVE_NODE_HEADER"
+    /// At a lower rate, a transaction could expire while the signer builds it.
+    private static let lowestRate = 0.1
 
     @Option(
         help: ArgumentHelp(
@@ -30,6 +32,13 @@ package struct NodeOptions: ParsableArguments {
         completion: .file())
     var nodeHeaderFile: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Send each node at most this many calls a second. For one chain's nodes, pass CHAIN=NUMBER. (default: "
+                + "learn the limit from the node)",
+            valueName: "number"))
+    var nodeRate: [String] = []
+
     @Option(help: ArgumentHelp("How long to wait for each response from the node.", valueName: "seconds"))
     var nodeTimeout: UInt16 = 20
 
@@ -38,11 +47,35 @@ package struct NodeOptions: ParsableArguments {
 
     package init() {}
 
+    /// Whether the command line names a node, whatever the variable has.
+    package var namesNode: Bool { !node.isEmpty }
+
+    /// Whether the command line has an option that means nothing without a node.
+    package var describesNode: Bool { !nodeHeaderFile.isEmpty || !nodeRate.isEmpty || chainId != nil }
+
     /// Refuses values that can't work.
     package func validate() throws {
         guard chainId != 0, nodeTimeout != 0 else {
             throw ValidationError("--chain-id and --node-timeout must be at least 1.")
         }
+        guard rates.count == nodeRate.count else {
+            throw ValidationError(
+                "--node-rate must be a number of calls a second, at least \(Self.lowestRate), such as 15 or tron=2.5. "
+                    + "Pass it at most once for each chain.")
+        }
+    }
+
+    /// The valid values of `--node-rate`. The one without a chain is for all other nodes.
+    private var rates: [ChainName?: Double] {
+        var rates: [ChainName?: Double] = [:]
+        for (name, number) in nodeRate.map(Self.parts) {
+            let chain = name.flatMap { ChainName(String($0)) }
+            guard name == nil || chain != nil, number.allSatisfy({ $0.isNumber || $0 == "." }),
+                let rate = Double(number), rate.isFinite, rate >= Self.lowestRate
+            else { continue }
+            rates[chain] = rate
+        }
+        return rates
     }
 
     /// The option with which another command reaches the same nodes. URLs hold secrets, so `URL` stands for them.
@@ -52,26 +85,35 @@ package struct NodeOptions: ParsableArguments {
         where !names.contains(name) {
             names.append(name)
         }
-        return names.map { " --node \($0)URL" }.joined()
+        return names.map { " --node \($0)URL" }.joined() + nodeRate.map { " --node-rate \($0.shellWord)" }.joined()
     }
 
     /// Leaves `options.chains` empty if neither the option nor the variable names a node.
-    func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
-        options.chains = try checkedChains(in: session)
+    func apply(
+        to options: inout SignerOptions, waiting: NodeWaiting = NodeWaiting(), in session: CommandSession
+    ) throws(CommandFailure) {
+        options.chains = try checkedChains(waiting: waiting, in: session)
         options.nodeTimeLimit = .seconds(nodeTimeout)
         options.chainID = chainId.map { Amount($0) }
     }
 
     /// For commands that only read. Empty if neither the option nor the variable names a node.
     package func readers(in session: CommandSession) throws(CommandFailure) -> [ChainReader] {
-        try checkedChains(in: session).map {
-            ChainReader($0, chainID: chainId.map { Amount($0) }, timeLimit: .seconds(nodeTimeout))
+        try checkedChains(waiting: session.patience(.standstill).waiting, in: session).map {
+            ChainReader(
+                $0, chainID: chainId.map { Amount($0) }, timeLimit: .seconds(nodeTimeout),
+                patience: session.patience(.standstill))
         }
     }
 
-    private func checkedChains(in session: CommandSession) throws(CommandFailure) -> [ChainNodes] {
-        let chains = try chains(in: session)
+    private func checkedChains(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> [ChainNodes]
+    {
+        let chains = try chains(waiting: waiting, in: session)
         let named = chains.compactMap(\.chain)
+        guard nodeRate.isEmpty || !chains.isEmpty else { throw .misuse("--node-rate requires --node.") }
+        for case let chain? in rates.keys where !named.contains(chain) {
+            throw .misuse("--node-rate \(chain.word)=NUMBER requires --node \(chain.word)=URL.")
+        }
         let namesEVM = named.contains { $0.network == .ethereum }
         guard !namesEVM || named.count == chains.count, !namesEVM || chainId == nil else {
             throw .misuse(
@@ -93,12 +135,14 @@ package struct NodeOptions: ParsableArguments {
     }
 
     /// No message repeats the URL or a header, because both may hold a key.
-    private func chains(in session: CommandSession) throws(CommandFailure) -> [ChainNodes] {
+    private func chains(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> [ChainNodes] {
         let inVariable = (session.environment(Self.urlVariable) ?? "").split(whereSeparator: \.isWhitespace)
         let given = node.isEmpty ? inVariable.map(String.init) : node
         guard nodeHeaderFile.count <= given.count else { throw .misuse("--node-header-file requires --node.") }
         let headers = try headerTexts(for: given.map { Self.parts(of: $0).name }, in: session)
         var chains: [ChainNodes] = []
+        // A node that is given twice has one queue. With other headers it has another key, and so its own limit.
+        var addresses: [[String]: NodeAddress] = [:]
         for (text, headerText) in zip(given, headers) {
             let (name, url) = Self.parts(of: text)
             let chain = name.flatMap { ChainName(String($0)) }
@@ -112,6 +156,10 @@ package struct NodeOptions: ParsableArguments {
                 session.output.remark("Warning: Other users can see the password in --node. Use \(Self.urlVariable).")
             }
             try address.addHeaders(headerText)
+            address.waiting = waiting
+            if let rate = rates[chain] ?? rates[nil] { address.limit(callsPerSecond: rate) }
+            address = addresses[[url, headerText], default: address]
+            addresses[[url, headerText]] = address
             if let known = chains.firstIndex(where: { $0.chain == chain }) {
                 chains[known].nodes.append(address)
             } else {
@@ -154,5 +202,12 @@ package struct NodeOptions: ParsableArguments {
         MemberFiles.warnIfOpenToOthers(nodeHeaderFile, content, in: session)
         let bytes = try MemberFiles.read(nodeHeaderFile, content, isNamed: false, in: session)
         return String(decoding: bytes.dropFirst(SavedText.markLength(bytes.span)), as: UTF8.self)
+    }
+}
+
+extension CommandSession {
+    /// It tells the user when the command waits for a node.
+    func patience(_ limit: NodePatience.Limit) -> NodePatience {
+        NodePatience(limit) { [output] in output.remark($0) }
     }
 }
