@@ -18,20 +18,28 @@ package struct Finding: Sendable {
     /// Whether it rests on what the gateway says, which nothing proves.
     package private(set) var isReported = false
 
-    static func ok(_ text: String) -> Finding { Finding(verdict: .ok, text: text, cure: nil) }
+    /// The check has passed.
+    package static func ok(_ text: String) -> Finding { Finding(verdict: .ok, text: text, cure: nil) }
 
     static func notApplicable(_ text: String) -> Finding { Finding(verdict: .notApplicable, text: text, cure: nil) }
 
-    static func warning(_ text: String, cure: String) -> Finding { Finding(verdict: .warning, text: text, cure: cure) }
+    /// Something works, but not as well as it should.
+    package static func warning(_ text: String, cure: String) -> Finding {
+        Finding(verdict: .warning, text: text, cure: cure)
+    }
 
-    static func failure(_ text: String, cure: String) -> Finding { Finding(verdict: .failure, text: text, cure: cure) }
+    /// The check has failed.
+    package static func failure(_ text: String, cure: String) -> Finding {
+        Finding(verdict: .failure, text: text, cure: cure)
+    }
 
     /// With the failure's own hint, if it has one.
     static func failure(of cause: CommandFailure, cure: String) -> Finding {
         .failure(cause.sentence, cure: cause.hint ?? cure)
     }
 
-    static func unchecked(_ text: String, cure: String) -> Finding {
+    /// The check couldn't be made.
+    package static func unchecked(_ text: String, cure: String) -> Finding {
         Finding(verdict: .unchecked, text: text, cure: cure)
     }
 

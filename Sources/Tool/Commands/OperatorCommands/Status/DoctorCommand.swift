@@ -3,10 +3,13 @@
 
 import ArgumentParser
 import CommandKit
+import Contract
 import GatewayAccess
 import Members
 import Operations
+import PaymentCommands
 import Session
+import Signer
 import TextFormats
 
 /// `renclave doctor`
@@ -19,9 +22,12 @@ struct DoctorCommand: ToolCommand {
             TPM and swap. With a quorum file, it verifies the level and checks the drills. The command contacts one \
             gateway and changes nothing.
 
+            With --node, it checks those nodes instead: their network, freshness, finality and history, and the \
+            methods that the signer reads. That requires no gateway, and sends no transaction. RENCLAVE_NODE is ignored.
+
             The exit status is 1 if a check fails. Warnings and skipped checks don't affect it.
             """,
-        examples: ["sudo renclave doctor --quorum treasury.quorum"]
+        examples: ["sudo renclave doctor --quorum treasury.quorum", "renclave doctor --node tron=URL"]
     )
 
     @OptionGroup var own: QuorumOptions
@@ -30,14 +36,28 @@ struct DoctorCommand: ToolCommand {
     @Flag(help: "Check this machine's swap and clock, because the enclave runs in a container here.")
     var local = false
 
-    @Flag(help: "Print one JSON object: url, fit, and checks, each with name, result, finding, cure, reported.")
+    @Flag(
+        help: ArgumentHelp(
+            "Print one JSON object: url, fit, and checks, each with name, result, finding, cure, reported. "
+                + "With --node: fit, and nodes, each with those fields and chain."))
     var json = false
 
     @OptionGroup var gateway: GatewayOptions
+    @OptionGroup var node: NodeOptions
 
     private typealias Findings = [(point: String, finding: Finding)]
 
+    func validate() throws {
+        guard node.namesNode || !node.describesNode else {
+            throw ValidationError("--node-header-file, --node-rate and --chain-id require --node.")
+        }
+        guard !node.namesNode || !local && own.quorum == nil && gateway.url == nil else {
+            throw ValidationError("--node checks only nodes. Use --url, --quorum and --local in a separate run.")
+        }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
+        if node.namesNode { return try await examineNodes(in: session) }
         let address = try gateway.address(in: session)
         // Without the session, the file leaves no record.
         var quorum = try own.bytes(in: session).map { try QuorumFile($0) }
@@ -54,11 +74,30 @@ struct DoctorCommand: ToolCommand {
                 .findings(accepting: accepted, isLocal: local)
         }
         if json {
-            try session.output.json(Self.json(of: findings, at: address).line)
+            try session.output.json(Self.json(of: findings, at: address.text).line)
         } else {
             try session.output.lines(Self.page(of: findings))
         }
         return Self.points(.failure, in: findings) == nil ? .done : .failed
+    }
+
+    private func examineNodes(in session: CommandSession) async throws -> CommandStatus {
+        var reports: [NodeReport] = []
+        for chain in try node.readers(in: session) { reports += await chain.reports() }
+        let all = reports.flatMap(\.findings)
+        if json {
+            let nodes = reports.map { report in
+                Self.json(of: report.findings, at: report.origin).adding("chain", report.chain.map { .string($0.word) })
+            }
+            try session.output.json(JSONValue.fields(["fit": Self.fitness(of: all), "nodes": .array(nodes)]).line)
+        } else {
+            let pages = reports.map { report in
+                ["\(report.chain?.description ?? "EVM") node at \(report.origin)"]
+                    + Self.page(of: report.findings, readyFor: "payments")
+            }
+            try session.output.lines(Array(pages.joined(separator: [""])))
+        }
+        return Self.points(.failure, in: all) == nil ? .done : .failed
     }
 
     /// The names of the points with a verdict; nil if none has it.
@@ -67,32 +106,36 @@ struct DoctorCommand: ToolCommand {
         return names.isEmpty ? nil : names.joined(separator: ", ")
     }
 
-    private static func page(of findings: Findings) -> [String] {
+    private static func page(of findings: Findings, readyFor purpose: String = "real money") -> [String] {
         var rows = LabelledLines()
+        let width = max(9, findings.map { $0.point.count + 1 }.max() ?? 0)
         for (point, finding) in findings {
-            rows.add(point.padded(to: 9) + finding.verdict.label + (finding.isReported ? "*" : ""), finding.text)
+            rows.add(point.padded(to: width) + finding.verdict.label + (finding.isReported ? "*" : ""), finding.text)
             if let cure = finding.cure { rows.addBelow("Fix: \(cure)") }
         }
         let unchecked = points(.unchecked, in: findings)
-        let withoutFailure = unchecked == nil ? "All checks passed. Ready for real money." : "No check failed."
+        let withoutFailure = unchecked == nil ? "All checks passed. Ready for \(purpose)." : "No check failed."
         let summary = [
             findings.contains(where: \.finding.isReported) ? "* Reported by the gateway, and not verified." : nil,
             unchecked.map { "Not checked: \($0)." }, points(.warning, in: findings).map { "Warnings: \($0)." },
-            points(.failure, in: findings).map { "NOT READY for real money: \($0)." } ?? withoutFailure,
+            points(.failure, in: findings).map { "NOT READY for \(purpose): \($0)." } ?? withoutFailure,
         ]
         return rows.lines + [""] + summary.compactMap(\.self)
     }
 
-    private static func json(of findings: Findings, at address: GatewayAddress) -> JSONValue {
+    private static func json(of findings: Findings, at url: String) -> JSONValue {
         let checks = findings.map { point, finding in
             JSONValue.fields([
                 "name": .string(point), "result": .string(finding.verdict.rawValue), "finding": .string(finding.text),
                 "cure": finding.cure.map { .string($0) } ?? .null, "reported": .bool(finding.isReported),
             ])
         }
-        let withoutFailure: JSONValue = points(.unchecked, in: findings) == nil ? .bool(true) : .null
-        let fit = points(.failure, in: findings) == nil ? withoutFailure : .bool(false)
-        return .fields(["url": .string(address.text), "fit": fit, "checks": .array(checks)])
+        return .fields(["url": .string(url), "fit": fitness(of: findings), "checks": .array(checks)])
+    }
+
+    private static func fitness(of findings: Findings) -> JSONValue {
+        guard points(.failure, in: findings) == nil else { return .bool(false) }
+        return points(.unchecked, in: findings) == nil ? .bool(true) : .null
     }
 }
 

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import Networks
+import TextFormats
+
+extension NodeProbe {
+    /// At 400 ms each.
+    private static let slotsInDay: Int64 = 216_000
+
+    func solanaFacts(on chain: ChainName) async -> NodeReport.Facts {
+        let age = await reading { try self.age(of: await node.time(ofSlot: node.finalizedPosition().slot)) }
+        let finality = await reading { () -> NodeReport.Finality in
+            let final = try await node.finalizedPosition().height
+            let lag = max(0, try await node.position(at: "confirmed").height - final)
+            return lag < SolanaChain.blockhashLifetime ? .follows(byBlocks: lag) : .stalled(byBlocks: lag)
+        }
+        let history = await reading { try await solanaHistory() }
+        await readSolanaState()
+        return NodeReport.Facts(
+            chain: chain, age: age, oldestView: SolanaChain.oldestView, finality: finality, history: history,
+            reads: reads)
+    }
+
+    /// A URL can serve old blocks without the statuses of their transactions, which a recovery needs.
+    private func solanaHistory() async throws -> NodeReport.History {
+        let (first, final) = try await (node.firstAvailableSlot(), node.finalizedPosition().slot)
+        let dayAgo = max(1, final - Self.slotsInDay)
+        let isShort = first > dayAgo
+        // The very first blocks can be pruned at any moment.
+        let start = isShort ? first + (final - first) / 10 : dayAgo
+        let slots = try await node.slots(from: start, count: Self.sampledBlocks)
+        guard !slots.isEmpty || start > final else { return .missing }
+        for slot in slots {
+            guard let block = try await node.block(inSlot: slot) else { return .missing }
+            guard let signature = block.signatures.min() else { continue }
+            let id = try required(Base58.usual.decode(signature))
+            guard try await node.statuses(of: [id]).found[0] != nil else { return .missing }
+            await read("getTransaction", isForPayments: false) {
+                let options: JSONValue = [
+                    "commitment": "finalized", "encoding": "base64", "maxSupportedTransactionVersion": 1,
+                ]
+                return try await node.call("getTransaction", WrittenJSON(.array([.string(signature), options])))?
+                    .members(["slot"]).count("slot")
+            }
+            return isShort ? .short : .reaches(block: slot)
+        }
+        return isShort ? .short : .noSample
+    }
+
+    private func readSolanaState() async {
+        let (payer, recipient) = (Self.address(bytes: 32), Self.address(bytes: 32, 0x5B))
+        let reference = SolanaChain(address: payer, salt: []).reference(for: "")
+        let trial = SolanaTransfer(recipient: recipient, amount: 1, token: nil)
+            .message(from: payer, reference: reference, blockhash: [UInt8](repeating: 0, count: 32), price: 0)
+        await read("getLatestBlockhash") { try await node.finalizedBlockhash() }
+        await read("getEpochInfo") { try await node.epoch() }
+        await read("getMultipleAccounts") { try await node.accounts([payer, SolanaProgram.token.key]).slot }
+        await read("getRecentPrioritizationFees") { try await node.recentPrices(for: [payer]) }
+        await read("simulateTransaction") { try await node.failure(simulating: trial) != nil }
+        await read("getSignatureStatuses") { try await node.statuses(of: [payer + recipient]).slot }
+        await read("getSignaturesForAddress") { try await node.history(of: reference, before: nil, reaching: 0)?.found }
+    }
+}
