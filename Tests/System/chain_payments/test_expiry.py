@@ -16,7 +16,7 @@ def order(payer, chain, name="invoice", dollars=25, **fields):
 def is_surveyed(payer, chain):
     """Wait until the signer has read the chain as it is now. A payment must be open."""
     def count():
-        return sum(name == "getEpochInfo" or (name, request) == ("walletsolidity/getblock", {"detail": False})
+        return sum(name == "getEpochInfo" or (name, request) == ("wallet/getblock", {"detail": False})
                    for name, request in chain.node.calls)
 
     before = count()

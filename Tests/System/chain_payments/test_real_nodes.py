@@ -12,7 +12,7 @@ from geth_pool import Refusal
 from payer import FUNDS, raising
 from provider import QUICKNODE, Provider
 from signer_process import running_signer
-from solana_chain import unit_price
+from solana_chain import key, unit_price
 from solana_rpc import RPCError
 from solders.keypair import Keypair
 from solders.transaction import VersionedTransaction
@@ -57,19 +57,21 @@ def test_a_list_is_paid_through_a_plan_that_reads_five_accounts_in_a_call(payer,
     assert [*map(solana.dollars, recipients)] == [DOLLAR] * 6
 
 
-def test_a_recovery_does_not_take_missing_statuses_and_histories_for_an_unpaid_id(payer, stack):
+@pytest.mark.parametrize("loss", ["all slots", "one slot"])
+def test_a_recovery_does_not_take_missing_statuses_and_histories_for_an_unpaid_id(payer, stack, loss):
     solana, node = payer.solana, payer.solana.node
     solana.fund()
     start_with(payer, stack, f"solana={node.url}")
     paid = payer.order("invoice", "25 USDC")["transaction_id"]
     payer.lose_disk()
     solana.finalize()
-    node.status_cache_blocks, node.indexed_from = 0, node.chain.head.slot
+    slot = next(node.chain.history(key(solana.address))).block.slot
+    node.status_cache_blocks, node.unindexed = 0, range(slot if loss == "one slot" else 0, slot + 1)
     start_with(payer, stack, f"solana={node.url}")
     with solana.mining():
         payer.run("payments recover")
     assert payer.order("invoice", "25 USDC")["state"] in ("mined", "stuck")
-    node.indexed_from = 0
+    node.unindexed = range(0)
     assert payer.is_final("invoice")["transaction_id"] == paid and len(payer.gateway.signed) == 1
 
 

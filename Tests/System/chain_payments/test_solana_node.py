@@ -187,7 +187,7 @@ def test_a_vote_is_known_like_any_transaction_until_the_node_loses_its_index(nod
     vote, last = call(node, "getBlock", slot, listed)["signatures"]
     assert status(node, vote) == status(node, own) and [each.signature for each in node.chain.mined()] == [last]
     assert call(node, "getSignaturesForAddress", str(VOTE), {"before": own})[0]["signature"] == vote
-    node.indexed_from = slot + 1
+    node.unindexed = range(slot + 1)
     assert (status(node, vote), status(node, own), history(node)) == (None, None, [])
     assert [call(node, "getTransaction", each, BASE64)["slot"] for each in (vote, own)] == [slot, slot]
     node.chain.votes_per_block = FULL_BLOCK

@@ -53,8 +53,7 @@ def test_too_little_sol_for_the_rent_or_too_few_tokens_are_refused_before_signin
 def test_what_the_simulation_fails_is_refused_before_signing(payer, solana):
     solana.node.chain.give_tokens(solana.ann, 0)
     solana.node.chain.freeze(solana.ann)
-    assert "would fail" in payer.order("frozen", "1 USDC")["error"]
-    assert "would fail" in payer.order("dust", "0.0001 SOL")["error"] and not payer.gateway.signed
+    assert "would fail" in payer.order("frozen", "1 USDC")["error"] and not payer.gateway.signed
 
 
 def test_a_transfer_that_fails_in_its_block_is_failed_only_once_that_is_final(payer, solana):

@@ -75,11 +75,11 @@ def test_an_error_after_pooling_and_a_duplicate_from_a_cache_decide_nothing(paye
     assert payer.reaches("cached", "mined")["transaction_id"] != first and tron.dollars(tron.ann) == 3 * DOLLAR
 
 
-@pytest.mark.parametrize("is_lite", [False, True], ids=["history switched off", "a lite node"])
+@pytest.mark.parametrize("is_lite", [False, True], ids=["history switched off", "a node that became lite"])
 def test_without_receipts_the_blocks_show_what_is_mined_and_nothing_is_paid_again(payer, tron, is_lite):
-    tron.node.has_history, tron.node.pruned_below = is_lite, 2 * is_lite
     payer.order("coins", "1 TRX")
     payer.order("token", "1 USDT")
+    tron.node.has_history, tron.node.pruned_below = is_lite, 2 * is_lite
     tron.mine()
     tron.expire()
     assert payer.is_final("coins")["state"] == "mined"
@@ -94,13 +94,13 @@ def test_blocks_that_arrive_between_two_calls_of_a_survey_are_not_overlooked(pay
     payer.order("coins", "1 TRX")
 
     def before_new_blocks(request):
-        del node.faults["walletsolidity/getblock"]
-        solid = node.honest("walletsolidity/getblock", request)
+        del node.faults["wallet/getblock"]
+        head = node.honest("wallet/getblock", request)
         tron.mine()
         tron.expire()
-        return solid
+        return head
 
-    node.faults["walletsolidity/getblock"] = before_new_blocks
+    node.faults["wallet/getblock"] = before_new_blocks
     assert payer.is_final("coins")["state"] == "mined"
 
 

@@ -33,7 +33,7 @@ FIRST_SLOT, FIRST_HEIGHT, SLOT_SECONDS = 400_000_000, 378_000_000, 0.4
 TOKEN_ACCOUNT_SIZE, DECIMALS_OFFSET = 165, 44
 VOTE, VALIDATOR = Pubkey.from_string("Vote111111111111111111111111111111111111111"), Keypair.from_seed(b"v" * 32)
 FULL_BLOCK = 1790  # the signatures in a recorded block of mainnet
-LONGEST_IDLE = 25  # seconds; at the real pace, a finalized block is younger
+LONGEST_IDLE = 18  # seconds; at the real pace, a finalized block is younger
 
 Address = Pubkey | str
 

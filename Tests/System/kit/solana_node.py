@@ -35,7 +35,7 @@ class SolanaNode(JSONServer):
         self.has_history = True  # Agave's --enable-rpc-transaction-history
         self.pruned_below = 0  # a slot
         self.has_archive = False  # long-term storage still serves the pruned slots
-        self.indexed_from = 0  # Earlier slots have blocks and transactions, but no statuses or histories.
+        self.unindexed = range(0)  # slots with blocks and transactions, but without statuses or histories
         self.gap = range(0)  # slots that the ledger doesn't have, as after a restart from a snapshot
         self.status_cache_blocks = 300  # getSignatureStatuses knows this many finalized blocks without the ledger
         self.priority_fee = 0  # micro-lamports per compute unit, in each recent block

@@ -122,7 +122,7 @@ class View:
         return bool(mined) and self.stores(mined.block) and mined.block.slot <= min(tip.slot, self.indexed.slot)
 
     def in_index(self, mined: Mined | None, tip: Block) -> bool:
-        return self.in_history(mined, tip) and mined.block.slot >= self.node.indexed_from
+        return self.in_history(mined, tip) and mined.block.slot not in self.node.unindexed
 
     def confirmation(self, mined: Mined) -> str:
         return "finalized" if mined.block.slot <= self.finalized.slot else "confirmed"

@@ -74,11 +74,25 @@ def test_a_recovery_imports_a_rejection_that_the_journal_never_saw(payer, snapsh
     assert payer.paid() == [3 * ETHER] and len(payer.gateway.signed) == 1
 
 
+def hide_requests(gateway, text):
+    """The inbox seems to know nothing of a payment, in responses to the calls that contain `text`."""
+    honest = gateway.answer
+
+    def forgetful(method, path, headers, body):
+        status, answer = honest(method, path, headers, body)
+        if text in (body or b"") and b"payment_requests" in answer:
+            answer = json.dumps(json.loads(answer) | {"payment_requests": []}).encode()
+        return status, answer
+
+    gateway.answer = forgetful
+
+
 def test_a_signature_that_comes_with_a_rejection_is_never_sent(payer):
     payer.office.reject(payer.order("INV-1", "2 ETH")["request"])
     payer.kill()
     shutil.rmtree(payer.state)
     payer.office.load("50 ETH")
+    hide_requests(payer.gateway, b"dry_run")
     assert payer.start().order("INV-1", "2 ETH")["reason"] == "rejected"
     assert len(payer.gateway.signed) == 1 and not payer.node.offered
 
@@ -88,17 +102,9 @@ def test_a_budget_pays_a_waiting_payment_only_while_the_inbox_shows_that_nobody_
     payer.order("known", "3 ETH")
     payer.kill()
     payer.office.load("50 ETH")
-    honest = payer.gateway.answer
-
-    def forgetful(method, path, headers, body):
-        status, answer = honest(method, path, headers, body)
-        if b"forgotten" in (body or b"") and b"payment_requests" in answer:
-            answer = json.dumps(json.loads(answer) | {"payment_requests": []}).encode()
-        return status, answer
-
-    payer.gateway.answer = forgetful
+    hide_requests(payer.gateway, b"forgotten")
     payer.start().reaches("known", "sent")
-    assert payer.paid() == [3 * ETHER]
+    assert payer.until("the node has it", payer.paid) == [3 * ETHER]
     request, = payer.until("it asks again", payer.office.waiting)
     assert len(payer.gateway.signed) == 1
     payer.office.approve(request)

@@ -36,8 +36,8 @@ struct NodeQueueTests {
     @Test("without a limit, every call starts at once, also after a single refusal")
     func unlimited() {
         var queue = NodeQueue()
-        queue.record(RateLimit(), for: queue.ticket(for: "read", isBroadcast: false), startedAt: .zero, at: .zero)
-        let turns = (0..<1000).map { _ in queue.turn(of: queue.ticket(for: "read", isBroadcast: false), at: .seconds(1))
+        queue.record(RateLimit(), for: queue.ticket(for: "read", as: .read), startedAt: .zero, at: .zero)
+        let turns = (0..<1000).map { _ in queue.turn(of: queue.ticket(for: "read", as: .read), at: .seconds(1))
         }
         #expect(turns.allSatisfy { $0 == .start })
     }
@@ -46,7 +46,7 @@ struct NodeQueueTests {
     func order() {
         var queue = NodeQueue(rate: 10)
         let (read, broadcast) = (
-            queue.ticket(for: "read", isBroadcast: false), queue.ticket(for: "send", isBroadcast: true)
+            queue.ticket(for: "read", as: .read), queue.ticket(for: "send", as: .broadcast)
         )
         queue.record(RateLimit(pause: .seconds(5)), for: read, startedAt: .zero, at: .zero)
         let during = [read, broadcast].map { queue.turn(of: $0, at: .seconds(1)) }
@@ -59,7 +59,7 @@ struct NodeQueueTests {
     func method() {
         var queue = NodeQueue(rate: 10)
         let (block, status) = (
-            queue.ticket(for: "block", isBroadcast: false), queue.ticket(for: "status", isBroadcast: false)
+            queue.ticket(for: "block", as: .read), queue.ticket(for: "status", as: .read)
         )
         queue.record(RateLimit(pause: .seconds(10), isForMethod: true), for: block, startedAt: .zero, at: .zero)
         let turns = [block, status].map { queue.turn(of: $0, at: .seconds(1)) }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Testing
+import TextFormats
 
 @testable import Signer
 
@@ -21,7 +22,10 @@ struct NodeRepliesTests {
 
     @Test("an overload is distinguished from a response to the call", arguments: overloads)
     func overload(client: String, code: Int?, message: String, expected: Bool) {
-        #expect((RateLimit.isNamed(in: message) || NodeReply.isOverload(code: code, message: message)) == expected)
+        let error = JSONValue.fields(["code": (code as Int?).map { .number($0) }, "message": .string(message)])
+        let limit = RateLimit(
+            status: 200, retryAfter: nil, body: JSONValue.fields(["error": error]).compact(), at: .now)
+        #expect((limit != nil || NodeReply.isOverload(code: code, message: message)) == expected)
     }
 
     @Test("a missing finalized tag is distinguished from a temporary failure", arguments: tagErrors)

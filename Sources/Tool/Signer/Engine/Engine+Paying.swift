@@ -17,6 +17,8 @@ extension Engine {
     ) {
         if let earlier { book.adopt(earlier) }
         let earlier = earlier.flatMap { book[$0.key] }
+        // A client repeats a payment after it has funded the wallet, for example.
+        if let earlier { schedule.endBackoff(of: earlier.key, at: now) }
         if let earlier, let result = result(ofRepeating: earlier, with: order) { return reply(result, to: call) }
         enqueue(.pay(order, retry), from: call)
         // A quote takes time, so that of a plain new payment is fetched while earlier jobs run.
@@ -76,7 +78,8 @@ extension Engine {
         for _ in 0..<min(jobs[0].refusedFees, draft.fallbacks.count) {
             draft.transaction = draft.fallbacks.removeFirst()
         }
-        let hasUntriedFee = jobs[0].draft == nil && !draft.fallbacks.isEmpty
+        // A poll was about an earlier transaction.
+        let isUntried = jobs[0].draft == nil && Family.transactionsExpire
         jobs[0].draft = draft
         if retry.awaitsApprovals, jobs[0].call != nil, let earlier, earlier.maxFee == nil {
             guard earlier.attempts.last?.slot == draft.slot else { throw .approvalsOvertaken }
@@ -85,7 +88,7 @@ extension Engine {
         let waitsWithoutAttempt = Family.transactionsExpire || order.continues && draft.maxFee != nil
         if !waitsWithoutAttempt { jobs[0].mustOpenRequest = false }
         let needsDryRun = waitsWithoutAttempt || earlier?.review.needsInbox == true
-        if needsDryRun, !jobs[0].hasPolled || hasUntriedFee { return rehearse(draft, for: order, after: earlier) }
+        if needsDryRun, !jobs[0].hasPolled || isUntried { return rehearse(draft, for: order, after: earlier) }
         try requestFirstSignature(of: draft, for: order, after: earlier)
     }
 

@@ -34,10 +34,11 @@ extension Engine {
     mutating func dryRunEnded(_ result: Result<DryRun, SignerError>) throws(SignerError) {
         switch jobs[0].stage {
         case .polling(let key):
+            if case .failure(let error) = result { return try offerLowerFee(after: error) }
             let run = try result.get()
             try review(run)
             if case .refused(let error) = run.verdict { return try offerLowerFee(after: error) }
-            if case .needsApprovals = run.verdict { jobs[0].mustOpenRequest = true }
+            jobs[0].mustOpenRequest = if case .needsApprovals = run.verdict { true } else { false }
             // Without its entry, the request must be opened again.
             guard case .needsApprovals(let entry?) = run.verdict, let key,
                 entry.request == book[key]?.refusal?.request
@@ -78,8 +79,13 @@ extension Engine {
         }
     }
 
-    /// - Throws: the refusal, unless the rules may permit one of the draft's cheaper transactions.
+    /// - Throws: the refusal, unless the rules may permit a cheaper transaction.
     private mutating func offerLowerFee(after error: SignerError) throws(SignerError) {
+        // The polled transaction has an earlier fee, which may have fallen since.
+        if jobs[0].draft == nil, error.setback == .declined, let key = jobs[0].key, lastRequests[key] != nil {
+            jobs[0].stage = .ready
+            return
+        }
         guard error.isOfLimit, jobs[0].draft?.fallbacks.isEmpty == false else { throw error }
         jobs[0].refusedFees += 1
         jobs[0].hasPolled = false

@@ -189,7 +189,8 @@ struct Engine<Family: ChainFamily>: Sendable {
         guard case .pay(let order, let earlier, _) = goal, order.continues else {
             return perform(.quote(job: number, request, order: nil, wasAccepted: false))
         }
-        let wasAccepted = jobs[place].call == nil && earlier?.attempts.isEmpty == true
+        let wasAccepted =
+            jobs[place].call == nil && earlier?.attempts.isEmpty == true && earlier?.isKnownToApprovers == false
         perform(.quote(job: number, request, order: order, wasAccepted: wasAccepted))
     }
 

@@ -62,6 +62,11 @@ struct Schedule: Sendable {
         }
     }
 
+    mutating func endBackoff(of key: PaymentKey, at now: Moment) {
+        guard costlySince.removeValue(forKey: key) != nil, let retry = retries[key] else { return }
+        retries[key] = Retry(due: now, isPaced: retry.isPaced)
+    }
+
     /// For a payment that has stopped waiting.
     mutating func forget(_ key: PaymentKey) {
         retries[key] = nil

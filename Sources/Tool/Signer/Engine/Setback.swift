@@ -42,7 +42,7 @@ enum Setback: Equatable, Sendable {
 
 extension SignerError {
     var setback: Setback {
-        if isOf(.noncePending) { return .delay }
+        if isOf(.noncePending) || circumstance == .slowSimulation { return .delay }
         if lacksFunds { return isTemporary ? .delay : .obstacle }
         if isTemporary { return .outage }
         if isOfNode { return isOfExecution ? .declined : .obstacle }

@@ -75,7 +75,14 @@ extension Node: EVMNode {
     }
 
     func hasCode(_ address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> Bool {
-        guard let code = try? await call("eth_getCode", .list([address.json, block.json]))?.string() else {
+        let result: JSONNode?
+        do {
+            result = try await call("eth_getCode", .list([address.json, block.json]))
+        } catch {
+            guard error.slowDown == nil else { throw error }
+            result = nil
+        }
+        guard let code = try? result?.string() else {
             throw unavailable("did not return a contract's code")
         }
         return code != "0x"
@@ -103,7 +110,7 @@ extension Node: EVMNode {
         } catch {
             let text = ErrorText(error.nodeMessage ?? "")
             guard error.isOfNode, text.isTimeout, !text.isRevert else { throw error }
-            throw unavailable("ran out of time while it estimated the gas")
+            throw unavailable("ran out of time while it estimated the gas").marked(as: .slowSimulation)
         }
     }
 

@@ -157,7 +157,8 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         return ExpiringLookup(
             slot: slot, paymentID: payment.id ?? "", transaction: attempt.transaction, transfer: payment.transfer,
             id: attempt.id, requested: requested, expiry: attempt.transaction.map(Chain.expiry) ?? earlierExpiry,
-            receipt: attempt.receipt, searchedBlock: searchedBlocks[slot])
+            receipt: attempt.receipt, searchedBlock: searchedBlocks[slot],
+            hasFinalSibling: payment.attempts.contains { $0.receipt != nil && !$0.status.isWatched })
     }
 
     mutating func record(_ survey: ExpiringSurvey, in book: Book<Self>, at now: Moment) -> SurveyResult {

@@ -73,7 +73,7 @@ struct Node: Sendable {
 
     /// The request is written again, so the node reads no other method in it than the signer did.
     private func send(
-        _ method: String, _ parameters: WrittenJSON?, as purpose: NodeGate.Purpose, _ claim: AnswerBudget.Claim
+        _ method: String, _ parameters: WrittenJSON?, as purpose: NodeQueue.Purpose, _ claim: AnswerBudget.Claim
     ) async throws(SignerError) -> Response {
         let body = WrittenJSON.object([
             ("jsonrpc", .text("2.0")), ("id", WrittenJSON(.number(1))), ("method", .text(method)),
@@ -106,12 +106,12 @@ struct Node: Sendable {
         return value
     }
 
-    private static func purpose(of method: String) -> NodeGate.Purpose {
+    private static func purpose(of method: String) -> NodeQueue.Purpose {
         ["sendTransaction", "wallet/broadcasthex"].contains(method) || NodeMethod.sends(method) ? .broadcast : .read
     }
 
     private func send(
-        _ request: JSONRequest, for method: String, as purpose: NodeGate.Purpose, _ claim: AnswerBudget.Claim
+        _ request: JSONRequest, for method: String, as purpose: NodeQueue.Purpose, _ claim: AnswerBudget.Claim
     ) async throws(SignerError) -> Response {
         let outcome = try await address.gate.send(method, as: purpose, address.waiting) { () throws(SignerError) in
             try await send(request, claim)

@@ -18,16 +18,6 @@ package struct NodeWaiting: Sendable {
 
 /// The shell around the ``NodeQueue`` of one URL. Every call to a node passes through it.
 final class NodeGate: Sendable {
-    /// Whose call it is.
-    enum Purpose {
-        /// It's repeated if the node refuses it.
-        case read
-        /// It goes first, and is never repeated: a node can accept a transaction and still report a limit.
-        case broadcast
-        /// The client gets the node's own response. Its refusal sets no limit, so a costly method can't stall payments.
-        case client
-    }
-
     /// How a call has ended.
     enum Outcome {
         case response(HTTPReply, isLimited: Bool)
@@ -55,9 +45,10 @@ final class NodeGate: Sendable {
     private var now: Duration { .now - epoch }
 
     func send(
-        _ method: String, as purpose: Purpose, _ waiting: NodeWaiting, _ call: () async throws(SignerError) -> HTTPReply
+        _ method: String, as purpose: NodeQueue.Purpose, _ waiting: NodeWaiting,
+        _ call: () async throws(SignerError) -> HTTPReply
     ) async throws(SignerError) -> Outcome {
-        let ticket = queue.withLock { $0.ticket(for: method, isBroadcast: purpose == .broadcast) }
+        let ticket = queue.withLock { $0.ticket(for: method, as: purpose) }
         defer { queue.withLock { $0.leave(ticket) } }
         var patience = waiting.patience
         var refusal: Outcome?

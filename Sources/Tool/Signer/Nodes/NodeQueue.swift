@@ -5,11 +5,21 @@
 ///
 /// Until the node refuses a call or someone states a limit, every call starts at once.
 struct NodeQueue: Sendable {
+    /// Whose call it is, in the order in which they go.
+    enum Purpose: Comparable, Sendable {
+        /// It's never repeated: a node can accept a transaction and still report a limit.
+        case broadcast
+        /// It's repeated if the node refuses it.
+        case read
+        /// The client gets the node's own response. Its refusal sets no limit, so a costly method can't stall payments.
+        case client
+    }
+
     /// A call, from its first wait until its response.
     struct Ticket: Equatable, Sendable {
         fileprivate let number: Int
         fileprivate let method: String
-        fileprivate let isBroadcast: Bool
+        fileprivate let purpose: Purpose
     }
 
     /// What a call does next.
@@ -24,7 +34,7 @@ struct NodeQueue: Sendable {
     private var pace: Pace
     /// For the methods that have a limit of their own.
     private var methods: [String: Pace] = [:]
-    /// Broadcasts first, then the oldest.
+    /// By purpose, and then the oldest first.
     private var waiting: [Ticket] = []
     private var lastNumber = 0
     /// The calls of the last seconds that the node hasn't refused.
@@ -36,16 +46,16 @@ struct NodeQueue: Sendable {
     /// The limit that the operator or the node has stated.
     var statedRate: Double? { pace.statedRate }
 
-    mutating func ticket(for method: String, isBroadcast: Bool) -> Ticket {
+    mutating func ticket(for method: String, as purpose: Purpose) -> Ticket {
         lastNumber += 1
-        return Ticket(number: lastNumber, method: method, isBroadcast: isBroadcast)
+        return Ticket(number: lastNumber, method: method, purpose: purpose)
     }
 
     /// A call that doesn't start keeps its place, until it asks again or leaves. A repeated call gets its place back.
     mutating func turn(of ticket: Ticket, at now: Duration) -> Turn {
         if !waiting.contains(ticket) {
             let place = waiting.firstIndex {
-                $0.isBroadcast == ticket.isBroadcast ? $0.number > ticket.number : ticket.isBroadcast
+                ($0.purpose, $0.number) > (ticket.purpose, ticket.number)
             }
             waiting.insert(ticket, at: place ?? waiting.count)
         }
@@ -135,6 +145,10 @@ private struct Pace {
         var rate = Double(max(2, ages.count { $0 < window })) / (window / .seconds(1))
         let earlier = lastRefusal.flatMap { now - $0.time < Self.timeToConfirm || refusingSince != nil ? $0 : nil }
         if let earlier { rate = max(rate, refusingSince == nil ? earlier.rate * Self.margin : earlier.rate) }
+        // A pause that hits an idle signer says little about the limit.
+        let isKnownToBeLow =
+            interval(at: start) > .milliseconds(300) && lastRefusal.map { now - $0.time < .seconds(60) } == true
+        if !limit.isForMethod, !isKnownToBeLow { rate = max(rate, 3) }
         if let stated = limit.rate.map(Double.init), stated < statedRate ?? .infinity {
             statedRate = stated
         } else if limit.pause != nil || earlier != nil {

@@ -85,7 +85,7 @@ final class Nodes: Sendable {
                 offset += 1
                 if offset < all.count, repeats || !hasBegun { continue }
                 // A fallback on another chain says nothing about the call, so it must not reject a payment.
-                throw hasBegun || state.withLock({ $0.chain == nil })
+                throw hasBegun || error.isOf(.nodeUnavailable) || state.withLock({ $0.chain == nil })
                     ? error : SignerError(.nodeUnavailable, error.sentence)
             }
         }

@@ -11,12 +11,13 @@ struct RateLimit: Equatable, Sendable {
     /// No response can stop payments for longer.
     private static let longestPause: Int64 = 3600
 
-    /// Mostly from erpc's architecture/evm/error_normalizer.go. The last three are TronGrid's and java-tron's.
+    /// Mostly from erpc's architecture/evm/error_normalizer.go. The last four are TronGrid's and java-tron's.
     private static let phrases = [
         "rate limit", "too many requests", "request limit", "requests limited to", "request rate exceeded",
-        "request count exceeded", "compute units", "capacity limit", "exceeded the quota", "reached the quota",
+        "request count exceeded", "compute units per second", "capacity limit", "exceeded the quota",
+        "reached the quota",
         "reached the free tier", "limit for your current plan", "upgrade your tier", "RPS limit", "frequency limit",
-        "user daily usage", "lack of computing resources",
+        "allowed_rps", "user daily usage", "lack of computing resources",
     ]
 
     /// From `Retry-After`, or the length of a suspension.
@@ -27,7 +28,7 @@ struct RateLimit: Equatable, Sendable {
     var isForMethod = false
 
     /// Whether an error's message is a provider's limit. A contract chooses its revert reason, so that never is.
-    static func isNamed(in message: String) -> Bool {
+    private static func isNamed(in message: String) -> Bool {
         let text = ErrorText(message)
         return text.contains(anyOf: phrases) && !text.isRevert && NodeRejection(message: message) == nil
     }
@@ -45,13 +46,16 @@ extension RateLimit {
         let rate = text.number(after: "allowed_rps(") ?? text.number(after: "frequency limit(") ?? perSecond
         self.init(
             pause: seconds.flatMap { $0 > 0 ? .seconds(min($0, Self.longestPause)) : nil },
-            rate: rate.flatMap { $0 > 0 ? $0 : nil }, isForMethod: text.contains("specific rpc call"))
+            rate: rate.flatMap { $0 > 0 ? $0 : nil },
+            isForMethod: text.contains("specific rpc call") || text.contains("request rate of ("))
     }
 
     private static func message(in body: [UInt8], status: Int) -> String? {
         guard let fields = try? JSONNode(parsing: body).members(["error", "Error"]),
             let error = fields["error"] ?? fields["Error"]
         else { return status == 200 ? nil : String(decoding: body, as: UTF8.self) }
+        // The code of a revert, whose reason a contract chooses.
+        if (try? error.members(["code"])["code"]?.count()) == 3 { return nil }
         return try? error.kind == .object ? error.members(["message"])["message"]?.string() : error.string()
     }
 

@@ -61,6 +61,6 @@ extension NodeProbe {
         await read("getRecentPrioritizationFees") { try await node.recentPrices(for: [payer]) }
         await read("simulateTransaction") { try await node.failure(simulating: trial) != nil }
         await read("getSignatureStatuses") { try await node.statuses(of: [payer + recipient]).slot }
-        await read("getSignaturesForAddress") { try await node.history(of: reference, before: nil, reaching: 0)?.found }
+        await read("getSignaturesForAddress") { try await node.history(of: reference, reaching: 0) }
     }
 }

@@ -23,7 +23,7 @@ struct SignedIDs: Sendable {
         /// - Parameter wallet: the bytes that tell its wallet from others.
         init?(_ fields: JSONBody, wallet: [UInt8]) throws {
             let keys = WalletCalls.request
-            guard try fields[keys.dryRun] != true, let text = try fields[keys.paymentID] else { return nil }
+            guard try !fields.asksForDryRun, let text = try fields[keys.paymentID] else { return nil }
             var request = try SigningRequest(fields)
             request.foreignInputs = .unmarked
             guard request.kind == .transaction else { return nil }

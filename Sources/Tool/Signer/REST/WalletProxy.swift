@@ -206,7 +206,7 @@ struct WalletProxy: Sendable {
     private func checkSignature(
         of exchange: WalletClient.Exchange, asked fields: JSONBody, ofWalletAt place: Int?
     ) throws {
-        guard try fields[WalletCalls.request.dryRun] != true else { return }
+        guard try !fields.asksForDryRun else { return }
         var request = try SigningRequest(fields)
         request.foreignInputs = .unmarked
         let (signable, texts) = (try request.read(), try exchange.signedTexts)

@@ -35,7 +35,7 @@ struct IdempotencyKey: Sendable {
         case .wallet(.sign):
             guard let fields = try? JSONNode(body: body).object() else { return }
             if let id = fields[WalletCalls.request.paymentID.name] { return try requireSame(as: id) }
-            let isDryRun = (try? fields[WalletCalls.request.dryRun.name]?.truth()) == true
+            let isDryRun = JSONBody.dryRunFields.contains { (try? fields[$0.name]?.truth()) == true }
             guard isDryRun || fields["message"] != nil else { throw Self.notForSignatures }
         case .signBatch, .signBytes:
             throw Self.notForSignatures

@@ -159,14 +159,11 @@ extension Node: SolanaCalls {
         }
     }
 
-    func history(
-        of key: [UInt8], before: TransactionID?, reaching slot: Int64
-    ) async throws(SignerError) -> (found: [SolanaInclusion], isLastPage: Bool)? {
+    func history(of key: [UInt8], reaching slot: Int64) async throws(SignerError) -> [SolanaInclusion]? {
         let options: JSONValue = [
             "commitment": "finalized", "minContextSlot": .number(slot), "limit": .number(Self.historyPage),
         ]
-        let parameters = [.base58(key), options.adding("before", before.map(JSONValue.base58))]
-        let found = try await unlessBlockIsMissing("getSignaturesForAddress", parameters) { result in
+        return try await unlessBlockIsMissing("getSignaturesForAddress", [.base58(key), options]) { result in
             try result.elements(atMost: Self.historyPage).map { entry in
                 let fields = try entry.members(["signature", "slot"])
                 return try SolanaInclusion(
@@ -174,7 +171,6 @@ extension Node: SolanaCalls {
                     succeeded: entry.hasNoError(), isFinal: true)
             }
         }
-        return found.map { ($0, $0.count < Self.historyPage) }
     }
 
     /// nil unless it is confirmed: a block that is only processed is often abandoned.
@@ -209,12 +205,13 @@ extension Node: SolanaCalls {
     }
 
     static func block(_ node: JSONNode, inSlot slot: Int64) throws -> SolanaBlock {
-        let fields = try node.members(["parentSlot", "blockHeight", "signatures"])
+        let fields = try node.members(["parentSlot", "blockHeight", "signatures", "blockTime"])
         let parent = try fields.count("parentSlot")
         guard parent < slot else { throw node.refusal(.outOfRange, "is not the requested block") }
         return try SolanaBlock(
             slot: slot, parent: parent, height: fields.count("blockHeight"),
-            signatures: Set(fields.required("signatures").elements(atMost: 1 << 18).map { try $0.string() }))
+            signatures: Set(fields.required("signatures").elements(atMost: 1 << 18).map { try $0.string() }),
+            time: fields["blockTime"].map { Moment(milliseconds: 1000 * Int64(try $0.number(in: 0...1 << 40))) })
     }
 
     func time(ofSlot slot: Int64) async throws(SignerError) -> Moment? {

@@ -34,7 +34,7 @@ struct SolanaChain: ExpiringChain {
     /// The newest block is about 32 beyond the finalized one, so half a minute is left.
     static let shortestLifetime: Int64 = 105
     /// A finalized block is usually 13 seconds old, and its hash lasts a minute.
-    static let oldestView = Duration.seconds(45)
+    static let oldestView = Duration.seconds(30)
     static let finalityPause = Duration.seconds(6)
 
     private static let signatureFee: UInt64 = 5000

@@ -46,12 +46,13 @@ extension SolanaNode {
                 return found
             }
         }
-        return try await search(for: lookup, transaction, &scan)
+        return try await search(for: lookup, after: lookup.searchedBlock ?? transaction.firstSlot, &scan)
     }
 
     // MARK: By witnesses
 
-    /// The status cache has no gaps, because a validator needs it to refuse duplicates.
+    /// The status cache has no gaps, because a validator needs it to refuse duplicates. The attempt comes first in the
+    /// call, so a purge during the call removes the first witness before it can hide the attempt.
     private func outcomeInCache(
         of id: TransactionID, from first: Int64, through last: Int64
     ) async throws(SignerError) -> Sighting? {
@@ -77,16 +78,19 @@ extension SolanaNode {
         return found
     }
 
-    /// The audit log tells only when a transaction was signed, and that span has too many blocks to read. So the node
-    /// must list all of them, and know a witness from each part of the span.
-    func outcome(ofLogged lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
+    /// The audit log tells only when a transaction was signed, so its span has thousands of blocks. Witnesses first show
+    /// whether the node would know its status. They can't rule out a gap between them, so the blocks must follow, unless
+    /// the answer can't lead to another payment.
+    func beginProof(ofLogged lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
         if let found = try await findInHistory(lookup, at: finality) { return found }
         // A node's first block can't be read, and that one lies before the span.
         guard let id = lookup.id, let slots = try await slots(around: lookup.requested, at: finality), slots.count > 1
         else { return .missingBlocks }
         let places = (0..<Self.witnessesInHistory).map { 1 + (slots.count - 2) * $0 / (Self.witnessesInHistory - 1) }
         guard let witnesses = try await witnesses(in: places.map { slots[$0] }) else { return .missingBlocks }
-        return Self.outcome(in: try await calls.statuses(of: [id] + witnesses).found)
+        let outcome = Self.outcome(in: try await calls.statuses(of: [id] + witnesses).found)
+        if outcome == .absent, !lookup.hasFinalSibling { return .searched(through: slots[0]) }
+        return outcome
             ?? .unprovable(
                 reason: "The node has no transaction statuses from the time when this payment was signed, so it may "
                     + "have been made. Add a node with a longer history, or look it up in a block explorer.")
@@ -96,10 +100,9 @@ extension SolanaNode {
 
     /// Reads each block of the transaction's lifetime. Each response names its parent and lists all signatures, so it
     /// doesn't matter which node has sent it.
-    private func search(
-        for lookup: Lookup, _ transaction: SolanaTransaction, _ scan: inout SolanaScan
+    func search(
+        for lookup: Lookup, after first: Int64, _ scan: inout SolanaScan
     ) async throws(SignerError) -> Sighting? {
-        let first = lookup.searchedBlock ?? transaction.firstSlot
         var last = first
         var slots: ArraySlice<Int64> = []
         // Before any obstacle, the progress is reported, so that the next survey doesn't read the same blocks.
@@ -128,10 +131,15 @@ extension SolanaNode {
                     + "succeeded. Add a node that keeps its transaction history."
                 return try await calls.statuses(of: [id]).found[0]?.sighting ?? .unprovable(reason: reason)
             }
-            if block.height >= SolanaChain.expiry(of: transaction) { return .absent }
+            if isLastBlock(block, for: lookup) { return .absent }
             last = block.slot
         }
         return progress
+    }
+
+    private func isLastBlock(_ block: SolanaBlock, for lookup: Lookup) -> Bool {
+        if let expiry = lookup.expiry, block.height >= expiry { return true }
+        return lookup.transaction == nil && block.time?.hasReached(lookup.requested.adding(Self.clockError)) == true
     }
 
     private func find(_ lookup: Lookup, in block: SolanaBlock, _ scan: inout SolanaScan) -> TransactionID? {
@@ -151,9 +159,8 @@ extension SolanaNode {
 
     /// A shortcut to a transaction that was mined. nil proves nothing.
     private func findInHistory(_ lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting? {
-        let page = try await calls.history(
-            of: chain.reference(for: lookup.paymentID), before: nil, reaching: finality.block)
-        return page?.found.first { isTransaction($0.id, of: lookup) }?.sighting
+        let history = try await calls.history(of: chain.reference(for: lookup.paymentID), reaching: finality.block)
+        return history?.first { isTransaction($0.id, of: lookup) }?.sighting
     }
 
     /// A transaction's ID is its payer's signature, so that shows whether it has the attempt's message.

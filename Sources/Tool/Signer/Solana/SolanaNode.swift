@@ -17,12 +17,10 @@ protocol SolanaCalls: ViewedNode {
     func statuses(of ids: [TransactionID]) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?])
     /// The same from the status cache alone, which has every transaction of the node's last 300 blocks.
     func cachedStatuses(of ids: [TransactionID]) async throws(SignerError) -> [SolanaInclusion?]
-    /// One page of an account's finalized transactions, the newest first. It fails unless the node has reached `slot`.
+    /// An account's newest finalized transactions. It fails unless the node has reached `slot`.
     ///
     /// - Returns: nil if the node keeps no history.
-    func history(
-        of key: [UInt8], before: TransactionID?, reaching slot: Int64
-    ) async throws(SignerError) -> (found: [SolanaInclusion], isLastPage: Bool)?
+    func history(of key: [UInt8], reaching slot: Int64) async throws(SignerError) -> [SolanaInclusion]?
     /// The slots of the finalized blocks that the node has, from this one on.
     func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64]
     /// nil if the node doesn't have the block, or hasn't indexed its transactions yet.
@@ -48,6 +46,7 @@ struct SolanaBlock: Sendable {
     let height: Int64
     /// The IDs of its transactions, in base58.
     let signatures: Set<String>
+    var time: Moment?
 }
 
 /// A transaction in a block.
@@ -78,6 +77,9 @@ struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
     private static var mostStatuses: Int { 256 }
     /// Bounds one survey, because each proof for an attempt from the audit log takes dozens of calls.
     private static var mostHistories: Int { 4 }
+
+    /// Covers the fee and the rent of any payment.
+    private static var ampleLamports: UInt64 { 10_000_000 }
 
     let calls: Calls
     let chain: SolanaChain
@@ -111,7 +113,7 @@ struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
     ) async throws(SignerError) -> (SolanaFunds, hasDestination: Bool) {
         let (view, fact) = (calls.shared, NodeView.Fact.account(own.flatMap(\.self)))
         // A wallet that is short may have been funded since.
-        if let funds: SolanaFunds = view.known(fact, youngerThan: age),
+        if let funds: SolanaFunds = view.known(fact, youngerThan: age), funds.lamports >= Self.ampleLamports,
             (transfer.token == nil ? funds.lamports : funds.tokens) >= transfer.amount,
             let exists: Bool = view.known(.existence(transfer.creditedAccount), youngerThan: .seconds(60))
         {
@@ -151,19 +153,24 @@ struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
         var expired = unsigned.filter { $0.hasExpired(by: finality) }
         for (lookup, slot) in unseen {
             if lookup.hasExpired(by: finality) {
-                if slot >= finality.block { expired.append(lookup) }
+                expired.append(lookup)
             } else if let receipt = lookup.receipt, min(slot, finality.block) >= receipt.block {
                 // Any earlier, another node behind the same URL may just not have seen the block confirmed.
                 survey.sightings[lookup.slot] = .reorged
             }
         }
+        // Searches that are behind go first, so they catch up with the others, and then share their blocks.
+        expired.sort { $0.searchedBlock ?? 0 < $1.searchedBlock ?? 0 }
         var (scan, historyCount) = (SolanaScan(), 0)
         await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
             if let transaction = lookup.transaction {
                 return try await outcome(of: lookup, transaction, at: finality, &scan)
             }
+            if let searched = lookup.searchedBlock, !lookup.hasFinalSibling {
+                return try await search(for: lookup, after: searched, &scan)
+            }
             historyCount += 1
-            return historyCount > Self.mostHistories ? nil : try await outcome(ofLogged: lookup, at: finality)
+            return historyCount > Self.mostHistories ? nil : try await beginProof(ofLogged: lookup, at: finality)
         }
     }
 

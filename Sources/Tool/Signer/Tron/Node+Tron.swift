@@ -114,7 +114,7 @@ extension Node: TronCalls {
         }
         // The node has paused or is busy. In a block, the producer's time counts.
         guard !["OutOfTimeException", "CPU timeout"].contains(where: { result.failure?.contains($0) == true }) else {
-            throw unavailable("ran out of time while it simulated a contract call")
+            throw unavailable("ran out of time while it simulated a contract call").marked(as: .slowSimulation)
         }
         return result
     }

@@ -39,7 +39,7 @@ struct TronChain: ExpiringChain {
     static let shortestLifetime: Int64 = 60_000
     static let longestLifetime: Int64 = 300_000
     static let oldestView = Duration.milliseconds(lifetime - shortestLifetime)
-    static let finalityPause = Duration.seconds(32)
+    static let finalityPause = Duration.seconds(36)
 
     /// What the enclave counts beside `fee_limit`, in sun: the bandwidth, and a new account.
     private static let mostOtherFees: UInt64 = 2_000_000

@@ -17,6 +17,9 @@ private struct TronFunds: Sendable {
     let resources: TronResources
     /// Of the asset that is paid.
     let balance: Amount
+
+    /// Twice what USDT to a new holder takes, in sun or in energy.
+    var coversAnyFee: Bool { (account?.balance ?? 0) >= (resources.energy >= 270_000 ? 2_000_000 : 30_000_000) }
 }
 
 /// Asks a node about the payments of one address.
@@ -89,7 +92,9 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
         let address = chain.address.bytes
         let fact = NodeView.Fact.account(address + (transfer.token ?? []))
         // A wallet that is short may have been funded since.
-        if let funds: TronFunds = calls.shared.known(fact, youngerThan: age), funds.balance >= transfer.amount {
+        if let funds: TronFunds = calls.shared.known(fact, youngerThan: age), funds.balance >= transfer.amount,
+            funds.coversAnyFee
+        {
             return funds
         }
         let (account, resources) = try await (calls.account(address), calls.resources(of: address))

@@ -73,7 +73,7 @@ struct SimulatedGate {
     /// - Returns: whether the node has served the call.
     mutating func call(_ method: String, isBroadcast: Bool = false, at now: Int64, latency: Int64 = 30) -> Bool {
         time = max(time, now)
-        let ticket = queue.ticket(for: method, isBroadcast: isBroadcast)
+        let ticket = queue.ticket(for: method, as: isBroadcast ? .broadcast : .read)
         let deadline = Duration.milliseconds(time) + NodeWaiting().patience
         defer { queue.leave(ticket) }
         while true {

@@ -119,15 +119,13 @@ extension SimulatedNode: SolanaCalls {
             isFinal: block.number <= lastFinalBlock(in: view).number)
     }
 
-    func history(
-        of key: [UInt8], before: TransactionID?, reaching slot: Int64
-    ) throws(SignerError) -> (found: [SolanaInclusion], isLastPage: Bool)? {
+    func history(of key: [UInt8], reaching slot: Int64) throws(SignerError) -> [SolanaInclusion]? {
         let view = try view()
         guard 2 * lastFinalBlock(in: view).number >= slot else {
             throw Self.error("Minimum context slot is not reached")
         }
-        guard faults.hasHistories else { return ([], true) }
-        return (chain.signedByKey[key, default: []].compactMap { inclusion(of: $0, in: view) }.filter(\.isFinal), true)
+        guard faults.hasHistories else { return [] }
+        return chain.signedByKey[key, default: []].compactMap { inclusion(of: $0, in: view) }.filter(\.isFinal)
     }
 
     func slots(from first: Int64, count: Int64) throws(SignerError) -> [Int64] {
@@ -145,7 +143,9 @@ extension SimulatedNode: SolanaCalls {
         let signatures = (chain.blocks[Int(height)].transactions.map(\.id) + [Self.vote(at: height)]).map {
             Base58.usual.encode($0)
         }
-        return SolanaBlock(slot: slot, parent: slot - 2, height: height, signatures: Set(signatures))
+        return SolanaBlock(
+            slot: slot, parent: slot - 2, height: height, signatures: Set(signatures),
+            time: Moment(milliseconds: chain.blocks[Int(height)].time))
     }
 
     func time(ofSlot slot: Int64) throws(SignerError) -> Moment? {

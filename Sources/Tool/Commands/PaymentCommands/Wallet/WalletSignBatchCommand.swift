@@ -10,6 +10,7 @@ import Intent
 import Protocol
 import Rules
 import Session
+import Signer
 import TextFormats
 import Wallets
 
@@ -165,7 +166,7 @@ private struct BatchRequest {
         hasOwnWallet = fields.hasSourceField
         walletName = try fields[WalletCalls.source.name]
         sealed = try fields[WalletCalls.source.wallet] ?? fields[WalletCalls.source.otherName]
-        isDryRun = try fields[WalletCalls.request.dryRun] == true
+        isDryRun = try fields.asksForDryRun
     }
 
     /// For its screen; nil if that has nothing to tell of the wallet.
