@@ -33,6 +33,7 @@ FULL_BLOCK = 400  # token transfers, which are half a megabyte of JSON
 LONGEST_IDLE = 30_000
 RESULT_BYTES = 64  # Every transaction also pays bandwidth for the result that a block adds to it.
 TRANSFER, BALANCE_OF = keccak256(b"transfer(address,uint256)")[:4], keccak256(b"balanceOf(address)")[:4]
+DECIMALS = keccak256(b"decimals()")[:4]
 TRANSFER_EVENT = keccak256(b"Transfer(address,address,uint256)").hex()
 EXPIRED = "TRANSACTION_EXPIRATION_ERROR", "Transaction expired"
 KINDS = {"TransferContract": tron_pb2.TransferContract, "TriggerSmartContract": tron_pb2.TriggerSmartContract}
@@ -315,6 +316,8 @@ class TronChain:
         selector = call.data[:4] if token and not call.call_value else None
         if selector == BALANCE_OF:
             run = Run("SUCCESS", READ_ENERGY, f"{state[address, to]:064x}")
+        elif selector == DECIMALS:
+            run = Run("SUCCESS", READ_ENERGY, f"{6:064x}")
         elif selector == TRANSFER and sender not in self.blacklist and amount <= state[address, sender]:
             energy = TRANSFER_ENERGY if state[address, to] or not amount else NEW_HOLDER_ENERGY
             event = transfer_event(address, sender, to, amount)

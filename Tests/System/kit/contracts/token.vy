@@ -11,6 +11,7 @@ event Transfer:
     amount: uint256
 
 
+decimals: public(constant(uint8)) = 6
 balanceOf: public(HashMap[address, uint256])
 allowance: public(HashMap[address, HashMap[address, uint256]])
 nonces: public(HashMap[address, uint256])
