@@ -72,7 +72,8 @@ FAULTS_ON_SOLANA = {
     "a missing status proves absence": (
         "SolanaNode+Absence", "block.signatures.contains(Base58.usual.encode(id))", "false"),
     "a status without its witnesses proves absence": ("SolanaNode+Absence", "$0?.isFinal == true", "true"),
-    "the search of blocks ends one early": ("SolanaNode+Absence", "block.height >= expiry", "block.height >= expiry - 1"),
+    "the search of blocks ends one early": (
+        "SolanaNode+Absence", "block.height >= expiry", "block.height >= expiry - 1"),
     "a kept signature is not recognized": (
         "SolanaNode+Absence", "Ed25519.verify(id, of: $0.message, publicKey: chain.address)", "false"),
 }

@@ -23,6 +23,8 @@ struct EVMFamily: ChainFamily {
 
     /// So many payments must follow each other closely before they count as a burst.
     private static let shortestBurst = 8
+    /// The longer a list is, the less often it reads the account.
+    private static let paymentsPerSecondOfLifetime = 100
 
     let address: EthereumAddress
     let chainID: Amount
@@ -136,7 +138,8 @@ struct EVMFamily: ChainFamily {
     /// The payments of a burst share one reading of the account for this long, so that readings take little of a slow
     /// node's time. Safety never rests on its age, because any node can lag.
     private var readingLifetime: Duration {
-        min(max((newestReading?.duration ?? .zero) * 10, .seconds(1)), .seconds(10))
+        let shortest = Duration.seconds(max(1, (burst?.length ?? 0) / Self.paymentsPerSecondOfLifetime))
+        return min(max((newestReading?.duration ?? .zero) * 10, shortest), .seconds(10))
     }
 
     private mutating func isInBurst(at now: Moment) -> Bool {

@@ -21,9 +21,12 @@ extension Engine {
             return Watch.Pace(
                 shortest: .seconds(1), longest: awaitsOnlyFinality ? Family.finalityPause : .seconds(4), growth: 2)
         }
+        // In a long list, every payment is new activity. Until the pool fills up, nothing waits for the survey.
+        let isKeepingUp =
+            book.mined.count > 32 && book.unmined.count > 1 && book.unmined.count < settings.mostUnmined / 2
         // A development node mines at once, while finality elsewhere can take half an hour.
         func pace(upTo longest: Duration) -> Watch.Pace {
-            Watch.Pace(shortest: .milliseconds(250), longest: longest, growth: 1 / 7)
+            Watch.Pace(shortest: .milliseconds(isKeepingUp ? 2000 : 250), longest: longest, growth: 1 / 7)
         }
         if !book.unmined.isEmpty { return pace(upTo: .seconds(broadcaster.isFrozen ? 60 : 4)) }
         if !book.mined.isEmpty { return pace(upTo: Family.finalityPause) }

@@ -12,6 +12,8 @@ struct NodeView: Sendable {
     /// What an entry is about.
     enum Fact: Hashable, Sendable {
         case head, finality, finalityLag
+        /// The height from which reports count confirmations.
+        case reportedHead
         /// The blocks that a new transaction refers to.
         case anchor
         case prices(of: [UInt8])
@@ -23,6 +25,12 @@ struct NodeView: Sendable {
         case hasHistory, accountsPerCall
     }
 
+    /// Work that can come in bursts.
+    enum Series: Hashable, Sendable {
+        case allQuotes, reports
+        case quotes(of: [UInt8])
+    }
+
     /// So many quotes must follow each other closely before they share what they read. A single payment reads afresh.
     private static let shortestBurst = 8
     private static let longestGapInBurst = Duration.seconds(3)
@@ -31,8 +39,7 @@ struct NodeView: Sendable {
 
     private var entries: [Fact: (value: any Sendable, time: Moment)] = [:]
     private var blocks: [Fact] = []
-    /// By paying address, and for the whole chain under nil.
-    private var bursts: [[UInt8]?: (length: Int, last: Moment)] = [:]
+    private var bursts: [Series: (length: Int, last: Moment)] = [:]
     private var nextCleaning = Moment(milliseconds: 0)
 
     /// nil if it's missing or too old. An entry from the future is too, in case the clock was set back.
@@ -57,20 +64,20 @@ struct NodeView: Sendable {
         bursts = bursts.filter { !now.hasReached($0.value.last.adding(.seconds(60))) }
     }
 
-    /// Counts the start of a quote.
+    /// Counts the start of a quote or a report.
     ///
     /// - Returns: whether it's part of a burst.
-    mutating func beginQuote(of payer: [UInt8]?, at now: Moment) -> Bool {
+    mutating func begin(_ series: Series, at now: Moment) -> Bool {
         var length = 1
-        if let burst = bursts[payer], !now.hasReached(burst.last.adding(Self.longestGapInBurst)) {
+        if let burst = bursts[series], !now.hasReached(burst.last.adding(Self.longestGapInBurst)) {
             length += burst.length
         }
-        bursts[payer] = (length, now)
+        bursts[series] = (length, now)
         return length > Self.shortestBurst
     }
 
     /// The time that a slow node takes is no gap.
-    mutating func endQuote(of payer: [UInt8]?, at now: Moment) { bursts[payer]?.last = now }
+    mutating func end(_ series: Series, at now: Moment) { bursts[series]?.last = now }
 }
 
 extension Duration {
@@ -131,15 +138,22 @@ final class SharedView: Sendable {
     func beginQuote(of payer: [UInt8]) -> Ages {
         view.withLock { view in
             Ages(
-                chain: view.beginQuote(of: nil, at: now) ? Self.oldestAnchor : .zero,
-                account: view.beginQuote(of: payer, at: now) ? .seconds(10) : .zero)
+                chain: view.begin(.allQuotes, at: now) ? Self.oldestAnchor : .zero,
+                account: view.begin(.quotes(of: payer), at: now) ? .seconds(10) : .zero)
         }
     }
 
     func endQuote(of payer: [UInt8]) {
         view.withLock { view in
-            for each in [nil, payer] { view.endQuote(of: each, at: now) }
+            view.end(.allQuotes, at: now)
+            view.end(.quotes(of: payer), at: now)
         }
+    }
+
+    /// A client that reads a thousand payments must not cost a thousand calls.
+    func headForReport(_ ask: () async throws(SignerError) -> Int64) async throws(SignerError) -> Int64 {
+        let isInBurst = view.withLock { $0.begin(.reports, at: now) }
+        return try await read(.reportedHead, youngerThan: isInBurst ? .seconds(1) : .zero, ask)
     }
 }
 

@@ -157,7 +157,9 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     // MARK: The node
 
     func head() async throws -> Int64 {
-        try await context.nodes.withFailover { node throws(SignerError) in try await service.head(of: node) }
+        try await context.nodes.withFailover { node throws(SignerError) in
+            try await node.shared.headForReport { () throws(SignerError) in try await service.head(of: node) }
+        }
     }
 
     // MARK: Recovery
