@@ -146,7 +146,7 @@ extension EVMFamily {
     }
 
     /// Counts the payments that were not mined yet in the block of the balances.
-    private func requireFunds(
+    func requireFunds(
         for transaction: EVMTransaction, at nonce: Slot, _ reading: AccountReading, _ book: Book<Self>
     ) throws(SignerError) {
         let token = transaction.tokenTransfer?.token

@@ -93,7 +93,9 @@ struct EVMFamily: ChainFamily {
             if order.id != nil {
                 request.assets = [nil] + (order.transfer.template.tokenTransfer.map { [$0.token] } ?? [])
             }
-            mayShare = order.transfer.nonce == nil && earlier?.permittedSlots ?? .any == .any
+            mayShare =
+                order.transfer.nonce == nil && earlier?.permittedSlots ?? .any == .any
+                && !seemsShort(for: order.transfer.template, at: request.expectedCount, in: book)
         case .replace(let order, _):
             request.price(order.transfer)
         case .bump(_, let slot):
@@ -140,6 +142,14 @@ struct EVMFamily: ChainFamily {
     private var readingLifetime: Duration {
         let shortest = Duration.seconds(max(1, (burst?.length ?? 0) / Self.paymentsPerSecondOfLifetime))
         return min(max((newestReading?.duration ?? .zero) * 10, shortest), .seconds(10))
+    }
+
+    /// A wallet that is short may have been funded since. A template has no fee yet, so the previous payment stands in.
+    private func seemsShort(for template: EthereumTransaction, at nonce: Slot, in book: Book<Self>) -> Bool {
+        guard let newestReading else { return false }
+        return ([EVMTransaction(template)] + book.newestTransactions(in: nonce - 1..<nonce)).contains {
+            (try? requireFunds(for: $0, at: nonce, newestReading, book)) == nil
+        }
     }
 
     private mutating func isInBurst(at now: Moment) -> Bool {
