@@ -57,22 +57,56 @@ def test_a_list_is_paid_through_a_plan_that_reads_five_accounts_in_a_call(payer,
     assert [*map(solana.dollars, recipients)] == [DOLLAR] * 6
 
 
-@pytest.mark.parametrize("loss", ["all slots", "one slot"])
+@pytest.mark.parametrize("loss", ["all slots", "one slot", "one slot after a halt"])
 def test_a_recovery_does_not_take_missing_statuses_and_histories_for_an_unpaid_id(payer, stack, loss):
     solana, node = payer.solana, payer.solana.node
     solana.fund()
     start_with(payer, stack, f"solana={node.url}")
+    node.holds = True
     paid = payer.order("invoice", "25 USDC")["transaction_id"]
     payer.lose_disk()
+    if "halt" in loss:
+        solana.mine()
+        node.chain.head.time += 3600
+    node.release()
     solana.finalize()
     slot = next(node.chain.history(key(solana.address))).block.slot
-    node.status_cache_blocks, node.unindexed = 0, range(slot if loss == "one slot" else 0, slot + 1)
+    node.status_cache_blocks, node.unindexed = 0, range(0 if loss == "all slots" else slot, slot + 1)
     start_with(payer, stack, f"solana={node.url}")
     with solana.mining():
         payer.run("payments recover")
     assert payer.order("invoice", "25 USDC")["state"] in ("mined", "stuck")
     node.unindexed = range(0)
     assert payer.is_final("invoice")["transaction_id"] == paid and len(payer.gateway.signed) == 1
+
+
+def test_a_recovery_continues_its_search_of_blocks_after_a_failed_call(payer, stack):
+    def failing_once(parameters):
+        if parameters[1] == 32:  # the blocks of one survey
+            del node.faults["getBlocksWithLimit"]
+            raise RPCError(-32603, "Internal error")
+        return node.honest("getBlocksWithLimit", parameters)
+
+    solana, node = payer.solana, payer.solana.node
+    solana.fund()
+    start_with(payer, stack, f"solana={node.url}")
+    node.drops = True
+    payer.order("invoice", "25 USDC")
+    payer.lose_disk()
+    node.drops, node.faults["getBlocksWithLimit"] = False, failing_once
+    start_with(payer, stack, f"solana={node.url}")
+    with solana.mining():
+        payer.run("payments recover")
+    assert not node.faults and payer.order("invoice", "25 USDC")["state"] == "sent"
+    assert len(payer.gateway.signed) == 2
+
+
+def test_a_wallet_that_is_funded_during_a_burst_pays_at_once(payer):
+    payer.start().node.set_balance(payer.address, 10**17)
+    for _ in range(12):
+        assert payer.order("invoice", "0.5 ETH")["reason"] == "insufficient_funds"
+    payer.node.set_balance(payer.address, FUNDS)
+    assert payer.order("invoice", "0.5 ETH")["state"] == "sent"
 
 
 @pytest.mark.parametrize("name", ["solana", "tron"])

@@ -120,6 +120,8 @@ struct SurveyResult: Sendable {
     var head: Int64?
     /// Whether it left out slots to bound its work.
     var isPartial = false
+    /// Whether a proof of absence continues, possibly after a pause.
+    var hasUnfinishedProof = false
     var failure: SignerError?
 }
 

@@ -43,7 +43,7 @@ extension Engine {
         let hasNewBlock = result.head.map { $0 != head } ?? false
         head = result.head ?? head
         for call in watch.listeners {
-            let isUpToDate = result.findings.isEmpty && !result.isPartial
+            let isUpToDate = result.findings.isEmpty && !result.isPartial && !result.hasUnfinishedProof
             let outcome: Reply = isRestored && family.awaitsExpiry ? .awaitsExpiry : .surveyed(isUpToDate: isUpToDate)
             reply(result.failure.map { .failure($0) } ?? .success(outcome), to: call)
         }

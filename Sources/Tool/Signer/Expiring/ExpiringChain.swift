@@ -103,7 +103,7 @@ struct ExpiringLookup<Chain: ExpiringChain>: Sendable {
     let receipt: Receipt?
     /// The last block that earlier surveys have searched for it.
     let searchedBlock: Int64?
-    /// Whether another attempt of its payment is final, so that the payment never gets a new one.
+    /// Whether another attempt of its payment has paid and is final, so that the payment never gets a new one.
     let hasFinalSibling: Bool
 
     func hasExpired(by finality: Finality) -> Bool { expiry.map { finality.mark > $0 } ?? false }

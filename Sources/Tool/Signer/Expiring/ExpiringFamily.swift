@@ -158,7 +158,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
             slot: slot, paymentID: payment.id ?? "", transaction: attempt.transaction, transfer: payment.transfer,
             id: attempt.id, requested: requested, expiry: attempt.transaction.map(Chain.expiry) ?? earlierExpiry,
             receipt: attempt.receipt, searchedBlock: searchedBlocks[slot],
-            hasFinalSibling: payment.attempts.contains { $0.receipt != nil && !$0.status.isWatched })
+            hasFinalSibling: payment.attempts.contains { $0.receipt?.result == .paid && !$0.status.isWatched })
     }
 
     mutating func record(_ survey: ExpiringSurvey, in book: Book<Self>, at now: Moment) -> SurveyResult {
@@ -177,10 +177,16 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         let hasUnexamined = !survey.examined.isEmpty && book.undecided.contains { lastLookups[$0] == nil }
         result.isPartial = result.isPartial || hasUnexamined || didAwaitExpiry != awaitsExpiry
         for finding in result.findings where !finding.status.isWatched { forget(finding.slot) }
+        result.hasUnfinishedProof = book.unmined.union(book.undecided).contains(where: isProofUnderWay)
         let isComplete = !result.isPartial && result.failure == nil && result.findings.isEmpty
         lastHead = isComplete ? survey.head : nil
         if survey.failure == nil, let head = survey.head { previousHead = head }
         return result
+    }
+
+    private func isProofUnderWay(in slot: Slot) -> Bool {
+        if let count = interruptions[slot] { return count <= Self.mostInterruptions }
+        return searchedBlocks[slot] != nil && failedProofs[slot] == nil
     }
 
     private mutating func status(

@@ -22,6 +22,8 @@ struct NodeView: Sendable {
         /// A finalized block with its transactions, which never changes.
         case block(Int64)
         case blockTime(Int64)
+        /// The height of a block that was made after this time, in milliseconds.
+        case heightAfter(Int64)
         case hasHistory, accountsPerCall
     }
 

@@ -139,7 +139,13 @@ extension SolanaNode {
 
     private func isLastBlock(_ block: SolanaBlock, for lookup: Lookup) -> Bool {
         if let expiry = lookup.expiry, block.height >= expiry { return true }
-        return lookup.transaction == nil && block.time?.hasReached(lookup.requested.adding(Self.clockError)) == true
+        let latest = lookup.requested.adding(Self.clockError)
+        guard lookup.transaction == nil, block.time?.hasReached(latest) == true else { return false }
+        // A blockhash expires by height, so it outlasts a halt of the cluster. Any block after the signature bounds it.
+        let fact = NodeView.Fact.heightAfter(latest.milliseconds)
+        let height = min(calls.shared.known(fact, youngerThan: .settled) ?? block.height, block.height)
+        calls.shared.record(height, as: fact)
+        return block.height >= height + SolanaChain.longestLifetime
     }
 
     private func find(_ lookup: Lookup, in block: SolanaBlock, _ scan: inout SolanaScan) -> TransactionID? {

@@ -31,6 +31,8 @@ struct PaymentsRecoverCommand: ToolCommand {
     private static let mostSurveys = 1000
     /// Most recoveries take fewer surveys than this, so these get no pause and no remark.
     private static let quickSurveys = 10
+    /// Over twice as long as it takes on Tron until every earlier transaction has expired.
+    private static let longestExpiry = Duration.seconds(900)
 
     @Argument(
         help: ArgumentHelp("Copies of the gateways' AUDIT_FILE, oldest first.", valueName: "file"),
@@ -87,16 +89,31 @@ struct PaymentsRecoverCommand: ToolCommand {
     private func begin(at client: SignerClient, in session: CommandSession) async throws -> [LoggedPayments.Account] {
         var answer = try await client.recover([])
         session.output.remark("The signer won't make any payments until this recovery is complete.")
-        if answer.member("awaits_expiry") == .bool(true) { session.output.remark(SignerClient.expiryRemark) }
-        while answer.member("awaits_expiry") == .bool(true) {
-            try await Task.sleep(for: .seconds(1))
-            answer = try await client.recover([])
-        }
+        answer = try await awaitExpiry(after: answer, at: client, in: session)
         return answer.list("accounts").compactMap { account in
             guard let chain = account.text("chain_id").flatMap(ChainName.init), let address = account.text("address")
             else { return nil }
             return LoggedPayments.Account(network: chain.network, chainID: chain.id, address: address)
         }
+    }
+
+    /// - Returns: the first response that doesn't wait for earlier transactions to expire.
+    private func awaitExpiry(
+        after first: JSONValue, at client: SignerClient, in session: CommandSession
+    ) async throws -> JSONValue {
+        var answer = first
+        if answer.member("awaits_expiry") == .bool(true) { session.output.remark(SignerClient.expiryRemark) }
+        let deadline = ContinuousClock.now + Self.longestExpiry
+        while answer.member("awaits_expiry") == .bool(true) {
+            guard .now < deadline else {
+                throw CommandFailure.failed(
+                    "The node's finalized block is behind or isn't advancing, so the recovery can't continue.",
+                    hint: "Check the node with renclave doctor --node CHAIN=URL, and then run this command again.")
+            }
+            try await Task.sleep(for: .seconds(1))
+            answer = try await client.recover([])
+        }
+        return answer
     }
 
     /// On Solana and Tron, proving that a transaction was never mined takes any number of surveys.
@@ -111,7 +128,7 @@ struct PaymentsRecoverCommand: ToolCommand {
                 session.output.remark("Waiting for the node, while the signer finds out which transactions were mined.")
             }
             let next = ContinuousClock.now + .milliseconds(250)
-            answer = try await client.recover([])
+            answer = try await awaitExpiry(after: client.recover([]), at: client, in: session)
             if provesAbsence, count >= Self.quickSurveys { try await Task.sleep(until: next) }
         }
     }
