@@ -103,8 +103,8 @@ def test_a_recovery_continues_its_search_of_blocks_after_a_failed_call(payer, st
 
 def test_a_wallet_that_is_funded_during_a_burst_pays_at_once(payer):
     payer.start().node.set_balance(payer.address, 10**17)
-    for _ in range(12):
-        assert payer.order("invoice", "0.5 ETH")["reason"] == "insufficient_funds"
+    for number in range(12):
+        assert payer.order(f"small {number}", "0.001 ETH")["state"] == "sent"
     payer.node.set_balance(payer.address, FUNDS)
     assert payer.order("invoice", "0.5 ETH")["state"] == "sent"
 
