@@ -4,6 +4,7 @@
 
 from budget_trial import ASSETS, DAILY, PAYOUTS, ether, load
 from calls import SMALL, information, payment
+from company import NEW_MACHINE
 from fleet_faults import BudgetFleet, after, custody
 from instances import wait_until
 from signer_process import running_signer
@@ -61,8 +62,8 @@ def test_each_step_after_a_crash_is_told_once(trial, stack):
     instance, = fleet.instances
     crash(instance)
     needs(fleet, "locked", "wrong_state", "renclave unlock")
-    for name in "alice", "bob":  # on machines that have never seen the rules
-        trial.run(instance.url, f"XDG_STATE_HOME=$PWD/new renclave unlock trial.quorum --as {name}")
+    for name in "alice", "bob":
+        trial.run(instance.url, f"{NEW_MACHINE} renclave unlock trial.quorum --as {name}")
     needs(fleet, "no_rules", "rules_required", "renclave rules approve", hint="run: renclave status")
     assert "renclave rules approve" in trial.run(instance.url, "renclave status").stdout
     trial.run(instance.url, "renclave rules load rules.json")

@@ -174,7 +174,8 @@ def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board
         assert "typo" not in shown and NORTHWIND in shown and f"Proposal {proposal}" in shown and "0 of 2" in shown
 
     with subtests.test("older rules as the predecessor"):
-        shutil.rmtree(next(carol.home.glob(".local/state/renclave/rules-*")))
+        for record in [*carol.home.glob(".local/**/rules-*")]:
+            shutil.rmtree(record)
         hostile.changes = {"/rules": lambda _: old_rules}
         shown = board.approve(carol, proposal, at=hostile, code=1)
         assert "Changes from" not in shown and "Rule 1 " in shown

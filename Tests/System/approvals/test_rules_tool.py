@@ -43,7 +43,7 @@ def test_approved_rules_still_load_when_their_approvers_no_longer_fit(authors):
     """Without a quorum file, nothing is compared: these rules are as if Zoe had been a member."""
     authors.write("old.json", authors.members.document(
         LARGE | {"approvers": ["alice", "zoe"]}, approvers=[FAY | {"name": "zoe", "member": "00" * 32}]))
-    authors.run(authors.instance.url, """export XDG_STATE_HOME=$PWD/other
+    authors.run(authors.instance.url, """export XDG_STATE_HOME=$PWD/other XDG_DATA_HOME=$PWD/other-keys
         for name in alice bob; do
             key=$(find keys -name $name.secret)
             env -u RENCLAVE_QUORUM renclave rules approve old.json --as $name --key $key --yes

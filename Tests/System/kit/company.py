@@ -16,6 +16,9 @@ from member_keys import point, send_shares
 from members import Members
 
 PRODUCTION = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
+# Put it before a command, to run that on a machine that has the members' keys but has seen no rules.
+NEW_MACHINE = ('new=$(mktemp -dp "$PWD"); cp -a "$XDG_DATA_HOME" $new/keys; rm -rf $new/keys/renclave/*/rules-*; '
+               "XDG_DATA_HOME=$new/keys XDG_STATE_HOME=$new/state")
 
 
 def marked_commands(page: str, url: str) -> str:

@@ -15,7 +15,7 @@ import threading
 import pytest
 from budget_trial import DAILY, ETHER, PAYOUTS, SUBJECTS, TOKEN, ether, left, load, start_fleet, write
 from calls import LARGE, entries, information, payment
-from company import Company
+from company import NEW_MACHINE, Company
 from instances import ROOT, ask, wait_until
 from members import Members
 from solders import system_program
@@ -205,7 +205,7 @@ def test_one_member_stops_all_signing_until_members_resume_also_after_a_restart(
     load(members, instance, PAYOUTS)
     wallet = members.caller(instance)
     assert trial.run(instance.url,
-                     "XDG_STATE_HOME=$PWD/carol renclave freeze --as carol --yes").stdout.startswith("Frozen: the run")
+                     f"{NEW_MACHINE} renclave freeze --as carol --yes").stdout.startswith("Frozen: the run")
     assert wallet.refuses("frozen", "/sign", **ether(1, 0))["code"] == 403
     wallet.call("/derive-address", chain="ethereum")
     assert "frozen" in trial.run(instance.url, "renclave rules load rules.json").stderr

@@ -190,7 +190,7 @@ def test_a_member_also_compares_with_a_version_that_another_may_have_loaded(tria
 
 def test_a_member_who_never_saw_the_rules_compares_with_those_of_the_gateway(trial, instance, members):
     members.load(instance, SMALL)
-    trial.run("", "rm -r state/renclave/rules-*")
+    trial.run("", "rm -rf state/renclave/rules-* keys/renclave/*/rules-*")
     assert "haven't seen an earlier version" in changes(trial, members, SMALL, LARGE)[0]
     assert changes(trial, members, SMALL, LARGE, url=instance.url)[:2] == [
         "Changes from version 1:", 'PERMITS MORE The rule "large" is new']

@@ -8,7 +8,7 @@ import shutil
 
 import pytest
 from calls import Wallet, entries
-from company import Company
+from company import NEW_MACHINE, Company
 from instances import ROOT, Failure, ask, wait_until
 from people import FILE
 from world import World
@@ -176,7 +176,7 @@ def test_the_freeze_of_another_quorum_key_neither_holds_nor_hides_one(single, tr
     restart(single)
     trial.unlock(single.first)
     assert not single.first.status["frozen"]
-    trial.run(single.first.url, "XDG_STATE_HOME=$PWD/carol renclave freeze --as carol --yes")
+    trial.run(single.first.url, f"{NEW_MACHINE} renclave freeze --as carol --yes")
     restart(single)
     trial.unlock(single.first)
     assert single.first.status["frozen"]
