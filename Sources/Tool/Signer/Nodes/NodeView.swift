@@ -80,6 +80,8 @@ struct NodeView: Sendable {
 
     /// The time that a slow node takes is no gap.
     mutating func end(_ series: Series, at now: Moment) { bursts[series]?.last = now }
+
+    mutating func endBurst(of series: Series) { bursts[series] = nil }
 }
 
 extension Duration {
@@ -150,6 +152,12 @@ final class SharedView: Sendable {
             view.end(.allQuotes, at: now)
             view.end(.quotes(of: payer), at: now)
         }
+    }
+
+    /// The next quotes read afresh if the chain has outrun the shared anchor, as when a node catches up.
+    func checkAnchor<Anchor: Sendable>(isOutrun: (Anchor) -> Bool) {
+        guard let anchor: Anchor = known(.anchor, youngerThan: Self.oldestAnchor), isOutrun(anchor) else { return }
+        view.withLock { $0.endBurst(of: .allQuotes) }
     }
 
     /// A client that reads a thousand payments must not cost a thousand calls.

@@ -132,6 +132,9 @@ struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
             let (slot, height) = try await calls.finalizedPosition()
             return Finality(mark: height, block: slot, time: nil)
         }
+        calls.shared.checkAnchor { (anchor: SolanaBlockhash) in
+            position.mark > anchor.lastValidHeight - SolanaChain.blockhashLifetime / 2
+        }
         guard withTime else { return position }
         return Finality(mark: position.mark, block: position.block, time: try await calls.time(ofSlot: position.block))
     }

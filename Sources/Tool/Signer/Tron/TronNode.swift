@@ -128,6 +128,7 @@ struct TronNode<Calls: TronCalls>: ExpiringNode {
             try await calls.newestBlock(solid: false)
         }
         survey.head = head.number
+        calls.shared.checkAnchor { (anchor: TronAnchor) in head.time > anchor.head.time + TronChain.lifetime / 2 }
         guard head.number != request.unchangedHead else { return }
         if request.needsFinality || request.lookups.contains(where: { mayBeDecided($0, below: head) }) {
             survey.finality = try await finality(withTime: true)
