@@ -307,4 +307,5 @@ def test_a_signer_with_a_wider_caller_does_not_carry_on_a_payment_that_waits(tri
         assert [each.to for each in base.pooled()] == [BEN.lower()]
         left = signer.ask("payments/big")[1]
         assert left["reason"] == "approval_required" and "goes_on" not in left
-        assert signer.ask("payments", {"id": "big", "to": ANN, "amount": "5000 USDC"})[1]["reason"] == "nonce_pending"
+        repeated = signer.ask("payments", {"id": "big", "to": ANN, "amount": "5000 USDC"})[1]
+        assert repeated["reason"] == "approval_required" and len(base.pooled()) == 1
