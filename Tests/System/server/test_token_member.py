@@ -53,7 +53,10 @@ def test_a_member_on_a_token_does_all_that_a_member_does(folder, stack, subtests
         bob.send("bob.pub", alice)
         proposal = alice.run(server, "ceremony", "members", FILE, "--add", "alice.pub", "bob.pub", "--json")
         assert "The key has been split" in company.approve(json.loads(proposal.stdout)["words"], alice, bob).stdout
-        bob.send(FILE, alice, carol)
+        bob.run(None, "drill", FILE, code=1)
+        bob.send(FILE, alice)
+        alice.run(None, "drill", FILE)
+        alice.send(FILE, bob, carol)
         assert alice.run(None, "key", "retire", FILE, "--yes").stdout == "Destroyed: 1 old key\n"
         retired = bob.run(None, "key", "retire", FILE, "--yes").stdout
         assert "Destroyed: 0 old keys" in retired and "Use the manufacturer's tool to delete" in retired
