@@ -38,7 +38,8 @@
 #define N (CHANGES + 1)
 #define BIT(n) (1 << (n))
 #define HAS(set, n) (((set) & BIT(n)) != 0)
-#define LAST(set) ((set) >= 32 -> 5 : ((set) >= 16 -> 4 : ((set) >= 8 -> 3 : ((set) >= 4 -> 2 : ((set) >= 2 -> 1 : 0)))))
+#define LAST(set) \
+    ((set) >= 32 -> 5 : ((set) >= 16 -> 4 : ((set) >= 8 -> 3 : ((set) >= 4 -> 2 : ((set) >= 2 -> 1 : 0)))))
 #define FIRST(set) LAST((set) & (0 - (set)))
 
 /* Who may hold the key, besides Alice, Bob and the first machine. */
@@ -95,7 +96,8 @@ inline place(t) {
     if
     :: HAS(chain[t], node) ->
         parent = LAST(chain[t] & (BIT(node) - 1));
-        parent = (HAS(named | splits, node) && HAS(placed, base[node]) && HAS(line[base[node]], parent) -> base[node] : parent)
+        parent = (HAS(named | splits, node) && HAS(placed, base[node]) && HAS(line[base[node]], parent) ->
+            base[node] : parent)
     :: !HAS(chain[t], node) && HAS(splits, node) && HAS(placed, base[node]) ->
         parent = base[node];
         for (each : 1 .. CHANGES) {
@@ -104,7 +106,8 @@ inline place(t) {
                 && (HAS(chain[t], each) || HAS(line[each], head)) -> each : parent)
         }
     :: !HAS(chain[t], node) && HAS(named, node) && HAS(placed, base[node]) ->
-        parent = (IGNORES_BASE && head < node && !HAS(line[base[node]], head) && SAME_MEMBERS(node, head) -> head : base[node])
+        parent = (IGNORES_BASE && head < node && !HAS(line[base[node]], head) && SAME_MEMBERS(node, head) ->
+            head : base[node])
     :: !HAS(chain[t] | named | splits, node) ->
         for (each : 0 .. CHANGES) { parent = (HAS(placed, each) && SAME_MEMBERS(node, each) -> each : parent) }
         for (each : 0 .. CHANGES) { parent = (HAS(line[each], head) && SAME_MEMBERS(node, each) -> each : parent) }
@@ -204,7 +207,8 @@ inline followHighestNonce(t, offer) {
     isChosen = false;
     for (node : 1 .. CHANGES) {
         head = LAST(chain[t]);
-        chain[t] = chain[t] | (HAS(offer, node) && node > head && (HAS(splits, node) || SAME_MEMBERS(node, head)) -> BIT(node) : 0)
+        chain[t] = chain[t] | (HAS(offer, node) && node > head && (HAS(splits, node) || SAME_MEMBERS(node, head)) ->
+            BIT(node) : 0)
     }
     head = LAST(chain[t])
 }

@@ -51,8 +51,8 @@ struct UploadList: Equatable {
     }
 
     /// Adds an upload, in place of its sender's earlier one with that kind and name. A sender who has too many loses
-    /// their oldest. If the room is full, whoever uses most of it loses their largest, so no one can push out the
-    /// others.
+    /// their oldest. If the room is full, the uploader who uses most of it loses their largest, so one uploader can't
+    /// push out the others.
     mutating func add(_ upload: Upload) {
         kept.removeAll { Key($0.upload) == Key(upload) }
         kept.append(Kept(upload: upload, byteCount: upload.json.count))

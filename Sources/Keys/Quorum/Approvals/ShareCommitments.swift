@@ -128,8 +128,8 @@ package struct ShareCommitments: Sendable {
             && successions.enumerated().allSatisfy { Int($1.epoch) == $0 + 1 && $1.isSigned(by: key) }
     }
 
-    /// What the quorum key signs for the encrypted shares: purpose ‖ ``message()`` ‖ Borsh of their list ‖ the hash that
-    /// each succession leads to. Without the hashes, a succession could be swapped for a rival one.
+    /// What the quorum key signs for the encrypted shares: purpose ‖ ``message()`` ‖ Borsh of their list ‖ the hash
+    /// that each succession leads to. Without the hashes, a succession could be swapped for a rival one.
     package func message(withEncryptedShares shares: [[UInt8]]) -> [UInt8] {
         var writer = BorshWriter()
         writer.fixed(Array("renclave/encrypted-shares/v1\0".utf8) + message())

@@ -40,7 +40,8 @@ package struct BackupRecord {
             let own = MemberFolder.own(among: file.head.checked.shareSet.people, in: session).first
         else { return nil }
         let steps =
-            "Copy \(StagedFile.directory(of: own.path).shellWord) to another disk, and pass the copy to renclave check-backup."
+            "Copy \(StagedFile.directory(of: own.path).shellWord) to another disk, and pass the copy to "
+            + "renclave check-backup."
         do {
             guard let checked = try read() else {
                 return "Warning: You haven't checked a backup of your key yet. \(steps)"

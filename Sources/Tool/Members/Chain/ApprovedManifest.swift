@@ -52,8 +52,8 @@ extension CheckedManifest {
     /// The base that it names. A change of members has none, and neither has a proposal by an earlier release.
     var link: ManifestLink? { ManifestLink(in: manifest).flatMap { $0.nonce == nonce ? $0 : nil } }
 
-    /// Whether it's a pending change that only renews the shares, and so looks like an approved update. Anyone can claim
-    /// that a change is pending, so this holds back only one that changes nothing else.
+    /// Whether it's a pending change that only renews the shares, and so looks like an approved update. Anyone can
+    /// claim that a change is pending, so this holds back only one that changes nothing else.
     func awaitsSplit(after parent: CheckedManifest, pending: Set<[UInt8]>) -> Bool {
         pending.contains(hash) && manifest.enclave == parent.manifest.enclave && manifest.pivot == parent.manifest.pivot
     }

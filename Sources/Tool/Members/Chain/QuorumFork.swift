@@ -16,8 +16,8 @@ package struct QuorumFork: Sendable {
     package let remaining: [String]
     /// The latest choice of each remaining member who has made one.
     let choices: [BranchChoice]
-    /// Whether the own branch only approves releases, while the other changes the members. No one comes back if the
-    /// latter wins, so that needs no choice.
+    /// Whether our branch only approves releases, while the other changes the members. No removed member returns
+    /// if the latter wins, so that needs no choice.
     let isOvertaken: Bool
 
     /// Returns nil unless the leaf is a rival of the head.

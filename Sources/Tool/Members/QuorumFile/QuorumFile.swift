@@ -7,7 +7,8 @@ package import Quorum
 package import Session
 
 /// Everything about a quorum key that its members need, in one file without secrets: the genesis, the chain of
-/// manifests with their approvals, the encrypted shares, and the answers to drills. ``Following`` decides what it adopts.
+/// manifests with their approvals, the encrypted shares, and the answers to drills. ``Following`` decides what it
+/// adopts.
 package struct QuorumFile: Sendable {
     /// The answer to the genesis.
     package let genesis: StoredGenesis

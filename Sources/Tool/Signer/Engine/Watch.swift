@@ -3,8 +3,8 @@
 
 import TextFormats
 
-/// Decides when the engine surveys the chain. Providers bill for each call, so the longer nothing has happened, the less
-/// often it asks the node.
+/// Decides when the engine surveys the chain. Providers bill for each call, so the longer nothing has happened, the
+/// less often it asks the node.
 struct Watch: Sendable {
     /// How the pause between two surveys grows.
     struct Pace {

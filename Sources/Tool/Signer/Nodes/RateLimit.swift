@@ -35,7 +35,8 @@ struct RateLimit: Equatable, Sendable {
 }
 
 extension RateLimit {
-    /// nil for any other response. Providers use the statuses 200, 403, 429 and 503, and codes that also mean other things.
+    /// nil for any other response. Providers use the statuses 200, 403, 429 and 503, and codes that also mean other
+    /// things.
     init?(status: Int, retryAfter: String?, body: [UInt8], at now: Moment) {
         let message = body.count <= Self.longestBody ? Self.message(in: body, status: status) : nil
         let isNamed = message.map(Self.isNamed) == true

@@ -6,9 +6,9 @@ import Primitives
 import TextFormats
 
 // Proves that an expired transaction was never mined. A node doesn't say when its history has a gap, so an empty
-// status or history proves nothing by itself. Behind a load balancer, neither does any other call's response. So a proof
-// either reads the blocks, or asks for *witnesses* in the same call: other transactions from the ends of the span. Every
-// block has some, because validators vote with transactions.
+// status or history proves nothing by itself. Behind a load balancer, neither does any other call's response. So a
+// proof either reads the blocks, or asks for *witnesses* in the same call: other transactions from the ends of the
+// span. Every block has some, because validators vote with transactions.
 
 /// The blocks that one survey has read.
 struct SolanaScan {
@@ -78,9 +78,9 @@ extension SolanaNode {
         return found
     }
 
-    /// The audit log tells only when a transaction was signed, so its span has thousands of blocks. Witnesses first show
-    /// whether the node would know its status. They can't rule out a gap between them, so the blocks must follow, unless
-    /// the answer can't lead to another payment.
+    /// The audit log tells only when a transaction was signed, so its span has thousands of blocks. Witnesses first
+    /// show whether the node would know its status. They can't rule out a gap between them, so the blocks must follow,
+    /// unless the answer can't lead to another payment.
     func beginProof(ofLogged lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
         if let found = try await findInHistory(lookup, at: finality) { return found }
         // A node's first block can't be read, and that one lies before the span.

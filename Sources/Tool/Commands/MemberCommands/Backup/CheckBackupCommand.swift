@@ -14,8 +14,9 @@ struct CheckBackupCommand: ToolCommand {
         commandName: "check-backup",
         abstract: "Check that a copy of your folder has your key, your share and the wallets.",
         discussion: """
-            Opens the share in the copy with the key in the copy, and compares its rules with the latest that you know. \
-            It shows no secret, and doesn't change the copy. Afterward, renclave status tells you when you need a new one.
+            Opens the share in the copy with the key in the copy, and compares its rules with the latest that you \
+            know. It shows no secret, and doesn't change the copy. Afterward, renclave status tells you when you \
+            need a new one.
             """,
         examples: ["renclave check-backup /media/usb/renclave"])
 

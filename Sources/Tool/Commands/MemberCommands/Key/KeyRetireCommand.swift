@@ -59,10 +59,11 @@ struct KeyRetireCommand: ToolCommand {
         }
         guard quorum.present.shares.isKnownToWork else {
             throw CommandFailure.failed(
-                "Only \(quorum.present.shares.openers.count) of the \(present.threshold) required new shares are known to "
-                    + "open, so the old ones may still be needed. Nothing was destroyed.",
+                "Only \(quorum.present.shares.openers.count) of the \(present.threshold) required new shares are "
+                    + "known to open, so the old ones may still be needed. Nothing was destroyed.",
                 hint:
-                    "Ask \(quorum.membersWithoutDrill.map(\.quoted).joined(separator: ", ")) to run: renclave drill\(source.word)"
+                    "Ask \(quorum.membersWithoutDrill.map(\.quoted).joined(separator: ", ")) to run: "
+                    + "renclave drill\(source.word)"
             )
         }
         if let reminder = BackupRecord(for: quorum, in: session).reminder { session.output.remark(reminder) }

@@ -45,7 +45,8 @@ struct RulesSources {
         guard let upload = known?.upload(.callerKey, named: name) else {
             guard !hasWords else {
                 throw CommandFailure.failed(
-                    "You passed --words, but the gateway has no key for the caller \(name.quoted). Nothing was changed.",
+                    "You passed --words, but the gateway has no key for the caller \(name.quoted). "
+                        + "Nothing was changed.",
                     hint: "Run renclave join on the caller's machine first.")
             }
             if let invited = known?.names(invitedAs: .seed), !invited.isEmpty {
