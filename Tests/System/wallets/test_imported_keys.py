@@ -235,7 +235,7 @@ def test_every_copy_of_the_rules_is_a_backup_of_the_wallets_that_it_names(office
         wallets=[*names, {"name": "fees", "seed_type": "hot", "seed_data": "1", "strength": 128}]))
     assert recover("tron --rules ended.json").stdout == f"{SECRET.hex()}\n"
     assert recover("fees --rules ended.json").stdout == recover("--type hot --data 1 --strength 128").stdout
-    assert "Available wallets: ethereum, tron, solana, fees" in recover("cold --rules ended.json", 1).stderr
+    assert "Available wallets: ethereum, fees, solana, tron" in recover("cold --rules ended.json", 1).stderr
     assert "doesn't match this quorum's key" in recover(f"fees --rules {SAMPLES}/rules.json", 1).stderr
 
 
