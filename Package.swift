@@ -220,6 +220,12 @@ let tool: [Target] = [
             "AuditLog", "AuditReports", "Chains", "Contract", "GatewayAccess", "Intent", "Networks", "Protocol",
             "Quorum", "RuleAnalysis", "Rules", "Session", "SignedOperations", "Signer", "TextFormats",
         ], optimized: .never),
+    .module(
+        "Tool/SandboxChain",
+        [
+            "CRecovery", "Chains", "Contract", "GatewayAccess", "Intent", "LocalServer", "Primitives", "TextFormats",
+            .nioCore, .nioHTTP1,
+        ]),
     .module("Tool/CPostgres"),
     .module("Tool/CRecovery", libraries: ["secp256k1"]),
     .system("Tool/CSQLite"),
