@@ -26,7 +26,7 @@ endif
 export PATH := $(CURDIR)/.build/system-python:$(PATH)
 
 .PHONY: help setup setup-to-build setup-debian setup-to-test setup-machine setup-guests setup-to-release
-.PHONY: build build-pair build-trial dev-build run trial-key run-vm run-enclave run-host demo
+.PHONY: build build-pair build-trial dev-build run trial-key run-vm run-enclave run-host demo sandbox
 .PHONY: docker-build docker-test image archive install uninstall deb docs release test-release test-reproducible
 .PHONY: test test-rest test-all check snapshots
 .PHONY: test-flow test-thresholds test-forwarding test-fleet test-network test-chart
@@ -71,6 +71,9 @@ build-pair: setup-to-build
 
 build-trial: setup-to-build
 	@$(TRIAL_BUILD) TrialPair $(PAIR) renclave
+
+sandbox: build-trial ## Start a sandbox for test payments, with a simulated chain (ARGS='-- bash': run a command in it)
+	@exec "$(TRIAL_DIR)/renclave" sandbox $(ARGS)
 
 demo: build-trial ## Show a payment, a limit, an approval and a freeze, with real processes
 	@exec "$(TRIAL_DIR)/renclave" demo

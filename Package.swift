@@ -285,10 +285,18 @@ let tool: [Target] = [
             .argumentParser, .asn1, .x509,
         ], optimized: .never),
     .module(
+        "Tool/Commands/SandboxCommands",
+        [
+            "Attestation", "CChildProcess", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient",
+            "Members", "Protocol", "Quorum", "SandboxChain", "SecretMemory", "Session", "Signer", "TextFormats",
+            .argumentParser,
+        ], optimized: .never),
+    .module("Tool/CChildProcess"),
+    .module(
         "Tool/Commands/RootCommand",
         [
             "ApproverCommands", "CommandKit", "ExpertCommands", "GatewayAccess", "MemberCommands", "OperatorCommands",
-            "PaymentCommands", "Protocol", .argumentParser,
+            "PaymentCommands", "Protocol", "SandboxCommands", .argumentParser,
         ], optimized: .never),
     .program("Programs/renclave", ["CommandKit", "RootCommand", "Session"]),
     .program("Programs/genesis_key_generator", ["CommandKit", "ExpertCommands", "Session"]),

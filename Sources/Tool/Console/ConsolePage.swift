@@ -8,11 +8,14 @@ import TextFormats
 
 /// The console as one file (`docs/guides/console.md`).
 package struct ConsolePage: Sendable {
+    private static let sandboxNotice =
+        #"<p id="sandbox" class="notice wait">Sandbox: simulated chain, no real money.</p>"#
+
     /// HTML in UTF-8.
     package let bytes: [UInt8]
 
     /// The page that calls the server it came from.
-    static var local: ConsolePage { ConsolePage(url: "", source: "'self'") }
+    static func local(isSandbox: Bool) -> ConsolePage { ConsolePage(url: "", source: "'self'", isSandbox: isSandbox) }
 
     /// The page for hosting, which calls a gateway. nil if a Content-Security-Policy cannot name that host: it has no
     /// form for an IPv6 address or an underscore.
@@ -23,7 +26,7 @@ package struct ConsolePage: Sendable {
     }
 
     /// - Parameter source: all that the page may connect to.
-    private init(url: String, source: String) {
+    private init(url: String, source: String, isSandbox: Bool = false) {
         // Each of these is a constant that ends with a zero byte.
         let html = unsafe String(cString: renclave_console_html())
         let style = unsafe String(cString: renclave_console_style())
@@ -37,6 +40,7 @@ package struct ConsolePage: Sendable {
         let page = html.replacing("{{policy}}", with: policy.joined(separator: "; "))
             .replacing("{{gateway}}", with: url.replacing("&", with: "&amp;"))
             .replacing("{{nitro-root}}", with: KnownRoot.nitro.rawValue)
+            .replacing("{{sandbox}}", with: isSandbox ? Self.sandboxNotice : "")
             .replacing("{{style}}", with: style)
             .replacing("{{script}}", with: script)
         bytes = Array(page.utf8)

@@ -29,13 +29,14 @@ struct ConsoleResponder: Responder {
         "Cross-Origin-Resource-Policy": "same-origin",
     ]
 
-    private let page = ConsolePage.local
+    private let page: ConsolePage
     private let gateway: GatewayClient
     /// As a browser writes it in `Host`.
     private let host: String
     private let authorization: [UInt8]
 
-    init(gateway: GatewayClient, port: UInt16, secret: String) {
+    init(gateway: GatewayClient, port: UInt16, secret: String, isSandbox: Bool) {
+        page = .local(isSandbox: isSandbox)
         self.gateway = gateway
         host = port == 80 ? "localhost" : "localhost:\(port)"
         authorization = Array("Bearer \(secret)".utf8)

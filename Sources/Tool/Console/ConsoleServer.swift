@@ -17,10 +17,11 @@ package enum ConsoleServer {
     ///
     /// - Parameter announce: gets the URL with its secret, once requests are accepted.
     package static func run(
-        on port: UInt16, gateway: GatewayClient, announce: @escaping @Sendable (String) throws -> Void
+        on port: UInt16, gateway: GatewayClient, isSandbox: Bool,
+        announce: @escaping @Sendable (String) throws -> Void
     ) async throws {
         let secret = Hex.encode(Array(try AttestationNonce.fresh().prefix(16)))
-        let responder = ConsoleResponder(gateway: gateway, port: port, secret: secret)
+        let responder = ConsoleResponder(gateway: gateway, port: port, secret: secret, isSandbox: isSandbox)
         // The group handles signals before it starts a service.
         let service = ClosureService {
             try await withThrowingTaskGroup { group in

@@ -4,6 +4,8 @@
 // What a person must know in every view. A banner has a tone, one line, and what to do.
 
 const NITRO_ROOT = document.querySelector("meta[name=renclave-nitro-root]").content;
+// The tool marks a sandbox in the page itself, so that no gateway can claim to be one.
+const IS_SANDBOX = document.querySelector("#sandbox") !== null;
 const RULES_WARNING_MS = 14 * 86_400_000;
 const LOCKED_PHASES = ["WaitingForBootInstruction", "WaitingForQuorumShards"];
 
@@ -54,7 +56,7 @@ function bannersOf(overview) {
   return [
     lockBanner(instances, overview.attestation === "server"), freezeBanner(instances),
     rulesBanner(asNumber(overview.rules_valid_until_ms)),
-    isTrial(overview) && ["wait", "This is a trial. Do not use it for real money."],
+    isTrial(overview) && !IS_SANDBOX && ["wait", "This is a trial. Do not use it for real money."],
   ].filter(Boolean);
 }
 

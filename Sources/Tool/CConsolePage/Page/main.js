@@ -108,10 +108,7 @@ async function update(cause) {
   if (cause === "asked") area.setAttribute("aria-busy", "true");
   try {
     const overview = call("/overview");
-    overview.then((answer) => {
-      remember(HAS_CONNECTED, "yes", true);
-      lastSeen.isTrial = isTrial(answer);
-    }, () => {});
+    overview.then(() => remember(HAS_CONNECTED, "yes", true), () => {});
     const noted = overview.catch(() => ({})).then((found) => {
       if (own !== turn) return;
       banners = bannersOf(found);

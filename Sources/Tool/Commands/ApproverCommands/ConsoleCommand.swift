@@ -51,8 +51,10 @@ struct ConsoleCommand: ToolCommand {
             try writePage(to: write, calling: address, in: session)
             return .done
         }
+        let isSandbox = SandboxFolder.named(in: session) != nil
         try await GatewayClient.withClients(of: [address], in: session) { clients in
-            try await ConsoleServer.run(on: port ?? Self.standardPort, gateway: clients[0]) { url in
+            try await ConsoleServer.run(on: port ?? Self.standardPort, gateway: clients[0], isSandbox: isSandbox) {
+                url in
                 try session.output.lines([url])
                 session.output.remark(
                     "Open this URL in a browser. The console connects to \(address.text). Press Ctrl-C to stop.")

@@ -12,7 +12,6 @@ extension CommandGroup {
             subcommands: [
                 SendCommand.self, PaymentsCommand.self, BalanceCommand.self, SweepCommand.self, WalletCommand.self,
                 SignerCommand.self, BitcoinSignerCommand.self, CallerCommand.self, ProfileCommand.self,
-                DemoCommand.self,
             ])
     }
 }

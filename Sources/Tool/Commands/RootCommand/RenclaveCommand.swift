@@ -10,6 +10,7 @@ import MemberCommands
 import OperatorCommands
 import PaymentCommands
 import Protocol
+import SandboxCommands
 
 /// The tool of payers, approvers, members and operators: `renclave <noun> <verb>`.
 package struct RenclaveCommand: ParsableCommand {
@@ -31,10 +32,10 @@ package struct RenclaveCommand: ParsableCommand {
             "renclave send 2500 USDC --to Northwind --id INV-0007", "renclave budget show",
             "renclave inbox",
             "renclave inbox approve 4b441203", "renclave rules get", "renclave rules budget 30000 USDC",
-            "renclave rules propose", "renclave freeze", "renclave demo",
+            "renclave rules propose", "renclave freeze", "renclave sandbox",
         ],
         version: Version.product,
-        groupedSubcommands: [.payers, .approvers, .members, .operators, .experts]
+        groupedSubcommands: [.payers, .sandbox, .approvers, .members, .operators, .experts]
     )
 
     /// Creates the command without values, as the parser needs it.

@@ -18,8 +18,9 @@ extension ParsableCommand {
     ///
     /// - Parameter arguments: What follows the program's name.
     package static func run(_ arguments: [String], in session: CommandSession) async -> CommandStatus {
+        var session = session
         do {
-            try refusePhrase(in: arguments)
+            try refusePhrase(in: withoutOtherProgram(arguments))
             try CommandPath(root: Self.self).requireKnownCommand(in: arguments)
             var command = try parseAsRoot(arguments)
             guard let member = command as? any ToolCommand else {
@@ -27,6 +28,8 @@ extension ParsableCommand {
                 try command.run()
                 return .done
             }
+            let names = configuration.subcommands.compactMap { $0.configuration.commandName }
+            session = try session.enteringSandbox(for: member, arguments, commands: Set(names))
             return try await member.run(in: session.addressed(by: member))
         } catch let failure as CommandFailure {
             session.output.failure(failure)
@@ -70,6 +73,11 @@ extension ParsableCommand {
                 hint: "Delete the phrase from your shell history, then run: renclave seed validate"
             )
         }
+    }
+
+    /// The arguments without the command line that a sandbox runs.
+    private static func withoutOtherProgram(_ arguments: [String]) -> [String] {
+        arguments.first == "sandbox" ? Array(arguments.prefix { $0 != "--" }) : arguments
     }
 
     /// The arguments without the headings of a table's columns, of which there may be many.

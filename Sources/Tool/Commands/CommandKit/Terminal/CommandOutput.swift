@@ -23,6 +23,7 @@ package struct CommandOutput: Reporter {
     package let width: Int?
     private let standardOutput: Sink
     private let standardError: Sink
+    private var rewritten: @Sendable (String) -> String = { $0 }
 
     /// - Parameters:
     ///   - isTerminal: Whether standard output is a terminal.
@@ -38,9 +39,16 @@ package struct CommandOutput: Reporter {
         self.standardError = standardError
     }
 
+    /// The same output, which changes each line of text and each remark. JSON stays as it is.
+    func rewritingLines(with change: @escaping @Sendable (String) -> String) -> CommandOutput {
+        var output = self
+        output.rewritten = change
+        return output
+    }
+
     /// Writes the result as text.
     package func lines(_ lines: [String]) throws(OutputError) {
-        try standardOutput(lines.map { TerminalText.printable($0) + "\n" }.joined())
+        try standardOutput(lines.map { TerminalText.printable(rewritten($0)) + "\n" }.joined())
     }
 
     /// Starts a new version of a page that is shown repeatedly. On a terminal it replaces the previous one.
@@ -65,7 +73,7 @@ package struct CommandOutput: Reporter {
 
     /// Writes a remark to standard error.
     package func remark(_ text: String) {
-        toStandardError(TerminalText.printable(text) + "\n")
+        toStandardError(TerminalText.printable(rewritten(text)) + "\n")
     }
 
     /// Tells a person at a terminal what comes next. A script gets nothing.

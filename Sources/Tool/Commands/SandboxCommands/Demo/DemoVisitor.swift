@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import GatewayAPI
+import GatewayAccess
 import Glibc
 import Members
 
 /// The person at the terminal, who can approve in the console.
 struct DemoVisitor {
-    let shell: DemoShell
+    let sandbox: Sandbox
     let screen: DemoScreen
 
-    /// Starts the console, and waits until the visitor has created a passkey there.
+    /// Waits until the visitor has created a passkey in the console.
     ///
     /// - Returns: nil if they go on without one.
-    func createPasskey(at gateway: DemoGateway) async throws -> NamedPasskey? {
-        let console = try shell.serve(shell.programs.tool, ["console", "--port", String(try DemoShell.freePort())])
-        try await shell.wait(for: "the console") { console.lines.contains { $0.hasPrefix("http") } }
+    func createPasskey() async throws -> NamedPasskey? {
         discardTypedLines()
         try screen.request(
-            "Open \(console.lines.first { $0.hasPrefix("http") } ?? "")",
+            "Open \(sandbox.consoleURL)",
             "Choose \"Set one up\", enter your name, and choose \"Create passkey\".",
             "No passkey, or no browser on this machine? Press Enter to continue without one.")
-        return try await waitUnlessSkipped { try await gateway.offeredPasskey() }
+        return try await waitUnlessSkipped { try await offeredPasskey() }
     }
 
     /// Waits until the visitor has approved or rejected a request in the console.
     ///
     /// - Returns: nil if they leave it to the terminal.
-    func decide(_ request: String, hasPasskey: Bool, at gateway: DemoGateway) async throws -> InboxEntry? {
+    func decide(_ request: String, hasPasskey: Bool) async throws -> InboxEntry? {
         discardTypedLines()
         if hasPasskey {
             try screen.request(
@@ -37,15 +37,25 @@ struct DemoVisitor {
             try screen.request("The payment is in the console's inbox. Press Enter to approve it here, as a member.")
         }
         return try await waitUnlessSkipped {
-            let entry = try await gateway.request(request)
+            let entry = try await sandbox.gateway.inbox().entry(beginningWith: request)
             return entry.state == .waiting ? nil : entry
         }
+    }
+
+    /// The first passkey that was created in the console, under any name.
+    private func offeredPasskey() async throws -> NamedPasskey? {
+        let gateway = sandbox.gateway
+        let offers = try await gateway.call(PasskeyCalls.offered).read(PasskeyCalls.offered, from: gateway.address) {
+            body throws(RequestError) in try body[PasskeyCalls.offers].map(OfferedPasskey.init)
+        }
+        guard let name = offers.first?.name else { return nil }
+        return try await gateway.passkeys(of: name).first
     }
 
     /// - Returns: nil after Enter, or at the end of the input.
     private func waitUnlessSkipped<Value>(for value: () async throws -> Value?) async throws -> Value? {
         while true {
-            try await shell.pause(.milliseconds(200))
+            try await sandbox.workspace.pause(.milliseconds(200))
             if let value = try await value() { return value }
             var terminal = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
             // The pointer to the structure is valid during the call.

@@ -9,7 +9,6 @@ struct DemoScreen {
     /// The codes of ECMA-48 (SGR).
     private enum Style: String {
         case bold = "1"
-        case red = "31"
         case yellow = "1;33"
         case cyan = "36"
     }
@@ -32,7 +31,7 @@ struct DemoScreen {
 
     /// The first lines.
     func opening() throws(OutputError) {
-        try write("This demo runs real processes in a temporary directory, with a trial key.")
+        try write("This demo runs in a SANDBOX: the processes are real, but the chain is simulated.")
         if !isVerbose { try write("Command output is shortened. To see all of it, run: renclave demo --verbose") }
     }
 
@@ -68,11 +67,12 @@ struct DemoScreen {
         try write("      " + words[cut...].joined(separator: " "), .cyan)
     }
 
-    /// The lines that begin with one of the texts.
+    /// The lines that begin with one of the texts, each only once.
     func result(_ lines: [String], showing beginnings: [String]) throws(OutputError) {
         guard !isVerbose else { return try whole(lines) }
-        for line in lines where beginnings.contains(where: { line.hasPrefix($0) }) {
-            try write("    " + Self.shortened(line), line.hasPrefix("Error: ") ? .red : nil)
+        var seen: Set<String> = []
+        for line in lines where beginnings.contains(where: { line.hasPrefix($0) }) && seen.insert(line).inserted {
+            try write("    " + Self.shortened(line))
         }
     }
 
@@ -80,13 +80,14 @@ struct DemoScreen {
         for line in lines { try write("    " + line) }
     }
 
-    /// Cuts addresses and ids, and keeps only the first sentence of an error or a wait.
+    /// Cuts addresses and IDs, and drops the sentences that don't fit on the line.
     private static func shortened(_ line: String) -> String {
         var line = line
-        let isOutcome = line.hasPrefix("Error: ") || line.hasPrefix("Waiting for approval: ")
-        if isOutcome, let end = line.firstRange(of: ". ") { line = String(line[...end.lowerBound]) }
         for word in line.split(whereSeparator: { !$0.isHexDigit }) where word.count >= shortestCut {
             line = line.replacing(word, with: "\(word.prefix(4))…\(word.suffix(4))")
+        }
+        while line.count > columns - 4, let end = line.ranges(of: ". ").last {
+            line = String(line[...end.lowerBound])
         }
         return line
     }

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Session
+
+/// A command that starts a new sandbox, whatever `RENCLAVE_SANDBOX` says.
+package protocol SandboxStartingCommand: ToolCommand {}
+
+/// A command that always runs in a sandbox: the one that `RENCLAVE_SANDBOX` names, or else the user's only one.
+package protocol SandboxOnlyCommand: ToolCommand {}
+
+extension CommandSession {
+    /// The user's only variables that count in a sandbox. None of them selects a key, a journal or a server.
+    private static let harmlessVariables: Set = [
+        "PATH", "TERM", "NO_COLOR", "TMPDIR", "USER", "LOGNAME", "LOG_LEVEL", "LOG_FORMAT",
+    ]
+    /// The options that could lead out of a sandbox, each with the variable that has the sandbox's own value.
+    private static let serverOptions = [
+        "--url": "RENCLAVE_URL", "--node": "RENCLAVE_NODE", "--signer": "RENCLAVE_SIGNER",
+    ]
+    /// These commands change the machine itself.
+    private static let machineCommands = ["server", "network"]
+
+    /// The session with a sandbox's settings instead of the user's.
+    ///
+    /// - Parameter commands: the words that can follow `renclave`. Hints with them get the sandbox's variable.
+    package func inside(_ sandbox: SandboxFolder, commands: Set<String> = []) throws(CommandFailure) -> CommandSession {
+        let settings = try sandbox.settings(in: self)
+        let hints = SandboxHints(tool: try tool(for: sandbox), commands: commands)
+        return CommandSession(
+            environment: { [environment] in Self.harmlessVariables.contains($0) ? environment($0) : settings[$0] },
+            input: input, output: output.rewritingLines(with: hints.rewritten), timeLimit: timeLimit, clock: clock,
+            tap: tap, pins: pins)
+    }
+
+    /// What a user types instead of `renclave`, to run a command in a sandbox.
+    package func tool(for sandbox: SandboxFolder) throws(CommandFailure) -> String {
+        "\(SandboxFolder.variable)=\(sandbox.path.shellWord) \(try Executables(in: self).typedTool)"
+    }
+
+    /// The session for a command line. It's unchanged unless the command runs in a sandbox.
+    func enteringSandbox(
+        for command: any ToolCommand, _ arguments: [String], commands: Set<String>
+    ) throws(CommandFailure) -> CommandSession {
+        guard let sandbox = try sandbox(of: command) else { return self }
+        let session = try inside(sandbox, commands: commands)
+        if let name = arguments.first, Self.machineCommands.contains(name) {
+            throw .misuse(
+                "The \(name) commands change this machine, so they don't run in a sandbox.",
+                hint: "If that is what you want, unset \(SandboxFolder.variable).")
+        }
+        for (option, variable) in Self.serverOptions {
+            let own = session.environment(variable) ?? ""
+            // A node can have its chain in front.
+            let isOwn = { (value: String) in value == own || value.drop(while: \.isNumber) == "=\(own)" }
+            guard Self.values(of: option, in: arguments).allSatisfy(isOwn) else {
+                throw .misuse(
+                    "A sandbox uses only its own gateway, signer and simulated node. Nothing was done.",
+                    hint: "Omit \(option).")
+            }
+        }
+        output.remark("SANDBOX: simulated chain, no real money.")
+        return session
+    }
+
+    private func sandbox(of command: any ToolCommand) throws(CommandFailure) -> SandboxFolder? {
+        if command is any SandboxStartingCommand { return nil }
+        if let named = SandboxFolder.named(in: self) { return named }
+        guard command is any SandboxOnlyCommand else { return nil }
+        let running = SandboxFolder.running(in: self)
+        guard let only = running.first else {
+            throw .failed("No sandbox is running.", hint: "To start one, run: renclave sandbox")
+        }
+        guard running.count == 1 else {
+            let choices = running.map { "\(SandboxFolder.variable)=\($0.path.shellWord)" }.joined(separator: " or ")
+            throw .misuse("Several sandboxes are running.", hint: "Put \(choices) before the command.")
+        }
+        return only
+    }
+
+    private static func values(of option: String, in arguments: [String]) -> [String] {
+        zip([""] + arguments, arguments).compactMap { before, argument in
+            if before == option { return argument }
+            return argument.hasPrefix("\(option)=") ? String(argument.dropFirst(option.count + 1)) : nil
+        }
+    }
+}
+
+/// Adds a sandbox's variable to each command in a message, so that a pasted hint can't reach production.
+package struct SandboxHints: Sendable {
+    private let tool: String
+    private let commands: Set<String>
+
+    /// - Parameter tool: what replaces `renclave` before one of the `commands`.
+    package init(tool: String, commands: Set<String>) {
+        self.tool = tool
+        self.commands = commands
+    }
+
+    /// One line of output.
+    package func rewritten(_ line: String) -> String {
+        let words = line.split(separator: " ", omittingEmptySubsequences: false)
+        return zip(words, words.dropFirst() + [""]).map { word, next in
+            let opening = word.prefix { "`(".contains($0) }
+            let command = String(next.prefix { $0.isLetter || $0 == "-" })
+            return word == opening + "renclave" && commands.contains(command) ? opening + tool : word
+        }.joined(separator: " ")
+    }
+}

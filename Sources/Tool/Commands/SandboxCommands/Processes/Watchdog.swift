@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CChildProcess
+import Glibc
+import Session
+
+/// Stops the sandbox's servers and removes its folder after `kill -9`, which is how CI ends a job that hangs.
+///
+/// It's a shell that reads process IDs from a pipe. The kernel closes the pipe when the sandbox dies.
+struct Watchdog {
+    private static let script = #"while read -r id; do ids="$ids $id"; done; kill -9 $ids; rm -rf "$0" || rm -rf "$0""#
+
+    private let pipe: CInt
+
+    init(of folder: String, among children: ChildProcesses, writingTo output: CInt) throws(CommandFailure) {
+        var (reader, writer): (CInt, CInt) = (-1, -1)
+        // Both pointers are valid during the call.
+        let code = unsafe renclave_open_pipe(&reader, &writer)
+        guard code == 0 else { throw .system("The sandbox can't create a pipe", code) }
+        defer { close(reader) }
+        pipe = writer
+        _ = try children.start(
+            ["/bin/sh", "-c", Self.script, folder], environment: ["PATH": "/usr/bin:/bin"], in: "/",
+            renclave_child_setup(input: reader, output: output, is_detached: true))
+    }
+
+    /// Only for a process that lives as long as the sandbox, because the ID of any other could be reused.
+    func watch(_ child: ChildProcesses.Child) {
+        let line = "\(child.identifier)\n"
+        // The pointer to the text is valid during the call.
+        _ = unsafe write(pipe, line, line.utf8.count)
+    }
+}

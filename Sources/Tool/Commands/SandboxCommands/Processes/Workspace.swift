@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CChildProcess
+import CommandKit
+import FoundationEssentials
+import Glibc
+import Session
+
+/// A temporary folder and the processes that run in it, none of which outlives the command.
+final class Workspace {
+    /// A program that must run until the end.
+    struct Server {
+        let name: String
+        let log: LogFile
+        fileprivate let child: ChildProcesses.Child
+    }
+
+    /// For anything that needs no person.
+    private static let patience = Duration.seconds(120)
+
+    let folder: SandboxFolder
+    private let children: ChildProcesses
+    private let watchdog: Watchdog
+    private let nullDevice: CInt
+    private let output: CommandOutput
+    private var servers: [Server] = []
+
+    private init(_ folder: SandboxFolder, _ children: ChildProcesses, output: CommandOutput) throws(CommandFailure) {
+        self.folder = folder
+        self.children = children
+        self.output = output
+        // The pointer to the path is valid during the call.
+        nullDevice = unsafe open("/dev/null", O_RDWR | O_CLOEXEC)
+        watchdog = try Watchdog(of: folder.path, among: children, writingTo: nullDevice)
+    }
+
+    /// Cleans up after `body`. If a signal has interrupted it, that signal then ends this process.
+    static func with<Value>(in session: CommandSession, _ body: (Workspace) async throws -> Value) async throws -> Value
+    {
+        renclave_hold_stop_signals()
+        let (folder, children) = (try SandboxFolder.create(in: session), ChildProcesses())
+        let result: Result<Value, any Error>
+        do {
+            result = .success(try await body(Workspace(folder, children, output: session.output)))
+        } catch {
+            result = .failure(error)
+        }
+        children.stopAll()
+        try folder.remove()
+        if case .failure = result { renclave_release_stop_signals() }
+        return try result.get()
+    }
+
+    /// Starts a program whose output goes to `NAME.log`.
+    @discardableResult
+    func serve(_ name: String, _ words: [String], environment: [String: String]) throws(CommandFailure) -> Server {
+        let log = try LogFile(folder.file("\(name).log"))
+        let server = Server(name: name, log: log, child: try start(words, environment, log))
+        watchdog.watch(server.child)
+        servers.append(server)
+        return server
+    }
+
+    /// Runs a program to its end, and returns all lines that it has written.
+    func finish(_ words: [String], environment: [String: String]) async throws -> (status: CInt, lines: [String]) {
+        let log = try LogFile(folder.file("command.log"))
+        let child = try start(words, environment, log)
+        let status = try await wait(for: "a command to finish") { children.status(of: child) }
+        return (status, log.newLines())
+    }
+
+    /// Runs the user's program with this process's streams and directory, and returns its exit status.
+    ///
+    /// Signals are forwarded, and the program decides whether they end it.
+    func runInForeground(_ words: [String], environment: [String: String], meanwhile: () -> Void) async throws -> CInt {
+        guard renclave_held_signal() == 0 else { throw CancellationError() }
+        let child = try children.start(
+            words, environment: environment, in: ".", renclave_child_setup(input: -1, output: -1, is_detached: false))
+        watchdog.watch(child)
+        while true {
+            try await Task.sleep(for: .milliseconds(50))
+            if let status = children.status(of: child) { return status }
+            try requireServers()
+            let number = renclave_signal_to_forward()
+            if number != 0 { kill(child.identifier, number) }
+            meanwhile()
+        }
+    }
+
+    /// Waits for something that needs no person.
+    @discardableResult
+    func wait<Value>(for subject: String, _ look: () async throws -> Value?) async throws -> Value {
+        let deadline = ContinuousClock.now + Self.patience
+        while ContinuousClock.now < deadline {
+            try await pause(.milliseconds(10))
+            if let value = try await look() { return value }
+        }
+        throw CommandFailure.failed("The sandbox timed out waiting for \(subject).")
+    }
+
+    /// - Throws: `CancellationError` after a signal, or a failure if a server has ended.
+    func pause(_ time: Duration) async throws {
+        try await Task.sleep(for: time)
+        guard renclave_held_signal() == 0 else { throw CancellationError() }
+        try requireServers()
+    }
+
+    /// Shows a failed program's last lines, because its log is about to be removed.
+    func failure(_ sentence: String, after lines: [String]) -> CommandFailure {
+        for line in lines.suffix(40) { output.remark("    " + line) }
+        return .failed(sentence)
+    }
+
+    private func requireServers() throws(CommandFailure) {
+        guard let server = servers.first(where: { children.status(of: $0.child) != nil }) else { return }
+        let log = (try? String(contentsOfFile: folder.file("\(server.name).log"), encoding: .utf8)) ?? ""
+        throw failure(
+            "The sandbox's \(server.name) exited unexpectedly.", after: log.split(separator: "\n").map(String.init))
+    }
+
+    private func start(
+        _ words: [String], _ environment: [String: String], _ log: LogFile
+    ) throws(CommandFailure) -> ChildProcesses.Child {
+        try children.start(
+            words, environment: environment, in: folder.path,
+            renclave_child_setup(input: nullDevice, output: log.descriptor, is_detached: true))
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import CommandKit
+import Contract
+import GatewayAPI
+import GatewayAccess
+import Members
+import Quorum
+import Session
+import TextFormats
+
+/// `renclave sandbox approve`
+struct SandboxApproveCommand: SandboxOnlyCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "approve", abstract: "Approve a waiting payment as the sandbox's members.",
+        examples: ["renclave sandbox approve T-2"])
+
+    @OptionGroup var payment: SandboxPaymentOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try await payment.decide(rejectingFor: nil, in: session)
+        try session.output.lines(["Approved \(payment.id.quoted) in the sandbox."])
+        return .done
+    }
+}
+
+/// `renclave sandbox reject`
+struct SandboxRejectCommand: SandboxOnlyCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "reject", abstract: "Reject a waiting payment as one of the sandbox's members.",
+        examples: ["renclave sandbox reject T-2"])
+
+    @OptionGroup var payment: SandboxPaymentOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try await payment.decide(rejectingFor: "Rejected in the sandbox", in: session)
+        try session.output.lines(["Rejected \(payment.id.quoted) in the sandbox."])
+        return .done
+    }
+}
+
+/// `renclave sandbox fund`
+struct SandboxFundCommand: SandboxOnlyCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "fund", abstract: "Send test money to an address, as a customer would.",
+        examples: ["renclave sandbox fund 0x52908400098527886E0F7030069857D2E4169EE7 100 USDC"])
+
+    @Argument(help: "The address that receives it.")
+    var address: String
+
+    @Argument(help: "The amount, such as 100 USDC or 0.5 ETH. A plain number means USDC.")
+    var amount: [String]
+
+    private var words: [String] { amount.flatMap { $0.split(separator: " ").map(String.init) } }
+
+    func validate() throws {
+        guard (1...2).contains(words.count) else { throw ValidationError("Write the amount like 100 USDC.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let faucet = Faucet(node: session.environment("RENCLAVE_NODE") ?? "")
+        let symbol = words.dropFirst().first ?? "USDC"
+        try await faucet.send(words[0], symbol, to: address)
+        try session.output.lines(["Sent \("\(words[0]) \(symbol)".withThousands) to \(address) in the sandbox."])
+        return .done
+    }
+}
+
+/// The payment that the sandbox's members decide on.
+struct SandboxPaymentOptions: ParsableArguments {
+    @Argument(help: "The payment's ID, or its request ID in the inbox.")
+    var id: String
+
+    /// - Parameter reason: nil to approve.
+    func decide(rejectingFor reason: String?, in session: CommandSession) async throws {
+        guard let manifest = try QuorumOptions.parse([]).savedManifest(in: session) else { throw QuorumOptions.missing }
+        try await GatewayClient.withClient(of: GatewayOptions.parse([]).address(in: session), in: session) { gateway in
+            var entry = try await request(at: gateway)
+            for member in manifest.manifestSet.set.members where entry.state == .waiting {
+                let key = try SandboxCeremony.key(of: member.alias, under: manifest, in: session)
+                entry = try await gateway.decide(entry, as: key, rejectingFor: reason).entry
+            }
+            let wanted: [InboxEntry.State] = reason == nil ? [.approved, .signed] : [.rejected]
+            guard wanted.contains(entry.state) else {
+                throw CommandFailure.failed(
+                    "The request for \(id.quoted) is \(entry.state.rawValue).", hint: "Make a payment with a new ID.")
+            }
+        }
+    }
+
+    private func request(at gateway: GatewayClient) async throws -> InboxEntry {
+        let entries = try await gateway.inbox().filter {
+            $0.state != .stale && ($0.text.paymentID == id || $0.name == id)
+        }
+        if let entry = entries.first(where: { $0.state == .waiting }) ?? entries.last { return entry }
+        throw CommandFailure.failed(
+            "No payment with the ID \(id.quoted) is waiting for approval in the sandbox.",
+            hint: "To see the payments, run: renclave payments")
+    }
+}
