@@ -29,6 +29,7 @@ import bench_machine
 import bench_network
 import bench_nodes
 import bench_ratios
+import bench_sandbox
 import bench_signing
 from bench_load import watch_host
 from instances import ROOT, Failure
@@ -47,6 +48,7 @@ PARTS = {
     "signing": ("signatures under rules", bench_signing.measure),
     "calls": ("other calls, TLS and the signer", bench_calls.measure),
     "nodes": ("the calls that payments cost a node", bench_nodes.measure),
+    "sandbox": ("a first payment in the sandbox", bench_sandbox.measure),
     "ceremony": ("ceremonies", bench_ceremony.measure),
     "forwarding": ("the start, and key forwarding", bench_forwarding.measure),
     "fleet": ("a rolling restart behind HAProxy", bench_fleet.measure),
@@ -99,6 +101,10 @@ GOALS = (
     ("bytes written for 120 waiting requests, over the baseline's", "≤ 0.05", "baseline_inbox_ratio"),
     ("signatures a second with TLS, over without", "≥ 0.75", "tls_ratio"),
     ("latency of a signature through the signer, over a direct call", "≤ 1.5", "signer_ratio"),
+    ("a first payment in the sandbox, s", "reported", "sandbox_seconds"),
+    ("the same, over the baseline's whole demo", "≤ 1", "baseline_sandbox_ratio"),
+    ("peak memory of all its processes, MB", "< 200", "sandbox_memory_mb"),
+    ("the same with shared pages counted for each process, MB", "reported", "sandbox_rss_mb"),
     ("genesis 7 of 7, ms", "< 10", "genesis_7of7_ms"),
     ("ready after start, ms", "≤ 60", "startup_ms"),
     ("from an empty start to ready with the key, ms", "< 1000", "join_ms"),
@@ -113,7 +119,7 @@ GOALS = (
 )
 # A busy host can double p99 in one load and spare the other. The baseline can be another one in each run.
 NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio", "baseline_payments_ratio",
-                "baseline_list_cpu_ratio", "baseline_memory_ratio"}
+                "baseline_list_cpu_ratio", "baseline_memory_ratio", "baseline_sandbox_ratio"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 
