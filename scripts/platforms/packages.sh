@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Installs the Debian packages in a new, minimal Debian that has no Swift and does not boot. There it runs the demo as
-# an ordinary user, without a terminal, and with no network but loopback. Then it removes them. It needs root.
+# Installs the Debian packages in a new, minimal Debian that has no Swift and does not boot. There it runs a sandbox
+# and the demo as an ordinary user, without a terminal, and with no network but loopback. Then it removes them. It
+# needs root.
 #
 #   scripts/platforms/packages.sh SUITE FOLDER    SUITE is bookworm or trixie; FOLDER has the packages
 set -uo pipefail
@@ -58,6 +59,8 @@ test_install() {
 }
 
 test_demo() {
+    as_visitor 'timeout 300 renclave sandbox -- renclave send 25 USDC --to Succeeds --id T-1 --yes' 2>&1 | cat
+    equal "a sandbox makes a payment" 0 "$?"
     local start=$SECONDS
     as_visitor 'timeout 300 renclave demo; code=$?; cat /proc/[0-9]*/comm >/tmp/processes; exit $code' 2>&1 | cat
     equal "the demo runs through, in $((SECONDS - start)) seconds" 0 "$?"

@@ -46,8 +46,8 @@ def edit_rules(name, fields):
 
 
 class PageReader:
-    def __init__(self, folder, environment):
-        self.folder, self.environment = folder, environment
+    def __init__(self, folder, environment, shell=("bash",)):
+        self.folder, self.environment, self.shell = folder, environment, shell
 
     def follow(self, *pages, setup="", funders=()):
         """Run the pages after the commands in `setup`. Each "run funded" block calls the next of `funders`."""
@@ -81,8 +81,9 @@ class PageReader:
 
     def _type(self, commands, funders):
         """The shell has its own process group, so that a signer stops even if the page fails."""
-        with subprocess.Popen(["bash", "-euo", "pipefail", "-c", commands], cwd=self.folder, env=self.environment,
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, process_group=0) as shell:
+        with subprocess.Popen(
+                [*self.shell, "-euo", "pipefail", "-c", commands], cwd=self.folder, env=self.environment,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, process_group=0) as shell:
             try:
                 for fund in funders:
                     if shell.stdout.readline():

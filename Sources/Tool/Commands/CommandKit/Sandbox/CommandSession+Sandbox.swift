@@ -87,18 +87,13 @@ extension CommandSession {
 }
 
 /// Adds a sandbox's variable to each command in a message, so that a pasted hint can't reach production.
-package struct SandboxHints: Sendable {
-    private let tool: String
-    private let commands: Set<String>
-
-    /// - Parameter tool: what replaces `renclave` before one of the `commands`.
-    package init(tool: String, commands: Set<String>) {
-        self.tool = tool
-        self.commands = commands
-    }
+private struct SandboxHints: Sendable {
+    /// What replaces `renclave` before one of the commands.
+    let tool: String
+    let commands: Set<String>
 
     /// One line of output.
-    package func rewritten(_ line: String) -> String {
+    func rewritten(_ line: String) -> String {
         let words = line.split(separator: " ", omittingEmptySubsequences: false)
         return zip(words, words.dropFirst() + [""]).map { word, next in
             let opening = word.prefix { "`(".contains($0) }
