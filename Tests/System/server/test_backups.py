@@ -118,6 +118,30 @@ def test_a_proposal_or_a_damaged_file_in_one_backup_costs_no_wallet(paying, fold
                                       "--rules", *alice.glob("*/rules-*/1.proposal"))
 
 
+def test_damaged_earlier_rules_are_reported_and_hide_no_removed_wallet(paying, folder):
+    agree(paying, "alice", "bob", "add", "wallet", "--name", "fees", "--type", "fees", "--data", 1, "--propose")
+    agree(paying, "alice", "bob", "remove", "wallet", "fees", "--propose")
+    copies = [shutil.copytree(paying.people[name].home / DATA, folder / f"{name}.copy") for name in ("alice", "bob")]
+    [path] = copies[1].glob("*/rules-*/1.json")
+    path.write_text("{")
+    shown = paying.run("eve", "recover", "--backup", *copies, code=1)
+    assert SECRET.hex() in shown and 'also named "fees"' in shown and f'"{path}" is damaged' in shown
+    paying.run("eve", "recover", "fees", "--backup", *copies)
+
+
+@pytest.mark.parametrize("name", ["freezes.json", "1.json"])
+def test_the_next_step_after_damage_to_a_record_is_its_repair(paying, name):
+    [record] = paying.people["bob"].home.glob(".local/state/renclave/rules-*")
+    (record / name).write_text("{")
+    if name == "1.json":
+        # The record of rules decides the next step only if the enclave has none.
+        paying.instance.stop()
+        paying.instance.forget()
+        paying.instance.reboot()
+    shown = paying.people["bob"].run("status", code=1).stdout
+    assert "Repair your records" in shown and name in shown
+
+
 def test_a_check_fails_for_any_damaged_record_and_warns_if_it_cannot_see_the_active_rules(paying, folder):
     paying.run("bob", "freeze", "--yes")
     copy = back_up(paying, "bob", folder / "copy")
@@ -127,6 +151,8 @@ def test_a_check_fails_for_any_damaged_record_and_warns_if_it_cannot_see_the_act
         path.write_text("{}")
         assert "is damaged" in paying.run("bob", "check-backup", copy, code=1)
         path.write_bytes(content)
+    paying.people["bob"].profile.write_text("{")
+    assert "Couldn't synchronize" in paying.run("bob", "status", "--words", "--quorum", paying.file("bob"))
     paying.instance.kill("enclave")
     unaware = shutil.copytree(paying.people["carol"].home / DATA, folder / "unaware")
     assert "Can't verify the active rules" in paying.run("carol", "check-backup", unaware)

@@ -17,6 +17,8 @@ package struct Backups: Sendable {
     package private(set) var damage: [CommandFailure] = []
     /// The newest rules that any of them has seen active, and all later ones, the oldest first.
     private(set) var rules: [ApprovedRules] = []
+    /// After ``readRemovedWallets()``: for each wallet name that only earlier rules have, the last rules with it.
+    package private(set) var removedWallets: [String: SigningRules] = [:]
     private let folders: [MemberFolder]
     private let session: any ToolSession
 
@@ -85,19 +87,27 @@ package struct Backups: Sendable {
     /// The rules whose wallets may have funds. A proposal counts, because it may have been loaded after the backup.
     package var currentRules: [SigningRules] { rules.map(\.rules) }
 
-    /// For each wallet name that only earlier rules have, the last rules with it.
-    package func removedWallets() throws(CommandFailure) -> [String: SigningRules] {
-        let current = Set(currentRules.flatMap(\.names.wallets).map(\.name))
-        var last: [String: SigningRules] = [:]
-        for copy in copies {
-            for version in try copy.rules.versions() {
-                guard let rules = try copy.rules.approved(version: version)?.rules else { continue }
-                for name in rules.names.wallets.map(\.name) where !current.contains(name) {
-                    if version > last[name]?.version ?? 0 { last[name] = rules }
-                }
+    /// Reads all earlier rules, which only a recovery needs. A damaged file joins ``damage``, and hides no other.
+    package mutating func readRemovedWallets() {
+        for record in copies.map(\.rules) {
+            do {
+                for version in try record.versions() { readRemovedWallets(in: record, version: version) }
+            } catch {
+                if !damage.contains(error) { damage.append(error) }
             }
         }
-        return last
+    }
+
+    private mutating func readRemovedWallets(in record: RulesMemory, version: UInt64) {
+        let current = Set(currentRules.flatMap(\.names.wallets).map(\.name))
+        do {
+            guard let earlier = try record.approved(version: version)?.rules else { return }
+            for name in earlier.names.wallets.map(\.name) where !current.contains(name) {
+                if version > removedWallets[name]?.version ?? 0 { removedWallets[name] = earlier }
+            }
+        } catch {
+            if !damage.contains(error) { damage.append(error) }
+        }
     }
 
     /// The keys that open only earlier shares.

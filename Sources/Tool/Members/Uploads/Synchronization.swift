@@ -9,9 +9,17 @@ package import Session
 /// The step with which a command begins, so that every command sees the same state: it updates the quorum file, keeps
 /// the verified rules with their approvals, and delivers open freezes. Without the gateway, the saved state stays.
 package struct Synchronization: Sendable {
+    /// Whether the enclaves that respond have the freezes that this user knows to be open.
+    package enum FreezeDelivery: Equatable, Sendable {
+        case complete
+        case incomplete
+        /// The user's record can't be used, so it may have a freeze that wasn't sent.
+        case unknown(CommandFailure)
+    }
+
     package let copy: QuorumCopy
-    /// Whether an enclave responds, and still lacks a freeze that this user knows to be open.
-    package private(set) var hasUndeliveredFreeze = false
+    /// nil if it wasn't tried.
+    package private(set) var freezeDelivery: FreezeDelivery?
 
     /// - Parameters:
     ///   - warns: false if the command shows forks itself.
@@ -26,27 +34,25 @@ package struct Synchronization: Sendable {
         guard deliveringFreezes else { return }
         // Each further call to a gateway that is down would wait for its own timeout.
         if case .failure(let failure) = copy.uploads, !failure.isGatewayRefusal { return }
-        let isDelivered = await Self.exchangeRecords(with: address, under: copy.file.head.checked, in: session)
-        hasUndeliveredFreeze = !isDelivered
+        freezeDelivery = await Self.exchangeRecords(with: address, under: copy.file.head.checked, in: session)
     }
 
     /// The part for rules and freezes, which also applies to a quorum file that travels by hand. A damaged record
     /// gives a warning here, and stops any command that depends on it.
-    ///
-    /// - Returns: false if an enclave still lacks a freeze.
     package static func exchangeRecords(
         with address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession
-    ) async -> Bool {
+    ) async -> FreezeDelivery {
         let key = manifest.quorumKey.fingerprint
         let isMember = !MemberFolder.own(among: manifest.manifestSet.people, in: session).isEmpty
-        var isDelivered = true
+        var outcome: FreezeDelivery?
         do throws(CommandFailure) {
             // A member can also keep their key outside the tool's folder.
             if !isMember, try FreezeMemory(quorumKey: key, in: session).read().openOrders.isEmpty {
-                return true
+                return .complete
             }
             let delivery = try await FreezeExchange(at: address, under: manifest, in: session).deliverOpenFreezes()
-            isDelivered = delivery.isComplete
+            let delivered: FreezeDelivery = delivery.isComplete ? .complete : .incomplete
+            outcome = delivered
             _ = try await ProvenRules.active(in: delivery.runs, at: address, under: manifest, in: session)
             let (held, seen) = (
                 delivery.runs.lastActive.version, try RulesMemory(quorumKey: key, in: session).highestInForce
@@ -56,9 +62,10 @@ package struct Synchronization: Sendable {
                     "Warning: This enclave has older rules than you've seen active. To load yours, run: renclave unlock"
                 )
             }
+            return delivered
         } catch {
             session.reporter.remark("Warning: Couldn't update your records. \(error.sentence)")
+            return outcome ?? .unknown(error)
         }
-        return isDelivered
     }
 }

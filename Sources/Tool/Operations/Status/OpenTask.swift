@@ -62,9 +62,7 @@ package struct NextSteps: Equatable, Sendable {
     package init(in situation: Situation) {
         lacksNewShares = situation.lacksNewShares
         needsBackup = situation.reminders.needsBackup
-        let freezing = OpenTask(
-            .people([situation.user.name]), "stop the enclave that missed a freeze", "renclave freeze")
-        let tasks = (situation.reminders.hasUndeliveredFreeze ? [freezing] : []) + situation.openTasks
+        let tasks = situation.recordTasks + situation.openTasks
         own = tasks.filter { $0.isFor(situation.user) }
         others = tasks.filter { !$0.isFor(situation.user) }
     }

@@ -25,6 +25,8 @@ extension Situation {
         let urgent = (enclave.freeze == nil ? [] : [frozen]) + payments.filter { $0.state == .waiting }.map(deciding)
         let waiting = proposals.filter { $0.state == .waiting }
         guard waiting.isEmpty else { return urgent + waiting.map { approving($0, by: members) } }
+        // Whether to load, renew or propose rules depends on the damaged record.
+        guard rulesDamage == nil else { return urgent }
         guard !needsNewApprovals(under: quorum) else {
             let action = "propose the rules again for the new members"
             return urgent + [OpenTask(.member(among: members), action, "renclave rules propose --new-members")]
@@ -32,6 +34,24 @@ extension Situation {
         let expired = rememberedRules.flatMap { $0.rules.validUntil <= now.milliseconds ? $0 : nil }
         guard let rules = (rules ?? expired)?.rules else { return urgent + firstRules(by: members) }
         return urgent + upkeep(of: rules, by: members)
+    }
+
+    /// What the user's own records require, before any other task.
+    var recordTasks: [OpenTask] {
+        let owner = OpenTask.Owner.people([user.name])
+        func repairing(_ failure: CommandFailure, _ reason: String) -> OpenTask {
+            let note = [failure.sentence, failure.hint].compactMap(\.self).joined(separator: " ")
+            return OpenTask(owner, "repair your records, because \(reason)", nil, note: note)
+        }
+        let freezing = reminders.freezeDeliveries.compactMap { delivery -> OpenTask? in
+            switch delivery {
+            case .complete: nil
+            case .incomplete: OpenTask(owner, "stop the enclave that missed a freeze", "renclave freeze")
+            case .unknown(let failure): repairing(failure, "an enclave may have missed a freeze")
+            }
+        }
+        let ruling = rulesDamage.map { repairing($0, "your last rules can't be read") }
+        return [freezing.first, ruling].compactMap(\.self)
     }
 
     /// Whether the rules depend on a member who has left.

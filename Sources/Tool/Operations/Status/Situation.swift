@@ -26,10 +26,10 @@ package struct Situation: Sendable {
 
     /// What only the user's own records tell.
     package struct Reminders: Sendable {
-        package var hasUndeliveredFreeze: Bool
+        package var freezeDeliveries: [Synchronization.FreezeDelivery] = []
         package var needsBackup = false
 
-        package init(hasUndeliveredFreeze: Bool) { self.hasUndeliveredFreeze = hasUndeliveredFreeze }
+        package init() {}
     }
 
     let user: User
@@ -46,6 +46,8 @@ package struct Situation: Sendable {
     let rules: ApprovedRules?
     /// The last that the user has seen active, if the enclave has none.
     private(set) var rememberedRules: ApprovedRules?
+    /// Why those can't be read.
+    private(set) var rulesDamage: CommandFailure?
     let proposals: [RulesProposal]
     let payments: [InboxEntry]
     /// Whether the rules have budgets that no enclave may spend.
@@ -54,7 +56,7 @@ package struct Situation: Sendable {
     let hasDraft: Bool
     let installation: ServerInstallation
     let now: Moment
-    package var reminders = Reminders(hasUndeliveredFreeze: false)
+    package var reminders = Reminders()
     package var unfinishedPayments = UnfinishedPayments.ids([])
 
     /// nil unless the user has an invitation to this gateway, and its enclave responds.
@@ -92,7 +94,11 @@ package struct Situation: Sendable {
         hasDraft = MemberFiles.exists("rules.json")
         if rules == nil, let key = own?.file.head.checked.quorumKey {
             let memory = RulesMemory(quorumKey: key.fingerprint, in: session)
-            rememberedRules = try? memory.approved(version: memory.highestInForce)
+            do {
+                rememberedRules = try memory.approved(version: memory.highestInForce)
+            } catch {
+                rulesDamage = error
+            }
         }
     }
 }

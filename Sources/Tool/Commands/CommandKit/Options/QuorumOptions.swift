@@ -80,17 +80,27 @@ package struct QuorumOptions: ParsableArguments {
         return profile.quorum?.path
     }
 
-    /// Synchronizes with the gateway to which the user has an invitation.
+    /// Synchronizes with the gateway to which the user has an invitation. A failure gives a warning, because it
+    /// must not stop a freeze or a command that works offline.
     ///
-    /// - Returns: nil without an invitation, and unless the file is a quorum file. Reading it reports what is wrong.
+    /// - Returns: nil after a failure, without an invitation, and unless the file is a quorum file. Reading it reports
+    ///   what is wrong.
     @discardableResult
     package func synchronize(deliveringFreezes: Bool = true, in session: CommandSession) async -> Synchronization? {
         guard let (path, file) = savedFile(in: session) else { return nil }
-        guard !file.isEarlier, let address = try? Profiles(in: session).invitedAddress() else {
-            MemberFolder.updateOwn(with: file, in: session)
-            return nil
+        do {
+            if !file.isEarlier, let address = try Profiles(in: session).invitedAddress() {
+                return try await Synchronization(
+                    of: path, through: address, deliveringFreezes: deliveringFreezes, in: session)
+            }
+        } catch {
+            let failure = error as? CommandFailure
+            let warning = "Warning: Couldn't synchronize with the gateway, so your quorum file may be out of date."
+            session.output.remark(
+                [warning, failure?.sentence, failure?.hint].compactMap(\.self).joined(separator: " "))
         }
-        return try? await Synchronization(of: path, through: address, deliveringFreezes: deliveringFreezes, in: session)
+        MemberFolder.updateOwn(with: file, in: session)
+        return nil
     }
 
     /// nil unless it's a quorum file that can be read again, which a pipe can't.

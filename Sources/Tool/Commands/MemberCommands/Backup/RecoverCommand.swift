@@ -95,7 +95,8 @@ struct RecoverCommand: ToolCommand {
     }
 
     private func recoverFromBackups(in session: CommandSession) throws -> CommandStatus {
-        let backups = try Backups(at: backup, of: nil, in: session)
+        var backups = try Backups(at: backup, of: nil, in: session)
+        backups.readRemovedWallets()
         for damage in backups.damage { session.output.remark("Warning: \(damage.sentence)") }
         // The folders have the quorum file, so the first argument is the wallet.
         let sources = try sources(of: file, under: backups.quorum, backups: backups, in: session)
@@ -104,7 +105,8 @@ struct RecoverCommand: ToolCommand {
             try backups.files.lazy.compactMap { try? $0.quorumKey(from: keys) }.first
             ?? backups.quorum.quorumKey(from: keys)
         let status = try show(sources, with: pair, of: backups.quorum, in: session)
-        if wantsAll, let removed = try? backups.removedWallets().keys.sorted(), !removed.isEmpty {
+        let removed = backups.removedWallets.keys.sorted()
+        if wantsAll, !removed.isEmpty {
             session.output.remark(
                 "Note: Earlier rules also named \(removed.map(\.quoted).joined(separator: ", ")). To recover one, put "
                     + "its name before --backup.")
@@ -180,19 +182,14 @@ extension RecoverCommand {
             let file = try WalletFile(word, in: session)
             return [Source(wallet: WalletSource(sealed: file.sealed, expected: file.identifier))]
         }
+        if let word, let last = backups?.removedWallets[word] { return try named(word, in: [last], under: quorum) }
         guard let backups, !backups.currentRules.isEmpty else {
             throw CommandFailure.failed(
                 backups == nil ? "There is no wallet file with this name." : "These backups have no rules.",
                 hint: "To look up a wallet by name, add --rules FILE, or use --backup with the members' latest folders."
             )
         }
-        var documents = backups.currentRules
-        if let word, documents.allSatisfy({ $0.wallet(named: word) == nil }),
-            let last = try backups.removedWallets()[word]
-        {
-            documents = [last]
-        }
-        return try named(word, in: documents, under: quorum)
+        return try named(word, in: backups.currentRules, under: quorum)
     }
 
     /// The rules may have ended, and need no approvals: a changed sealed text does not open.

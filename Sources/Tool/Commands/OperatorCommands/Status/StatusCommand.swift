@@ -106,11 +106,12 @@ struct StatusCommand: ToolCommand {
         let copy = synchronized?.copy
         // A caller's file on the disk can be behind, until its next payment.
         let history = try copy?.file.confirmed.map(\.checked) ?? manifests(in: session)
-        var reminders = Situation.Reminders(hasUndeliveredFreeze: synchronized?.hasUndeliveredFreeze == true)
+        var reminders = Situation.Reminders()
+        if let delivery = synchronized?.freezeDelivery { reminders.freezeDeliveries.append(delivery) }
         for address in addresses where synchronized == nil || !named.isEmpty {
             guard let present = history.last else { break }
-            let isDelivered = await Synchronization.exchangeRecords(with: address, under: present, in: session)
-            if !isDelivered { reminders.hasUndeliveredFreeze = true }
+            let delivery = await Synchronization.exchangeRecords(with: address, under: present, in: session)
+            reminders.freezeDeliveries.append(delivery)
         }
         let backup = (copy?.file ?? own.savedFile(in: session)?.file).flatMap {
             BackupRecord(for: $0, in: session).reminder
@@ -122,6 +123,8 @@ struct StatusCommand: ToolCommand {
             guard let key = history.last?.quorumKey else { return }
             try FreezeMemory(quorumKey: key.fingerprint, in: session)
                 .learn(from: fleet.members.flatMap { $0.status?.runs ?? [] })
+            let rules = RulesMemory(quorumKey: key.fingerprint, in: session)
+            _ = try rules.approved(version: rules.highestInForce)
         }
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {
@@ -136,7 +139,7 @@ struct StatusCommand: ToolCommand {
         if let end = ends.max() { session.warnIfRulesEnd(at: end) }
         try recording.get()
         if let backup { session.output.remark(backup) }
-        return fleet.isSound && !reminders.hasUndeliveredFreeze ? .done : .failed
+        return fleet.isSound && reminders.freezeDeliveries.allSatisfy { $0 == .complete } ? .done : .failed
     }
 
     private func steps(
