@@ -90,7 +90,7 @@ final class Webhook: ServiceLifecycle.Service {
         var name = [CChar](repeating: 0, count: 256)
         // The buffer has room for the count.
         _ = unsafe gethostname(&name, name.count - 1)
-        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     }
 
     // MARK: Budgets
