@@ -52,10 +52,14 @@ function ConvertTo-InnerArgument([string] $Text) {
     ConvertTo-InnerPath $Text
 }
 
-function Get-Folder([string] $Path) {
+function Get-WholePath([string] $Path) {
     $whole = [IO.Path]::TrimEndingDirectorySeparator((Resolve-Path -LiteralPath $Path).ProviderPath)
     if ($whole.StartsWith('\\')) { Stop-Misuse "The container cannot access $whole. Use a path with a drive letter." }
     $whole
+}
+
+function Get-Mount([string] $Source, [string] $Target) {
+    'type=bind,"source={0}","target={1}"' -f $Source.Replace('"', '""'), $Target.Replace('"', '""')
 }
 
 $engine = $env:RENCLAVE_ENGINE ? $env:RENCLAVE_ENGINE : 'docker'
@@ -70,12 +74,12 @@ if (-not (Test-Path -LiteralPath $further -PathType Container)) { Stop-Misuse 'R
 
 $data, $state = 'share', 'state' | ForEach-Object { Join-Path $HOME '.local' $_ }
 $own = $data, $state | ForEach-Object { [IO.Directory]::CreateDirectory((Join-Path $_ 'renclave')).FullName }
-$here = Get-Folder '.'
+$here = Get-WholePath '.'
 
 # Windows has no such ids, and its own permissions protect the files.
 $user = $IsWindows ? '1000:1000' : "$(id -u):$(id -g)"
 $options = @(
-    '--rm', '--interactive', '--init', '--pull', 'never', '--platform', 'linux/amd64', '--log-driver', 'none'
+    '--rm', '--interactive', '--init', '--pull', 'never', '--log-driver', 'none'
     '--no-healthcheck', '--network', 'host', '--read-only', '--cap-drop', 'ALL', '--security-opt', 'no-new-privileges'
     '--ulimit', 'memlock=8388608', '--ulimit', 'core=0', '--user', $user, '--workdir', (ConvertTo-InnerPath $here)
     '--env', "XDG_DATA_HOME=$(ConvertTo-InnerPath $data)", '--env', "XDG_STATE_HOME=$(ConvertTo-InnerPath $state)"
@@ -84,9 +88,14 @@ $options = @(
 if ($engine -match 'podman(\.exe)?$') { $options += '--userns', 'keep-id' }
 if (-not [Console]::IsInputRedirected -and -not [Console]::IsOutputRedirected) { $options += '--tty' }
 
-foreach ($folder in $own + $here + (Get-Folder $further) | Select-Object -Unique) {
-    $source, $target = $folder, (ConvertTo-InnerPath $folder) | ForEach-Object { $_.Replace('"', '""') }
-    $options += '--mount', "type=bind,`"source=$source`",`"target=$target`""
+foreach ($folder in $own + $here + (Get-WholePath $further) | Select-Object -Unique) {
+    $options += '--mount', (Get-Mount $folder (ConvertTo-InnerPath $folder))
+}
+foreach ($name in 'RENCLAVE_SERVER_POLICY', 'RENCLAVE_POLICY') {
+    $policy = [Environment]::GetEnvironmentVariable($name)
+    if (-not $policy -or -not (Test-Path -LiteralPath $policy -PathType Leaf)) { continue }
+    $options += '--mount', ((Get-Mount (Get-WholePath $policy) "/policies/$name") + ',readonly')
+    [Environment]::SetEnvironmentVariable($name, "/policies/$name")
 }
 
 if (-not $env:USER) { $env:USER = [Environment]::UserName }

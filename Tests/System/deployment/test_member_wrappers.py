@@ -66,6 +66,15 @@ def test_the_engine_gets_arguments_unchanged_and_no_secret_in_its_own(laptop):
         str(laptop.documents), *(f"{laptop.home}/.local/{name}/renclave" for name in ("share", "state"))}
 
 
+@pytest.mark.parametrize("variable", ["RENCLAVE_SERVER_POLICY", "RENCLAVE_POLICY"])
+def test_an_image_of_any_architecture_can_read_the_measurements_of_a_release(laptop, variable):
+    (laptop.documents / "release.json").touch()
+    laptop.run("approve", **{variable: "release.json"})
+    options, _ = laptop.passed()
+    mount = ["type=bind", f"source={laptop.documents}/release.json", f"target=/policies/{variable}", "readonly"]
+    assert mount in csv.reader(options) and variable in options and "--platform" not in options
+
+
 def test_a_line_typed_in_the_shell_has_a_terminal_only_without_a_pipe_or_a_file(laptop):
     def has_terminal(line):
         code, shown = run_at_terminal([*laptop.shell, "-c", line.format(renclave=laptop.typed)], laptop.environment,

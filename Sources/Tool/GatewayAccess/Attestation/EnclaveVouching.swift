@@ -11,6 +11,8 @@ package struct EnclaveVouching: Sendable {
     package var policy: AttestationPolicy
     /// The owners of the policy's roots, if they are servers.
     package private(set) var machines: [Machine] = []
+    /// Replaces the hint to install another release, if that wouldn't change the policy's measurements.
+    package var otherBuildHint: String?
     package let clock: @Sendable () -> Moment
 
     package init(policy: AttestationPolicy, clock: @escaping @Sendable () -> Moment) {
@@ -54,8 +56,8 @@ package struct EnclaveVouching: Sendable {
             if case .otherMeasurements = error, !machines.isEmpty {
                 throw .failed(
                     "The server is running a different build than your tool expects: \(error.words).",
-                    hint:
-                        "Install the same release of renclave as the server, or specify its measurements with --policy."
+                    hint: otherBuildHint
+                        ?? "Install the server's release of renclave, or specify its measurements with --policy."
                 )
             }
             throw .failed("The attestation document was rejected: \(error.words).", hint: Self.hint(for: error))

@@ -35,7 +35,8 @@ extension QuorumFile {
                 The new manifest is for the release \(manifest.checked.release.quoted), whose measurements don't match \
                 your installed tool's.
                 """,
-                hint: "Install that release of renclave, or pass its measurements with --policy.")
+                hint: trust.vouching.otherBuildHint
+                    ?? "Install that release of renclave, or pass its measurements with --policy.")
         }
     }
 

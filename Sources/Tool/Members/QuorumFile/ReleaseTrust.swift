@@ -9,17 +9,18 @@ package import Session
 
 /// Which enclaves a command with a quorum file trusts.
 package struct ReleaseTrust: Sendable {
-    package let vouching: EnclaveVouching
+    package private(set) var vouching: EnclaveVouching
     /// Whether the root is neither AWS's nor a server's, so that the key must not protect money.
     package let isTrial: Bool
+    private var source = MeasurementSource.optionOrRelease
 
     /// What commands say about a trial.
     package static let trialNote = "Note: This is a trial. Do not use it for real money."
 
     private static let variable = "RENCLAVE_POLICY"
     private static let file = "renclave.policy.json"
-    private static let serverVariable = "RENCLAVE_SERVER_POLICY"
-    private static let serverFile = "renclave-server.policy.json"
+    static let serverVariable = "RENCLAVE_SERVER_POLICY"
+    static let serverFile = "renclave-server.policy.json"
 
     /// For an enclave whose documents have this root.
     ///
@@ -37,6 +38,7 @@ package struct ReleaseTrust: Sendable {
             policy = AttestationPolicy(roots: [root])
         } else {
             policy = try Self.shipped(in: session)
+            if session.environment(Self.variable) != nil { source = .variable(Self.variable) }
         }
         guard policy.roots.contains(root) else {
             throw .failed(
@@ -44,6 +46,7 @@ package struct ReleaseTrust: Sendable {
                 hint: "If this is the root of your own trial, pass its certificate with --root.")
         }
         vouching = EnclaveVouching(policy: policy, clock: session.clock)
+        vouching.otherBuildHint = source.remedy
     }
 
     /// For the enclaves on these servers. Options can narrow the list, but not widen it.
@@ -61,11 +64,22 @@ package struct ReleaseTrust: Sendable {
                 "The roots that you specified don't match any of the machines: \(machines.names).",
                 hint: "Omit --root, and remove the roots from the --policy file.")
         }
-        if options.policy == nil, let path = session.environment(Self.serverVariable) ?? Self.installed(Self.serverFile)
-        {
+        if options.policy == nil, let path = session.environment(Self.serverVariable) {
+            policy = try Self.policy(at: path, from: Self.serverVariable, in: session)
+            source = .variable(Self.serverVariable)
+        } else if options.policy == nil, let path = Self.installed(Self.serverFile) {
             policy = try AttestationPolicy(named: path, in: session)
+            source = .installed
         }
         vouching = EnclaveVouching(machines: trusted, policy: policy, clock: session.clock)
+        vouching.otherBuildHint = source.remedy
+    }
+
+    /// Refuses measurements that are probably not for the servers' architecture. No enclave runs a proposed release
+    /// yet, so members with the same kind of computer would approve it, and the upgraded server would stay locked.
+    package func requireProposableBuild() throws(CommandFailure) {
+        guard case .otherArchitecture = source else { return }
+        throw .failed("This tool can't tell which build your servers need. Nothing was proposed.", hint: source.remedy)
     }
 
     /// For proofs under an approved manifest. A server's build is that of the manifest, unless an option names one.
@@ -110,10 +124,23 @@ package struct ReleaseTrust: Sendable {
 
     /// The policy of the release that this tool belongs to.
     private static func shipped(in session: any ToolSession) throws(CommandFailure) -> AttestationPolicy {
-        guard let path = session.environment(variable) ?? installed(file), MemberFiles.exists(path) else {
+        if let path = session.environment(variable) { return try policy(at: path, from: variable, in: session) }
+        guard let path = installed(file) else {
             throw .failed(
                 "This tool was installed without release measurements, so it can't verify the enclave.",
-                hint: "Build the release's image with make image, and add --policy .build/image/\(file).")
+                hint: "Set \(variable) to the \(file) of a release that you've verified. Or build the release's "
+                    + "image with make image, and add --policy .build/image/\(file).")
+        }
+        return try AttestationPolicy(named: path, in: session)
+    }
+
+    private static func policy(
+        at path: String, from variable: String, in session: any ToolSession
+    ) throws(CommandFailure) -> AttestationPolicy {
+        guard MemberFiles.isStandardInput(path) || MemberFiles.exists(path) else {
+            throw .failed(
+                "\(variable) is set to \(path.quoted), which doesn't exist.",
+                hint: "Set it to the full path of the file with your release's measurements.")
         }
         return try AttestationPolicy(named: path, in: session)
     }

@@ -123,7 +123,8 @@ package struct Examination {
             _ = try await trust.liveKey(from: client)
         } catch {
             guard error.cause != .gatewayRefusal(.wrongRole) else { return .unchecked(after: error) }
-            return .failure(error.sentence, cure: "Get the latest quorum file, and run the build that it specifies.")
+            let cure = "Get the latest quorum file, and run the build that it specifies."
+            return .failure(error.sentence, cure: error.hint ?? cure)
         }
         let price = manifest.level.isServer ? " \(KeyLevel.price)" : ""
         return .ok("Verified: \(manifest.level.words).\(price)")

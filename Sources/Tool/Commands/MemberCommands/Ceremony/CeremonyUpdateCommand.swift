@@ -69,7 +69,7 @@ struct CeremonyUpdateCommand: ToolCommand {
             throw CommandFailure.failed(
                 "The quorum file already has a manifest for this build.",
                 hint: build.isNamed(by: old)
-                    ? "Install the new release of renclave on this computer first, or specify it with --policy."
+                    ? try wayToNewRelease(after: old, in: session)
                     : "If the members haven't approved it yet, ask them to run: renclave approve\(source.word)")
         }
         let nonce = try copy?.nextNonce ?? quorum.nextNonce()
@@ -85,6 +85,12 @@ struct CeremonyUpdateCommand: ToolCommand {
             try say(old, next, quorum.save(to: source.path(in: session), in: session), to: session.output)
         }
         return .done
+    }
+
+    private func wayToNewRelease(after old: CheckedManifest, in session: CommandSession) throws -> String? {
+        guard autoUnlock == nil else { return "The key already has this setting, so there is nothing to change." }
+        return try ReleaseTrust(of: old, accepted, in: session).vouching.otherBuildHint
+            ?? "Install the new release of renclave on this computer first, or specify it with --policy."
     }
 
     private func say(_ old: CheckedManifest, _ next: CheckedManifest, _ path: String, to output: CommandOutput) throws {
@@ -124,7 +130,9 @@ struct CeremonyUpdateCommand: ToolCommand {
 
     /// The build of the tool's release, or else that of a running enclave.
     private func release(after old: CheckedManifest, in session: CommandSession) async throws -> Build {
-        let vouching = try ReleaseTrust(of: old, accepted, in: session).vouching
+        let trust = try ReleaseTrust(of: old, accepted, in: session)
+        try trust.requireProposableBuild()
+        let vouching = trust.vouching
         let root = old.manifest.enclave.awsRootCertificate
         if let release = vouching.policy.measurements.first, let application = vouching.policy.applicationHash {
             let role = release.pcr3 ?? old.manifest.enclave.pcr3
