@@ -7,7 +7,8 @@ import TextFormats
 
 /// Decides when a transaction is mined, removed by a reorg, and final. It does no I/O and has no clock.
 struct SimulatedChain {
-    private static let longestFinalitySeconds: Int64 = 2
+    /// For a transaction whose receipt no one reads.
+    private static let longestFinalitySeconds: Int64 = 10
 
     private(set) var history: BlockHistory
     private(set) var pool = TransactionPool()
