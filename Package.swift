@@ -419,6 +419,9 @@ let tests: [Target] = [
             "Rules", "SignedOperations", "TextFormats", "VectorKit",
         ]),
     .tests(
+        "Tool/SandboxChainTests",
+        ["Chains", "Contract", "Intent", "Primitives", "SandboxChain", "TextFormats", .nioHTTP1]),
+    .tests(
         "Tool/SignerTests",
         [
             "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "Networks", "Primitives", "ProcessKit",
@@ -488,6 +491,7 @@ let fuzzers: [Target] = [
         "Tool/FuzzProfile",
         ["FuzzKit", "GatewayAPI", "GatewayAccess", "Members", "Operations", "Session", "TextFormats"]),
     .fuzz("Tool/FuzzRPC", ["Books", "Chains", "Contract", "FuzzKit", "Signer"]),
+    .fuzz("Tool/FuzzSandboxNode", ["FuzzKit", "SandboxChain", "TextFormats"]),
 ]
 
 // MARK: - The package
