@@ -16,8 +16,8 @@ enum MiningPlan: Equatable {
     /// Counts the sender's resends since this transaction became overdue.
     case hold(since: Moment, resends: Int)
 
-    /// Between two resends, the signer reports every overdue payment as stuck. The others leave time to cancel.
-    static let resendsToRelease = 4
+    /// Between two resends, the signer reports every overdue payment as stuck. The third leaves time to cancel.
+    static let resendsToRelease = 3
 
     init(for recipient: SandboxRecipient?, at now: Moment) {
         switch recipient {
