@@ -55,7 +55,7 @@ struct SimulatedChain {
         try pool.add(.init(transaction: transaction, plan: plan), from: history.state(of: transaction.sender))
     }
 
-    /// Pays at once, whoever the recipient is, and returns the transaction's hash.
+    /// Pays any recipient at once, and returns the transaction's hash.
     mutating func fund(_ transfer: TestTransfer) throws -> [UInt8] {
         let transaction = try faucet.transaction(for: transfer, nonce: history.state(of: faucet.address).nonce)
         history.mine(transaction, reverting: false)
