@@ -6,6 +6,7 @@
 #
 #   docker-compose up                           gateway and enclave, on port 3000
 #   docker-compose --profile host-only up       … and a gateway without an enclave, on 3001
+#   docker-compose --profile sandbox up         … and "renclave sandbox" with SANDBOX_ARGUMENTS, on the host's loopback
 #   docker-compose --profile signer up          … and a signer on 8550; see docs/operating/signer.md
 #   docker-compose --profile standby up         … and in its place two signers with PostgreSQL, behind a load balancer
 #   docker-compose --profile network-test up    … and a network test with its own targets
@@ -182,6 +183,37 @@ services:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:3001:3000"
     networks:
       - renclave-net
+
+  # --- sandbox: a whole company with a simulated chain ----------------------------------------------------------------
+  #
+  # The sandbox listens only on loopback, which a published port cannot reach. On the host's network, the URLs that it
+  # prints work on the host, and its webhook reaches a backend there.
+
+  renclave-v2-sandbox:
+    <<: [*image, *confined]
+    profiles:
+      - sandbox
+    container_name: renclave-v2-sandbox
+    command: /app/bin/renclave sandbox ${SANDBOX_ARGUMENTS:-}
+    network_mode: host
+    # Not the user of the instance's gateway or enclave.
+    user: "10003:10003"
+    # A restart would create another company, with other URLs.
+    restart: "no"
+    stop_grace_period: 20s
+    # The image's check would ask whatever has port 3000 on the host.
+    healthcheck:
+      test: ["NONE"]
+    tmpfs:
+      - /tmp
+    cpus: 1.0
+    mem_limit: 512m
+    memswap_limit: 512m
+    pids_limit: 1024
+    ulimits:
+      core: 0
+      memlock: 8388608
+      nofile: 16384
 
   # --- signer: JSON-RPC for a program, with the files in docker/signer ------------------------------------------------
 

@@ -17,11 +17,12 @@ import yaml
 
 ENCLAVE = ["/app/bin/renclave-enclave-dev"]
 INSTANCE = ["/app/scripts/start-services.sh"]
+PROFILES = "host-only", "network-test", "fleet", "sandbox", "signer", "standby"
 
 
 def main():
     path = sys.argv[1] if len(sys.argv) > 1 else "docker/docker-compose.yml"
-    profiles = [f"--profile={name}" for name in ("host-only", "network-test", "fleet", "signer", "standby")]
+    profiles = [f"--profile={name}" for name in PROFILES]
     command = ["docker-compose", "-f", path, *profiles, "config", "-q"]
     # Otherwise docker-compose reports each use to Docker Desktop.
     silent = {**os.environ, "METRICS_SOCKET_FILE": "/dev/null", "MACHINE_NAME": "vault1"}
@@ -30,7 +31,7 @@ def main():
     with open(path, encoding="utf-8") as file:
         made = yaml.safe_load(file)
     promises = promises_of_server(made) if "enclave" in made["services"] else (
-        promises_of_names(made) | promises_of_standby(made))
+        promises_of_names(made) | promises_of_standby(made) | promises_of_sandbox(made["services"]))
     promises |= promises_of_images(made["services"].values())
     for name, service in made["services"].items():
         promises |= {f"{name} {promise}": kept for promise, kept in promises_of_service(service, made).items()}
@@ -74,6 +75,20 @@ def promises_of_standby(made: dict) -> dict[str, bool]:
         and made["networks"]["database"]["internal"] is True
         and sum("database" in service.get("networks", []) for service in made["services"].values()) == 3,
         "the database's files are on a volume": database.get("volumes") == ["database-files:/var/lib/postgresql"],
+    }
+
+
+def promises_of_sandbox(services: dict) -> dict[str, bool]:
+    sandbox = services["renclave-v2-sandbox"]
+    on_host = [service for service in services.values() if service.get("network_mode") == "host"]
+    by_default = {name for name, service in services.items() if not service.get("profiles")}
+    return {
+        "only the gateway and the enclave start by default": by_default == {"renclave-v2", "renclave-v2-enclave"},
+        "the sandbox, and nothing else, is on the host's network": on_host == [sandbox]
+        and sandbox["command"].startswith("/app/bin/renclave sandbox "),
+        "the sandbox gets no files, settings or ports": not {"volumes", "environment", "ports"} & sandbox.keys(),
+        "the sandbox can create its folder": sandbox.get("tmpfs") == ["/tmp"],
+        "the sandbox has no health check to call the host": sandbox.get("healthcheck") == {"test": ["NONE"]},
     }
 
 

@@ -96,7 +96,8 @@ works() {
 compose_with() {
     local files=(--file "$root/$1")
     if [[ -n ${RENCLAVE_EMULATED:-} ]]; then
-        sed -nE '/^(networks|volumes):/q; /^services:/,$!d; /^services:/p
+        # The sandbox has no health check, so Compose 1.29 refuses an interval for it.
+        sed -nE '/^(networks|volumes):/q; /^services:/,$!d; /^services:/p; /-sandbox:$/d
             s/^  [a-z0-9-]+:$/& {healthcheck: {interval: 24h}}/p' "$root/$1" >"$folder/without-health.yml"
         files+=(--file "$folder/without-health.yml")
     fi

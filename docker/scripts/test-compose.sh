@@ -5,7 +5,8 @@
 # Tests docker-compose.yml with the existing image: the two containers of an instance, and every profile. Prints one
 # line per check and a summary. The exit code is 0 if all passed.
 #
-#   docker/scripts/test-compose.sh
+#   docker/scripts/test-compose.sh           tests everything
+#   docker/scripts/test-compose.sh sandbox   tests only that profile
 #
 # Needs docker-compose, or the program in RENCLAVE_COMPOSE. The ports and containers in the file must be free.
 set -uo pipefail
@@ -29,7 +30,7 @@ compose() { compose_with docker/docker-compose.yml "$@"; }
 
 leave() {
     compose --profile host-only --profile network-test --profile fleet --profile signer --profile standby \
-        down --volumes --timeout 20 >/dev/null 2>&1
+        --profile sandbox down --volumes --timeout 20 >/dev/null 2>&1
     clean_up
 }
 
@@ -117,6 +118,37 @@ start_node() {
     RENCLAVE_NODE=http://$address:$port
 }
 
+# appears <pattern> <command…>: waits until the command prints a match, and prints the first one.
+appears() {
+    local deadline=$((SECONDS + ready_seconds))
+    until "${@:2}" >"$folder/printed" 2>&1 && grep -oE -m 1 "$1" "$folder/printed"; do
+        ((SECONDS < deadline)) || { cat "$folder/printed" >&2 && return 1; }
+        sleep 0.5
+    done
+}
+
+test_sandbox() {
+    local port container=renclave-v2-sandbox
+    local log=("$engine" logs "$container") get=(curl -fsS --noproxy '*' --max-time "$ready_seconds")
+    port=$(free_port)
+    local -x SANDBOX_ARGUMENTS="--webhook http://127.0.0.1:$port/hook --webhook-secret-file /tmp/webhook.secret"
+    # It logs each POST, although it rejects it.
+    python3 -m http.server --bind 127.0.0.1 --directory "$folder/source/docs" "$port" >"$folder/backend" 2>&1 &
+    running[backend]=$!
+    run "--profile sandbox up" compose --profile sandbox up -d "$container"
+    run "… prints a URL for payments" appears 'http://[^ ]+/payments' "${log[@]}"
+    run "… which works on the host" "${get[@]}" "$(<"$folder/output")" \
+        --json '{"id":"compose-1","to":"Succeeds","amount":"25 USDC"}'
+    run "… and its webhook reaches the host" appears 'POST /hook' cat "$folder/backend"
+    run "… with a secret that the host can read" inside grep -q '^whsec_' /tmp/webhook.secret
+    run "its commands work in the container" inside env "$(appears 'RENCLAVE_SANDBOX=[^ ]+' "${log[@]}")" \
+        renclave send 25 USDC --to Succeeds --id compose-2 --yes
+    equal "it listens only on loopback" 127.0.0.1 \
+        "$(ss -Hltne | awk '/ uid:10003 / { sub(/:[0-9]+$/, "", $4); print $4 }' | grep -vFx '[::1]' | sort -u)"
+    compose --profile sandbox stop "$container" >/dev/null 2>&1
+    ended "it stops with 0" 0 RENCLAVE_SANDBOX
+}
+
 test_gateway_alone() {
     run "--profile host-only up" compose --profile host-only up -d
     base=http://localhost:3001
@@ -144,10 +176,16 @@ test_fleet() {
     same "… and passes requests on" "$first" "$(phrase)"
 }
 
-require_new renclave-v2-testing renclave-v2-enclave renclave-v2-tee1 renclave-v2-tee2 renclave-v2-tee3
+require_new renclave-v2-testing renclave-v2-enclave renclave-v2-tee1 renclave-v2-tee2 renclave-v2-tee3 \
+    renclave-v2-sandbox
 serve_podman
 trap leave EXIT
+if [[ ${1:-} == sandbox ]]; then
+    test_sandbox
+    finish
+fi
 test_instance
+test_sandbox
 test_gateway_alone
 run "--profile network-test: every part of the network test succeeds" \
     compose --profile network-test run --rm renclave-v2-network-check

@@ -189,6 +189,9 @@ a signer without a journal|/RENCLAVE_SIGNER_STATE/d
 a journal that cannot be written|s,./signer:/signer,&:ro,
 a balancer that finds no signer|s/- renclave-v2-signers/- other/
 a database that all containers reach|s/^      - database$/      - renclave-net/
+a sandbox that the host cannot reach|/network_mode: host/d
+a sandbox that starts by default|/^  renclave-v2-sandbox:/,/- sandbox/{/profiles:/d;/- sandbox/d}
+a sandbox with a real signer's files|s,^    network_mode: host,&\n    volumes: ["./signer:/signer"],
 another name of the network|s/docker_renclave-net/renclave-net/
 two builds of one image|s/^  image: docker-renclave-v2/&\n  build: ../
 CHANGES
