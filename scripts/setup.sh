@@ -256,6 +256,18 @@ install_promtool() {
         rm "$tools"/prometheus_*.deb
 }
 
+has_node_types() { [[ -f $tools/@types/node/index.d.ts ]]; }
+
+# Only Debian's build of Node includes them, and these are the ones of the oldest Node that the client supports.
+install_node_types() {
+    say "Unpacking Node's type declarations into $tools."
+    mkdir -p "$tools"
+    scripts/fetch-packages.sh "$PWD/$tools" bookworm nodejs &&
+        dpkg-deb --fsys-tarfile "$tools"/nodejs_*.deb |
+        tar -x -C "$tools" --strip-components=4 ./usr/share/nodejs/@types/node &&
+        rm "$tools"/nodejs_*.deb
+}
+
 has_bitcoind() { [[ -x $tools/bin/bitcoind ]]; }
 
 install_bitcoind() {
@@ -293,7 +305,7 @@ cd "$(dirname "$0")/.."
 check=false quiet=false debian_only=false
 wanted=$for_building$for_first_tier$for_other_checks
 # What is not installed as a package.
-parts=(python_tools python_extras promtool bitcoind helm actionlint biome)
+parts=(python_tools python_extras promtool bitcoind helm actionlint biome node_types)
 for option in "$@"; do
     case $option in
         --check) check=true ;;
@@ -361,6 +373,7 @@ for part in "${missing_parts[@]}"; do
         qemu) install_qemu ;;
         machine) install_machine || say "Virtual machines cannot run here: their components could not be downloaded." ;;
         promtool) install_promtool || say "The alerts cannot be tested here: promtool could not be fetched." ;;
+        node_types) install_node_types || say "The payout backend cannot be checked here: Node's types are missing." ;;
         bitcoind) install_bitcoind || say "The Bitcoin signer cannot be tested here: no node could be fetched." ;;
         glibc) from_conda glibc sysroot_linux-64=2.34 libgcc python=3.9 || say "The archive cannot be tested here." ;;
         vault) from_conda vault vault=2.0.1 || say "The benchmark cannot compare with Vault here." ;;

@@ -20,7 +20,8 @@ UNCHECKED = set((HERE / "unchecked-javascript.txt").read_text().splitlines())
 SCRIPT = re.compile(r"\.([cm]?[jt]s|[jt]sx)$")
 TEST = re.compile(r"(^|/)[Tt]ests?/|\.test\.\w+$")
 CONSOLE = "Sources/Tool/CConsolePage/Page/"
-CLIENT = "clients/typescript/src/"  # scripts.sh checks its TypeScript with the client's own tsconfig.json
+# scripts.sh checks their TypeScript with their own tsconfig.json.
+PROJECTS = "clients/typescript/src/", "examples/payout-backend/src/"
 TSC = ["tsc", "--noEmit", "--pretty", "false", "--strict", "--allowJs", "--checkJs", "--skipLibCheck", "--target",
        "es2022", "--module", "es2022", "--moduleResolution", "node"]
 
@@ -40,7 +41,7 @@ def programs(files: list[str]) -> list[list[str]]:
     """The sets of source files to check together. The console's files share one scope, and other files don't."""
     sources = [file for file in files if not TEST.search(file)]
     separate = [[file] for file in sources
-                if not file.startswith(CONSOLE) and not (file.startswith(CLIENT) and file.endswith(".ts"))]
+                if not file.startswith(CONSOLE) and not (file.startswith(PROJECTS) and file.endswith(".ts"))]
     if any(file.startswith(CONSOLE) for file in sources):
         return [*separate, sorted(map(str, pathlib.Path(CONSOLE).rglob("*.js")))]
     return separate

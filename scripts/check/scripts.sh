@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 #
 # Lints the shell scripts among the files with shellcheck, Python with ruff (see ruff.toml), and GitHub workflows with
-# actionlint. If a file belongs to a client, it checks that client's types with mypy or tsc.
+# actionlint. If a file belongs to a client or the payout backend, it checks that project's types with mypy or tsc.
 #
 #   scripts/check/scripts.sh FILE…
 set -euo pipefail
@@ -25,6 +25,12 @@ if matching '^clients/python/' >/dev/null; then
         --config-file clients/python/pyproject.toml clients/python/src
 fi
 if matching '^clients/typescript/' >/dev/null; then tsc --project clients/typescript --noEmit; fi
+if [[ ! -d .build/tools/@types/node ]]; then
+    printf 'check-scripts: @types/node is missing, so the payout backend is not type-checked; run "make setup"\n'
+    [[ -z ${RENCLAVE_REQUIRE_TOOLS:-} ]] || exit 1
+elif matching '^(clients/typescript|examples/payout-backend)/' >/dev/null; then
+    tsc --project scripts/check/tsconfig.example.json
+fi
 if actionlint=$(PATH=$PATH:.build/tools/actionlint/bin command -v actionlint); then
     [[ ${#workflows[@]} -eq 0 ]] || "$actionlint" "${workflows[@]}"
 else
