@@ -30,7 +30,7 @@ def test_printed_commands_pay_in_the_sandbox_and_never_reach_anything_else(folde
         curl, send = re.findall(r"^  (.*)", sandbox.page, re.MULTILINE)
         assert json.loads(sandbox.paste(curl).stdout)["state"] in ("sent", "mined")
         assert sandbox.paste(send).stderr.startswith("SANDBOX")
-        sandbox.paste(rf"printf 'id,to,amount\nL-1,{STRANGER},1 USDC\nL-2,Succeeds,2 USDC' | "
+        sandbox.paste(rf"printf 'id,to,amount\nL-1,{STRANGER},1 USDC\nL-2,Succeeds,2 ETH' | "
                       f"{sandbox.prefix} send --file - --yes")
         assert sandbox.call("payments", {"id": "X", "to": STRANGER, "amount": "200001 USDC"})["reason"] == "over_budget"
 

@@ -15,7 +15,7 @@ struct SandboxStartCommand: SandboxStartingCommand {
     static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Start a sandbox, and optionally run a command in it.",
         discussion: """
-            Starts a trial enclave, a gateway, a signer and the console on 127.0.0.1, with members, rules and a funded \
+            Starts a trial enclave, a gateway, a signer and the console on loopback, with members, rules and a funded \
             wallet. Only the chain is simulated. The sandbox doesn't use your keys or settings, and removes everything \
             when it stops.
 
@@ -140,7 +140,8 @@ struct SandboxStartCommand: SandboxStartingCommand {
             "", "In another terminal, make a payment with either command:", "",
             #"  curl \#(sandbox.signerURL)payments --json '{"id":"T-1","to":"Succeeds","amount":"25 USDC"}'"#,
             "  \(tool) send 25 USDC --to Succeeds --id T-2 --yes",
-            "", "Other commands work with the same prefix. See docs/start/sandbox.md. Press Ctrl-C to stop.",
+            "", "For your own program, put the signer's URL in RENCLAVE_SIGNER.",
+            "Other commands work with the same prefix. See docs/start/sandbox.md. Press Ctrl-C to stop.",
         ]
     }
 }

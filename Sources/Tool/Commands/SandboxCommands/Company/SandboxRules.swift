@@ -17,6 +17,10 @@ enum SandboxRules {
     static let balance = "1000000"
     static let maximumFee = "0.01 ETH"
 
+    private static let fee = #""max_fee": "\#(maximumFee)""#
+    private static let transfer = #""contract": "USDC", "method": "transfer(address,uint256)", \#(fee)"#
+    private static let cancel = #""also": ["cancel"]"#
+
     /// - Parameter entry: the caller's entry for `callers`.
     static func text(
         for manifest: CheckedManifest, caller entry: JSONValue, in session: any ToolSession
@@ -25,10 +29,8 @@ enum SandboxRules {
         let addresses = SandboxRecipient.allCases.map {
             #"{"name": "\#($0.rawValue)", "chain": "ethereum", "address": "\#($0.address)"}"#
         }
-        let subjects = #""callers": ["\#(caller)"], "chain": "ethereum", "chain_ids": [\#(SandboxNetwork.chainID)]"#
-        let fromWallet = #"\#(subjects), "wallets": ["\#(wallet)"]"#
-        let transfer = #""contract": "USDC", "method": "transfer(address,uint256)", "max_fee": "\#(maximumFee)""#
-        let approved = #""approvals": \#(manifest.manifestSet.threshold), "budgets": ["ceiling USDC", "fees"]"#
+        let approvals = manifest.manifestSet.threshold
+        let rules = sweepRules + paymentRules("USDC", transfer, approvals) + paymentRules("ETH", fee, approvals)
         return """
             {
             \(try FirstRules.opening(for: manifest, in: session))
@@ -44,28 +46,47 @@ enum SandboxRules {
               "budgets": [
                 {"name": "daily USDC", "limit": "\(dailyLimit) USDC", "window": "24h"},
                 {"name": "ceiling USDC", "limit": "\(ceiling) USDC", "window": "24h"},
+                {"name": "daily ETH", "limit": "5 ETH", "window": "24h"},
+                {"name": "ceiling ETH", "limit": "20 ETH", "window": "24h"},
                 {"name": "sweeps", "limit": "\(balance) USDC", "window": "24h"},
                 {"name": "fees", "limit": "50 ETH", "window": "24h"}
               ],
               "rules": [
-                {"name": "sweeps", \(subjects), "seed_types": ["deposit"],
-                 \(transfer),
-                 "to_wallets": ["\(wallet)"], "also": ["cancel"], "budgets": ["sweeps", "fees"]},
-                {"name": "gas for sweeps", \(fromWallet),
-                 "max_value": "\(maximumFee)", "max_fee": "\(maximumFee)",
-                 "to_seed_types": ["deposit"], "also": ["cancel"], "budgets": ["fees"]},
-                {"name": "needs approval", \(fromWallet),
-                 \(transfer),
-                 "to": ["\(SandboxRecipient.needsApproval.rawValue)"], \(approved)},
-                {"name": "daily payments", \(fromWallet),
-                 \(transfer),
-                 "also": ["cancel"], "budgets": ["daily USDC", "fees"]},
-                {"name": "approved payments", \(fromWallet),
-                 \(transfer),
-                 \(approved)}
+                \(rules.joined(separator: ",\n    "))
               ]
             }
 
             """
+    }
+
+    private static var sweepRules: [String] {
+        [
+            rule(
+                "sweeps", from: #""seed_types": ["deposit"]"#, transfer,
+                #""to_wallets": ["\#(wallet)"], \#(cancel), "budgets": ["sweeps", "fees"]"#),
+            rule(
+                "gas for sweeps", #""max_value": "\#(maximumFee)", \#(fee)"#,
+                #""to_seed_types": ["deposit"], \#(cancel), "budgets": ["fees"]"#),
+        ]
+    }
+
+    private static func paymentRules(_ symbol: String, _ asset: String, _ approvals: Int) -> [String] {
+        // A coin's budget counts its own fees.
+        let fees = symbol == "ETH" ? "" : #", "fees""#
+        let approved = #""approvals": \#(approvals), "budgets": ["ceiling \#(symbol)"\#(fees)]"#
+        return [
+            rule(
+                "\(symbol) that needs approval", asset,
+                #""to": ["\#(SandboxRecipient.needsApproval.rawValue)"], \#(approved)"#),
+            rule("daily \(symbol)", asset, #"\#(cancel), "budgets": ["daily \#(symbol)"\#(fees)]"#),
+            rule("approved \(symbol)", asset, approved),
+        ]
+    }
+
+    private static func rule(_ name: String, from: String = #""wallets": ["\#(wallet)"]"#, _ lines: String...) -> String
+    {
+        let chain = #""chain": "ethereum", "chain_ids": [\#(SandboxNetwork.chainID)]"#
+        let first = #""name": "\#(name)", "callers": ["\#(caller)"], \#(from), \#(chain)"#
+        return "{\(([first] + lines).joined(separator: ",\n     "))}"
     }
 }
