@@ -7,6 +7,8 @@ package struct ApproverSignature: Codable, Equatable, Sendable {
     package struct Assertion: Codable, Equatable, Sendable {
         package let authenticatorData: [UInt8]
         package let clientData: [UInt8]
+        /// If the passkey has signed a list: the sibling hashes from this message's leaf up to the root.
+        package var listPath: [UInt8]?
 
         package init(authenticatorData: [UInt8], clientData: [UInt8]) {
             self.authenticatorData = authenticatorData
@@ -29,7 +31,7 @@ package struct ApproverSignature: Codable, Equatable, Sendable {
     /// At least as many bytes as it takes in a message.
     package var byteCount: Int {
         32 + name.utf8.count + signature.count
-            + (assertion.map { $0.authenticatorData.count + $0.clientData.count } ?? 0)
+            + (assertion.map { $0.authenticatorData.count + $0.clientData.count + 8 + ($0.listPath?.count ?? 0) } ?? 0)
     }
 }
 
@@ -101,6 +103,10 @@ package struct InboxRequest: Codable, Equatable, Sendable {
     package var rules: RulesStamp?
     /// Present if the rule also has budgets.
     package var counted: Counted?
+    /// The caller's name for the list that it belongs to.
+    package var list: String?
+    /// Present if the rule has `passkey_lists`.
+    package var acceptsPasskeyLists: Bool?
 
     /// What the inbox must know of a request that budgets count. Only the holder of their grant can sign it.
     package struct Counted: Codable, Equatable, Sendable {

@@ -70,7 +70,7 @@ package enum Limits {
     /// Bytes of a wallet's name. An id has 64 digits, so no name can be taken for one.
     package static let walletNameBytes = 32
     /// Budgets in a document of rules.
-    package static let budgets = 32
+    package static let budgets = 128
 
     /// Milliseconds in which a handover must answer its challenge.
     package static let handoverMilliseconds: Int64 = 60_000

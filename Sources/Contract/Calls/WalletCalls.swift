@@ -84,6 +84,9 @@ package enum WalletCalls {
             The caller's ID for the payment, shown to approvers and in the audit log. It doesn't prevent a second \
             signature.
             """)
+        package let list = Field(
+            "list", Text(1...128, isVisible: true).optional,
+            "The name of a list whose payments people approve together. No rule reads it, and approvers don't sign it.")
         package let toWallet = Field(
             "to_wallet", Object(ToWallet.keys).optional,
             "Which of your own wallets the transaction pays, for [rules that refer to it](guides/deposits.md).")
@@ -271,7 +274,7 @@ package enum WalletCalls {
             [Field("chain", NetworkName(), "The chain. Use `ethereum` for every EVM chain."), request.path]
                 + SigningKind.allCases.map(request.content) + [
                     request.note, request.paymentID, request.toWallet, request.flexible, request.dryRun,
-                    request.opensRequest,
+                    request.opensRequest, request.list,
                     request.requiresApprovals, request.approvals, request.validUntil,
                 ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,

@@ -40,7 +40,8 @@ package enum FreezeCalls {
         "Stops all signing on this instance and all peers, on behalf of an approver with `may_freeze`.",
         body: .required(
             Fields(
-                [Freeze.Keys.keys.identifier.optional, Freeze.Keys.keys.time.optional, rulesHash] + InboxCalls.signature
+                [Freeze.Keys.keys.identifier.optional, Freeze.Keys.keys.time.optional, rulesHash]
+                    + InboxCalls.signature.filter { $0.name != ApproverSignature.Keys.keys.listPath.name }
                     + [BudgetCalls.nonce],
                 combinations: [
                     .init(has: ["freeze", "since_ms"], lacks: ["rules_hash"]),

@@ -40,15 +40,19 @@ extension ApproverSignature {
             "authenticator_data", Digits(1...512).optional, "For a passkey: the browser's `authenticatorData`.")
         let clientData = Field(
             "client_data", Digits(1...1024).optional, "For a passkey: the browser's `clientDataJSON`.")
+        let listPath = Field(
+            "list_path", Digits(0...14 * 32).optional,
+            "If the passkey has signed [a list](internals/formats.md#formulas): this request's Merkle path.")
     }
 
     package init(_ body: JSONBody) throws(RequestError) {
         let keys = Keys.keys
         var assertion: Assertion?
-        if body.has(keys.authenticatorData) || body.has(keys.clientData) {
+        if body.has(keys.authenticatorData) || body.has(keys.clientData) || body.has(keys.listPath) {
             assertion = try Assertion(
                 authenticatorData: body[keys.authenticatorData.required()], clientData: body[keys.clientData.required()]
             )
+            assertion?.listPath = try body[keys.listPath]
         }
         try self.init(name: body[keys.name], signature: body[keys.signature], assertion: assertion)
     }
@@ -61,5 +65,6 @@ extension ApproverSignature {
         guard let assertion else { return }
         object.write(keys.authenticatorData, assertion.authenticatorData)
         object.write(keys.clientData, assertion.clientData)
+        object.write(keys.listPath, assertion.listPath)
     }
 }

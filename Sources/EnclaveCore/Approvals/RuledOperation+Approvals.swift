@@ -104,6 +104,8 @@ extension RuledOperation {
             identifier: Array(digest.prefix(16)), key: requestKey, text: bytes, approvers: panel.people.map(\.name),
             inBody: panel.counted(byKey: open.inBody, byPasskey: []).byKey, fromInbox: valid.map(\.name),
             wasUsed: wasUsed)
+        needed.request?.list = operation.use.list
+        needed.request?.acceptsPasskeyLists = panel.acceptsLists ? true : nil
         needed.request?.rules = try enclave.read { $0.holdings.rules }?.stamps[caller]
         return .tooFew(needed)
     }

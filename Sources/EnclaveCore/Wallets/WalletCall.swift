@@ -29,6 +29,7 @@ struct WalletCall: Sendable {
     let approvals: BroughtApprovals
     let note: String?
     let paymentID: String?
+    let list: String?
     /// The wallet that `to_wallet` names.
     let recipient: WalletSource?
     let flexible: JSONBody?
@@ -63,6 +64,7 @@ struct WalletCall: Sendable {
         approvals = try BroughtApprovals(body)
         note = try body[WalletCalls.request.note]
         paymentID = try body[WalletCalls.request.paymentID]
+        list = try body[WalletCalls.request.list]
         recipient = try body[WalletCalls.request.toWallet].map { try WalletSource(recipient: $0, names: names) }
         flexible = try body[WalletCalls.request.flexible]
         opensRequest = try body[WalletCalls.request.opensRequest] ?? false

@@ -154,6 +154,7 @@ final class WalletWork: Sendable {
         operation.use.hasPassphrase = call.source.origin != nil && call.source.hasPassphrase
         operation.use.note = call.note
         operation.use.paymentID = call.paymentID
+        operation.use.list = call.list
         if let terms = call.flexible { try operation.leaveOrderOpen(terms, of: signable, names: pipeline.names()) }
 
         let publicKey = try key.publicKey()

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
+
 /// One thing that a signature does.
 package enum Action: Sendable {
     case pay(Transfer)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
+
 /// A fact for a screen, which no rule judges.
 package struct Detail: Sendable {
     /// What the fact says.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import TextFormats
 
 /// Shows what a caller wrote, so that it cannot hide, move or imitate anything.

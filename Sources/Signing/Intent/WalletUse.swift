@@ -30,6 +30,8 @@ package struct WalletUse: Sendable {
     package var note: String?
     /// The caller's name for the payment. Like the note, no rule reads it.
     package var paymentID: String?
+    /// The caller's name for its list, which only the inbox uses.
+    package var list: String?
     /// Set if an approval may leave the order open, and the fee up to a limit.
     package var flexible: (identifier: String, maxFee: Amount)?
     /// When the rules are asked. Without it, no rule with `max_lifetime` matches.

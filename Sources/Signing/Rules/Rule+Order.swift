@@ -31,6 +31,7 @@ extension Rule {
         guard earlier.budgets.isEmpty || !budgets.isEmpty || canFollow(earlier) else { return false }
         guard earlier.approvals > 0 else { return true }
         guard approvals >= earlier.approvals, approvalsByKey >= earlier.approvalsByKey else { return false }
+        guard approvalsOutsideLists >= earlier.approvalsOutsideLists else { return false }
         return approvalTerms.areWithin(earlier.approvalTerms) || hasStrongerApprovers(than: earlier)
     }
 
@@ -45,4 +46,5 @@ extension Rule {
     }
 
     private var approvalsByKey: Int { approvals - approvalTerms.mostPasskeys }
+    private var approvalsOutsideLists: Int { approvalTerms.acceptsPasskeyLists ? approvalsByKey : approvals }
 }

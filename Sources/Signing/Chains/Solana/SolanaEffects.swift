@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Intent
 import Networks
 
@@ -131,7 +132,7 @@ struct SolanaEffects {
         let owner = new.owner.neutral
         details.append(
             Detail(
-                "Create",
+                .create,
                 """
                 the account \(new.address), owned by \(owner), for the token \(new.mint.neutral); \(new.payer) \
                 pays its rent

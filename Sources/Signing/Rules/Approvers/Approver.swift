@@ -71,12 +71,14 @@ extension Approver {
 
 /// Whose approvals a rule counts.
 package struct ApprovalTerms: Equatable, Sendable {
-    static let fields = ["approvers", "passkeys"]
+    static let fields = ["approvers", "passkeys", "passkey_lists"]
 
     /// nil for the manifest set.
     package let names: Set<String>?
     /// How many approvals may come from passkeys.
     package let mostPasskeys: Int
+    /// Whether one touch of a passkey may decide on many requests.
+    package let acceptsPasskeyLists: Bool
     /// Whether a person without a share counts.
     let namesOutsider: Bool
     /// Whether the members among them are too few to approve alone.
@@ -89,6 +91,13 @@ package struct ApprovalTerms: Equatable, Sendable {
         let names = try object["approvers"]?.set { try $0.approverName() }
         self.names = names
         mostPasskeys = try object["passkeys"]?.number(in: 0...kind.approvals) ?? 0
+        acceptsPasskeyLists = try object["passkey_lists"]?.truth() ?? false
+        // A hostile page gains many approvals from one touch, so something else must limit the loss.
+        let isLimited = !kind.budgets.isEmpty || mostPasskeys < kind.approvals
+        if acceptsPasskeyLists, mostPasskeys == 0 || !isLimited {
+            throw try object.required("passkey_lists").refusal(
+                .badRules, #"requires "passkeys", and either a budget or at least one approval by key"#)
+        }
         if let names, names.count < kind.approvals {
             throw try object.required("approvers").refusal(
                 .badRules, "lists fewer people than the number of required approvals")
@@ -113,7 +122,9 @@ package struct ApprovalTerms: Equatable, Sendable {
     /// What members see of it.
     var lines: [RuleLine] {
         let people = names.map { [RuleLine(.approvers, $0.listed)] } ?? []
-        return people + (mostPasskeys == 0 ? [] : [RuleLine(.passkeys, "at most \(mostPasskeys) of the approvals")])
+        let reach = acceptsPasskeyLists ? "; one touch can approve a WHOLE LIST" : ""
+        let passkeys = RuleLine(.passkeys, "at most \(mostPasskeys) of the approvals\(reach)")
+        return people + (mostPasskeys == 0 ? [] : [passkeys])
     }
 }
 

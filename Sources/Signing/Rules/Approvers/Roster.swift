@@ -3,6 +3,7 @@
 
 package import Contract
 import Intent
+import Primitives
 package import Protocol
 package import Quorum
 
@@ -41,13 +42,17 @@ package struct Roster: Sendable {
     /// - Parameter isForMembers: whether the operation is one that only members approve, with their own keys.
     package func panel(_ terms: ApprovalTerms, isForMembers: Bool) -> Panel {
         let named = people.filter { person in terms.names?.contains(person.name) ?? (person.member != nil) }
-        guard isForMembers else { return Panel(people: named, mostPasskeys: terms.mostPasskeys) }
+        guard isForMembers else {
+            return Panel(people: named, mostPasskeys: terms.mostPasskeys, acceptsLists: terms.acceptsPasskeyLists)
+        }
         return Panel(people: named.filter { $0.member != nil }, mostPasskeys: 0)
     }
 
     /// Those of them who can reject: the members, and the approvers of the rule.
     package func objectors(_ terms: ApprovalTerms?) -> Panel {
-        Panel(people: people.filter { $0.member != nil || terms?.names?.contains($0.name) == true }, mostPasskeys: 0)
+        Panel(
+            people: people.filter { $0.member != nil || terms?.names?.contains($0.name) == true }, mostPasskeys: 0,
+            acceptsLists: terms?.acceptsPasskeyLists == true)
     }
 
     /// Those of them whom the rules entitle to freeze.
@@ -59,6 +64,8 @@ package struct Panel: Sendable {
     package let people: [Approver]
     /// How many approvals may come from passkeys.
     package let mostPasskeys: Int
+    /// Whether a passkey's signature of a list counts for each message in it.
+    package var acceptsLists = false
 
     /// Why a signature of a message is not by one of them; nil if it is.
     ///
@@ -69,7 +76,26 @@ package struct Panel: Sendable {
                 .unknownMember, "name", "doesn't match anyone who can approve this",
                 hint: "the approvers are \(people.map(\.name).listed)")
         }
+        var message = message
+        if let path = signed.assertion?.listPath {
+            guard acceptsLists, path.count.isMultiple(of: SHA256.byteCount) else {
+                return RequestError(
+                    .badApproval, "list_path", #"requires a rule with "passkey_lists", and whole hashes"#,
+                    hint: "decide on this request by itself, or with a key")
+            }
+            message = Self.list(containing: message, at: path)
+        }
         return try person.objection(to: signed, of: message).map { RequestError(.badApproval, "signature", $0) }
+    }
+
+    /// What a passkey signs for a list: the root of a Merkle tree. The prefixes keep a node from passing as a leaf.
+    private static func list(containing message: [UInt8], at path: [UInt8]) -> [UInt8] {
+        var node = SHA256.digest([0] + message)
+        for start in stride(from: 0, to: path.count, by: SHA256.byteCount) {
+            let sibling = Array(path[start..<start + SHA256.byteCount])
+            node = SHA256.digest([1] + (node.lexicographicallyPrecedes(sibling) ? node + sibling : sibling + node))
+        }
+        return Array("renclave/list/v1\0".utf8) + node
     }
 
     /// Who counts. A person counts once, and passkeys only up to their number.

@@ -66,6 +66,10 @@ package struct InboxEntry: Equatable, Sendable {
     package var rules: RulesStamp?
     /// Set if budgets count it, and its run has given their grant away.
     package var hasLostGrant = false
+    /// The caller's name for the list that it belongs to.
+    package var list: String?
+    /// Whether its rule has `passkey_lists`.
+    package var acceptsPasskeyLists: Bool
     /// Not stored: the gateway finds it out each time.
     package var isStale = false
 
@@ -76,6 +80,8 @@ package struct InboxEntry: Equatable, Sendable {
         askedAt = time
         approvers = request.approvers
         rules = request.rules
+        list = request.list
+        acceptsPasskeyLists = request.acceptsPasskeyLists == true
     }
 
     /// The approvals that are not void.
@@ -121,6 +127,9 @@ extension InboxEntry {
         let transaction = Field("transaction_id", Text(1...128).optional, "The on-chain transaction ID.")
         let warning = Field("warning", Text(1...512).optional, "Present if approving it may pay a second time.")
         let because = WaitingCause.field
+        let list = WalletCalls.request.list
+        let acceptsPasskeyLists = Field(
+            "passkey_lists", Truth().optional, "Present if a passkey can decide on it as part of a list.")
         let rules = Field(
             "rules", Object(StampKeys.keys).optional, "The rules that were active when the request's text was created.")
         let hasLostGrant = Field(
@@ -175,6 +184,8 @@ extension InboxEntry {
         signedAt = try body[keys.signedAt]
         transaction = try body[keys.transaction]
         warning = try body[keys.warning]
+        list = try body[keys.list]
+        acceptsPasskeyLists = try body[keys.acceptsPasskeyLists] ?? false
         hasLostGrant = try body[keys.hasLostGrant] ?? false
         because = try body[keys.because].map { body throws(RequestError) in try WaitingCause(body) }
         rules = try body[keys.rules].map { body throws(RequestError) in
@@ -208,6 +219,8 @@ extension InboxEntry {
         object.write(keys.warning, warning)
         object.write(keys.hasLostGrant, hasLostGrant ? true : nil)
         object.write(because: because)
+        object.write(keys.list, list)
+        object.write(keys.acceptsPasskeyLists, acceptsPasskeyLists ? true : nil)
         if let rules {
             object.write(keys.rules) { object in
                 object.write(StampKeys.keys.version, Int64(clamping: rules.version))

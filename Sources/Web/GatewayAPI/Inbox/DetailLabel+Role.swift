@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Intent
+package import Contract
 
 // These switches have no default, so a new label doesn't compile until it is classified.
 extension DetailLabel {
@@ -25,17 +25,17 @@ extension DetailLabel {
         case .nonce, .sequence, .gas, .gasPrice, .gasCoin, .blockhash, .block, .expires, .lastBlock, .lastEpoch,
             .lockTime, .spend, .signer, .computeUnits, .unitPrice, .priorityFee:
             .routine
-        case .signedBy, .blobs: .unusual
+        case .signedBy, .blobs, .create: .unusual
         }
     }
 
     /// Whether `From` and `Fee` in a transaction's summary make the detail redundant. The nonce isn't: it tells a
     /// replacement from a second payment.
-    var isRedundant: Bool {
+    package var isRedundant: Bool {
         switch self {
         case .walletID, .strength, .path, .blockhash, .gas, .gasPrice, .computeUnits, .unitPrice, .priorityFee: true
         case .wallet, .imported, .seedType, .seedData, .signedBy, .nonce, .sequence, .gasCoin, .blobs, .block, .expires,
-            .lastBlock, .lastEpoch, .lockTime, .spend, .signer:
+            .lastBlock, .lastEpoch, .lockTime, .spend, .signer, .create:
             false
         }
     }
