@@ -132,6 +132,7 @@ let web: [Target] = [
     .module("Web/CTokenHash"),
     // The hash function of CTokenHash is in swift-nio-ssl.
     .module("Web/SignedOperations", ["CTokenHash", "Networks", "TextFormats", .nioSSL]),
+    .module("Web/InboxLists", ["CTokenHash", "Contract", "GatewayAPI", "TextFormats", .nioSSL]),
     .module("Web/WebhookSigning", ["CTokenHash", "TextFormats"]),
 ]
 
@@ -140,7 +141,8 @@ let gateway: [Target] = [
     .module(
         "HostGateway",
         [
-            "CLinux", "CTokenHash", "Contract", "GatewayAPI", "HTTPClient", "Networks", "ProcessStart", "Prometheus",
+            "CLinux", "CTokenHash", "Contract", "GatewayAPI", "HTTPClient", "InboxLists", "Networks", "ProcessStart",
+            "Prometheus",
             "Protocol", "Settings", "SignedOperations", "StructuredLog", "TAPNetwork", "TextFormats", "URLText",
             "WebhookSigning", .httpTypes, .logging,
             .metrics, .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
@@ -200,7 +202,7 @@ let tool: [Target] = [
         "Tool/Operations",
         [
             "Attestation", "AuditLog", "AuditReader", "AuditReports", "CClock", "Contract", "GatewayAPI",
-            "GatewayAccess", "Intent", "MachineCreation",
+            "GatewayAccess", "InboxLists", "Intent", "MachineCreation",
             "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
             "SecretMemory", "Session", "SignedOperations", "TAPNetwork", "TextFormats", .crypto, .nioSSL, .asn1, .x509,
         ], optimized: .never),
@@ -241,7 +243,8 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/CommandKit",
         [
-            "Attestation", "CLinux", "Chains", "Console", "Contract", "GatewayAPI", "GatewayAccess", "Intent",
+            "Attestation", "CLinux", "Chains", "Console", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
+            "Intent",
             "KeyImport", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
             "SecretMemory", "Session", "TAPNetwork", "TextFormats", "Wallets", .argumentParser,
         ], optimized: .never),
@@ -258,7 +261,8 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/ApproverCommands",
         [
-            "Chains", "CommandKit", "Console", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "MemberCommands",
+            "Chains", "CommandKit", "Console", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists", "Intent",
+            "MemberCommands",
             "Members", "Operations", "Primitives", "Quorum", "RuleAnalysis", "Rules", "Session", "TextFormats",
             .argumentParser,
         ], optimized: .never),
@@ -408,7 +412,8 @@ let tests: [Target] = [
     .tests(
         "Tool/PhraseTests",
         [
-            "CommandKit", "Contract", "GatewayAPI", "Intent", "Members", "Networks", "RuleAnalysis", "Rules",
+            "CommandKit", "Contract", "GatewayAPI", "InboxLists", "Intent", "Members", "Networks", "RuleAnalysis",
+            "Rules",
             "SignedOperations", "VectorKit",
         ]
     ),
