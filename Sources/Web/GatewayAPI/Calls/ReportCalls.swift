@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+
+/// The calls that carry balances and payment states from signers to people. No one verifies them.
+package enum ReportCalls {
+    /// The size limit for a report.
+    package static let mostBytes = 768 << 10
+    /// The most payments in a report.
+    package static let mostPayments = 1200
+    /// The most balances in a report, and the most totals.
+    package static let mostAssets = 128
+    /// The size limit for each text.
+    package static let mostTextBytes = 256
+
+    private static let text = Text(1...mostTextBytes, isVisible: true)
+
+    /// What one address holds of one asset.
+    package struct BalanceKeys: FieldSet {
+        /// The fields.
+        package static let keys = BalanceKeys()
+
+        package let wallet = Field("wallet", ReportCalls.text.optional, "The wallet's name in the rules.")
+        package let chain = Field("chain", ReportCalls.text, "The chain's name.")
+        package let address = Field("address", ReportCalls.text, "The wallet's address.")
+        package let asset = Field("asset", ReportCalls.text, "The asset's symbol.")
+        package let token = Field("token", ReportCalls.text.optional, "The token's contract.")
+        package let balance = Field("balance", ReportCalls.text.optional, "A decimal number, if it could be read.")
+        package let inFlight = Field("in_flight", ReportCalls.text.optional, "How much of it was about to leave.")
+        package let error = Field("error", ReportCalls.text.optional, "Why the balance couldn't be read.")
+    }
+
+    /// One payment.
+    package struct PaymentKeys: FieldSet {
+        /// The fields.
+        package static let keys = PaymentKeys()
+
+        package let identifier = Field("id", ReportCalls.text.optional, "The payment ID.")
+        package let list = Field("list", ReportCalls.text.optional, "The name of its list.")
+        package let state = Field("state", ReportCalls.text, "Its state in the signer, such as `sent` or `mined`.")
+        package let isFinal = Field("final", Truth(), "Whether the state can no longer change.")
+        package let chain = Field("chain", ReportCalls.text, "The chain's name.")
+        package let amount = Field("amount", ReportCalls.text.optional, "Such as `12 USDC`.")
+        package let recipient = Field("to", ReportCalls.text.optional, "The recipient's address.")
+        package let name = Field("name", ReportCalls.text.optional, "The recipient's name in the rules.")
+        package let fee = Field("fee", ReportCalls.text.optional, "The fee that was paid, such as `0.000021 ETH`.")
+        package let transaction = Field("transaction_id", ReportCalls.text.optional, "The on-chain transaction ID.")
+        package let reason = Field("reason", ReportCalls.text.optional, "Why it's waiting or was refused.")
+        package let resumes = Field("open", Truth().optional, "Present if the report's `open` counts it.")
+    }
+
+    /// The payments that continue without a new request.
+    package enum Open {
+        /// In a total.
+        package static let chain = Field("chain", ReportCalls.text, "The chain's name.")
+        /// In a total.
+        package static let amount = Field("amount", ReportCalls.text, "Such as `12 USDC`.")
+        /// How many there are.
+        package static let count = Field("count", Whole<Int>(0...1_000_000_000), "How many there are.")
+        /// What they pay.
+        package static let totals = Field(
+            "totals", List(Object(Fields([chain, amount])), 0...ReportCalls.mostAssets), "Their sum for each asset.")
+    }
+
+    /// What a signer sends.
+    package struct Keys: FieldSet {
+        /// The fields.
+        package static let keys = Keys()
+
+        package let signer = Field("signer", ReportCalls.text, "Distinguishes signers that share a token.")
+        package let caller = Field("caller", ReportCalls.text.optional, "The signer's name in the rules (unverified).")
+        package let balances = Field(
+            "balances", List(Object(BalanceKeys.keys), 0...ReportCalls.mostAssets), "The balances of its wallets.")
+        package let balancesAge = Field(
+            "balances_age_ms", Whole<Int64>(0...(1 << 48)).optional, "How old the balances were when it was sent.")
+        package let payments = Field(
+            "payments", List(Object(PaymentKeys.keys), 0...ReportCalls.mostPayments), "Recent payments, newest first.")
+        package let open = Field(
+            "open", Object(Fields([Open.count, Open.totals])),
+            "All payments that would continue after a freeze, including any that `payments` omits.")
+    }
+
+    /// Added by the gateway.
+    package static let sender = Field("sender", Text().optional, "The name of the token that sent it.")
+    /// Added by the gateway.
+    package static let received = Field(
+        "received_ms", Whole<Int64>(ApprovalText.times), "When it arrived, in milliseconds since 1970.")
+    /// In the response of ``list``.
+    package static let now = Field(
+        "now_ms", Whole<Int64>(ApprovalText.times), "The gateway's time. Subtract `received_ms` for a report's age.")
+    /// In the response of ``list``.
+    package static let reports = Field(
+        "reports", List(Object(Fields([sender, received] + Fields(Keys.keys).all))),
+        "Each signer's latest report, newest first.")
+
+    /// `POST /reports`.
+    package static let add = Call(
+        .post, "/reports", "Stores a signer's report of its balances and recent payments, replacing its previous one.",
+        body: .required(Fields(Keys.keys)), sample: "@report.json", answer: .object(.none), access: .gateway,
+        roles: [.seed, .member], needsEntry: false)
+
+    /// `GET /reports`.
+    package static let list = Call(
+        .get, "/reports", "Lists the unverified reports that signers have sent to this instance and all its peers.",
+        answer: .object(Fields([now, reports])), access: .gateway, roles: [.approver, .member, .peer],
+        needsEntry: false)
+}
