@@ -19,8 +19,8 @@ struct ConsoleResponder: Responder {
         var isOpen: Bool { if case .page = self { true } else { false } }
     }
 
-    /// A passkey's rejection takes under 5 KiB.
-    static let bodyLimit = 16 << 10
+    /// A passkey's rejection takes under 6 KiB, with its Merkle path.
+    static let bodyLimit = ListCalls.mostDecisions * (6 << 10)
 
     /// A policy inside the page cannot forbid frames.
     private static let fields: HTTPHeaders = [

@@ -331,7 +331,7 @@ def test_a_gateway_cannot_serve_a_page_on_the_consoles_origin(console, gateway):
     status, fields, page = console.ask("GET", "/", Authorization=None)
     assert (status, fields["Content-Security-Policy"]) == (200, "frame-ancestors 'none'")
     assert b"default-src 'none'" in page and console.secret.encode() not in page
-    assert console.ask("POST", "/inbox/approve", " " * 20_000)[0] == 413
+    assert console.ask("POST", "/inbox/approve", " " * 620_000)[0] == 413
     assert b"navigator.credentials" not in (find_executables() / "renclave-host").read_bytes()
 
 
