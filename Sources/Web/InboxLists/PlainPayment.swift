@@ -51,6 +51,9 @@ package struct PlainPayment: Equatable, Sendable {
                 guard line.skip(.accountOwner), let owner = line.address() else { return nil }
                 recipient = owner
             }
+        } else {
+            // Solana names the payer again.
+            _ = line.skip(", from \(sender)")
         }
         guard line.isAtEnd, Self.areRoutine(text.details, isCall: lines[.call] != nil, isToTokenAccount) else {
             return nil

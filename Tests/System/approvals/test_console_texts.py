@@ -10,15 +10,20 @@ from calls import payment
 from cosmos_account import CosmosAccount
 from cosmpy.crypto.address import Address
 from instances import ROOT
+from solders.compute_budget import set_compute_unit_limit, set_compute_unit_price
 from solders.hash import Hash
 from solders.instruction import AccountMeta, Instruction
 from solders.message import Message
 from solders.pubkey import Pubkey
 from solders.token.associated import get_associated_token_address
+from tron_account import USDT, TronAccount
 
 USDC, NORTHWIND, STRANGER = "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913", "0x" + "33" * 20, "0x" + "44" * 20
 CONTOSO, MINT, SOURCE = (Pubkey(bytes([byte] * 32)) for byte in (5, 6, 7))
 TOKEN_PROGRAM = Pubkey.from_string("TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA")
+ACCOUNT_PROGRAM = Pubkey.from_string("ATokenGPvbdGVxr1b2hvZbsiqW5xWH25efTNsLJA8knL")
+LIKE_CONTOSO = Pubkey.from_string(str(CONTOSO)[:8] + "abababab" + str(CONTOSO)[16:])
+ON_TRON = "T9yD14Nj9j7xAB4dbGeiX9h8unkKHxuWwb"
 COLD, DEPOSIT = {"seed_type": "vault", "seed_data": "1"}, {"seed_type": "Northwind", "seed_data": "1"}
 HOT = {"callers": ["payouts"], "wallets": ["Treasury"]}
 BASE, HELD = {"chain": "ethereum", "chain_ids": [8453]}, HOT | {"approvals": 2}
@@ -31,9 +36,14 @@ RULES = [
     HELD | BASE | {"name": "orders", "allows": ["typed_data"], "contract": STRANGER, "primary_type": "Order"},
     HELD | {"name": "noble", "chain": "cosmos", "chain_ids": ["noble-1"], "max_amount": "2000 USDC"},
     HELD | {"name": "solana", "chain": "solana", "max_amount": "2000 USDC", "to": ["Contoso"]}]
+# Their words aren't recorded.
+LIST_RULES = [HELD | {"name": "anyone", "chain": "solana", "max_amount": "9000 USDC"},
+              HELD | {"name": "sol", "chain": "solana"}, HELD | {"name": "trx", "chain": "tron"},
+              HELD | {"name": "usdt", "chain": "tron", "contract": "USDT", "method": "transfer(address,uint256)"}]
 NAMES = {
     "wallets": [{"name": "Treasury", "seed_type": "hot", "seed_data": "1"}, {"name": "Cold"} | COLD],
     "assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 8453},
+               {"symbol": "USDT", "chain": "tron", "contract": USDT, "decimals": 6},
                {"symbol": "USDC", "chain": "cosmos", "chain_id": "noble-1", "contract": "uusdc", "decimals": 6},
                {"symbol": "USDC", "chain": "solana", "contract": str(MINT), "decimals": 6},
                {"symbol": "USDC", "chain": "ethereum", "chain_id": 8453, "contract": USDC, "decimals": 6}],
@@ -60,6 +70,35 @@ def to_token_account(payer):
     message = Message.new_with_blockhash([transfer], payer, Hash.default())
     return {"chain": "solana", "transaction": base64.b64encode(bytes(message)).decode(),
             "flexible": {"id": "invoice-1", "max_fee": "10000"}}
+
+
+def like_the_signer_on_solana(payer, to, dollars=None):
+    """The instructions of SolanaTransfer.swift. Without `dollars`, it pays 1.5 SOL."""
+    system, reference, account = Pubkey.default(), Pubkey(bytes([8] * 32)), get_associated_token_address(to, MINT)
+
+    def step(program, data, *keys):
+        return Instruction(program, data, [
+            AccountMeta(key, key == payer, key in (payer, SOURCE, account if dollars else to)) for key in keys])
+
+    steps = [step(system, b"\2\0\0\0" + (15 * 10**8).to_bytes(8, "little"), payer, to, reference)]
+    if dollars:
+        steps = [step(ACCOUNT_PROGRAM, b"\1", payer, account, to, MINT, system, TOKEN_PROGRAM),
+                 step(TOKEN_PROGRAM, b"\x0c" + (dollars * 10**6).to_bytes(8, "little") + b"\6",
+                      SOURCE, MINT, account, payer, reference)]
+    message = Message.new_with_blockhash(
+        [set_compute_unit_limit(100_000), set_compute_unit_price(1), *steps], payer, Hash.default())
+    return {"chain": "solana", "transaction": base64.b64encode(bytes(message)).decode(),
+            "flexible": {"id": "invoice-2", "max_fee": "3000000"}}
+
+
+def rows_of_lists(solana, tron):
+    account, flexible = TronAccount(), {"flexible": {"id": "invoice-3", "max_fee": "30000000"}}
+    account.address = tron
+    return {"SOL": like_the_signer_on_solana(solana, CONTOSO),
+            "new token account": like_the_signer_on_solana(solana, CONTOSO, 3000),
+            "owner like Contoso": like_the_signer_on_solana(solana, LIKE_CONTOSO, 20),
+            "TRX": {"chain": "tron", "transaction": account.payment(ON_TRON, 2_500_000)},
+            "USDT": {"chain": "tron", "transaction": account.payment(ON_TRON, 10**8, USDT)} | flexible}
 
 
 def with_fields(*names):
@@ -90,10 +129,13 @@ def test_the_recorded_texts_are_what_the_enclave_writes(own_office, snapshot):
     texts = {name: office.inbox.text(office.ask(request)) | {"valid_until_ms": 0} for name, request in requests.items()}
     words = office.inbox.call("/overview")[1]["rules"]["words"]
     first_rule = [line["text"] for line in words].index("suppliers")
+    office.load(*LIST_RULES, **NAMES)
+    texts |= {name: office.inbox.text(office.ask(request)) | {"valid_until_ms": 0}
+              for name, request in rows_of_lists(Pubkey.from_string(solana), address("tron")).items()}
     recorded = json.dumps({"approvals": texts, "rules": words[first_rule:]}, indent=1)
     recorded = re.sub(r'\{\s+("label": .*)\s+("text": .*)\s+\}', r"{\1 \2}", recorded)
     # Hashes and the wallets' addresses depend on the quorum key, which is new in each run.
     recorded = re.sub(r'"[0-9a-f]{32,64}"', lambda digits: re.sub(r"\w", "0", digits[0]), recorded)
-    for digit, own in enumerate([address(), cold, deposit, solana, noble], 5):
+    for digit, own in enumerate([address("tron"), address(), cold, deposit, solana, noble], 4):
         recorded = recorded.replace(own, ("0x" if own.startswith("0x") else "") + str(digit) * 40)
     snapshot(recorded + "\n", ROOT / "Tests/Console/texts.json")
