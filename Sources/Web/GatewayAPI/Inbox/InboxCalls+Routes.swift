@@ -25,7 +25,8 @@ extension InboxCalls {
     /// `GET /inbox`.
     package static let list = Call(
         .get, "/inbox", "Lists pending and decided approval requests on this instance and all its peers.",
-        option: ("key", "Returns only the entries with this `key`."), answer: .object(Fields([entries, run])),
+        option: ("key", "Returns only the entries with this `key`."),
+        answer: .object(Fields([entries, run, AuditCalls.revision])),
         access: .gateway, roles: [.approver, .member, .peer], needsEntry: false)
 
     /// `POST /inbox/approve`.
