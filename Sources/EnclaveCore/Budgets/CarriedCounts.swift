@@ -67,6 +67,18 @@ package struct CarriedCounts: Sendable {
         return ledger
     }
 
+    /// Joins each budget's slots in fours. An amount then returns up to four slots later, and never earlier.
+    mutating func mergeSlots() {
+        slots = Dictionary(grouping: slots, by: \.charge.budget).flatMap { budget, own -> [CarriedCharge] in
+            let groups = Dictionary(grouping: own) { $0.returnsIn.milliseconds / (4 * budget.slot) }
+            return groups.values.map { group -> CarriedCharge in
+                let sum = group.reduce(WholeUnits.zero) { $0 + $1.charge.amount }
+                let latest = group.reduce(TimeSpan.zero) { max($0, $1.returnsIn) }
+                return CarriedCharge(Charge(sum, to: budget), returnsIn: latest)
+            }
+        }
+    }
+
     /// The names of its operations, each once for each of its budgets.
     package var operationNames: [InlineDigest] { operations.map { InlineDigest($0.key) } }
 

@@ -147,7 +147,8 @@ extension Enclave {
 
     /// The grant is dropped under the lock, also on the disk, before its message exists for anyone else.
     private func giveGrant(to challenge: JSONBody, _ run: Run) throws -> SignedText {
-        let mostBytes = try challenge[BudgetCalls.mostBytes] ?? Limits.defaultBodyBytes
+        // No receiver reads a longer signed text, whatever its gateway accepts.
+        let mostBytes = min(try challenge[BudgetCalls.mostBytes] ?? Limits.defaultBodyBytes, Limits.defaultBodyBytes)
         let receiver = try RunStatus(SignedText(challenge), by: run.key.publicKey)
         guard receiver.custody == .expected else {
             throw RequestError(.otherRun, message: "The receiving enclave isn't expecting a grant handover.")

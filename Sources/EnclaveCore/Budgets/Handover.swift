@@ -46,10 +46,13 @@ struct Handover: Sendable {
         Grant(terms: terms, endsAt: now + endsIn, lowestVersion: floor.lowestVersion, ledger: counts.ledger(at: now))
     }
 
-    /// Forgets the older half of its operations.
+    /// Merges its slots, or else forgets the older half of its operations.
     ///
-    /// - Returns: false if it has none.
+    /// - Returns: false if neither is possible.
     mutating func shorten() -> Bool {
+        let slotCount = counts.slots.count
+        counts.mergeSlots()
+        if counts.slots.count < slotCount { return true }
         guard !counts.operations.isEmpty else { return false }
         counts.operations = counts.operations.suffix(counts.operations.count / 2)
         return true
