@@ -12,6 +12,8 @@ import TextFormats
 /// The document in which members decide who may sign what. `docs/reference/rules.md` describes it.
 package final class SigningRules: Sendable {
     private static let format = "renclave/rules/v1"
+    /// The most assets, the most named addresses, and the most entries in a list of a rule.
+    package static let mostEntries = 1024
 
     /// The document as it was written, and its SHA-256.
     package let bytes: [UInt8]
@@ -191,6 +193,7 @@ package final class SigningRules: Sendable {
         if rule.approvals > 0 {
             demand = "at least as many approvals, with no additional approvers or passkeys"
             if !rule.budgets.isEmpty { demand += ", plus either budgets or an approval by key" }
+            if later.approvalTerms.acceptsPasskeyLists { demand += #", and "passkey_lists" only if both have it"# }
         }
         let advice =
             "The later rule \"\(later.name)\" matches, but can't apply because it's less strict. Move it "

@@ -8,7 +8,7 @@ import TextFormats
 extension JSONNode {
     /// A list with 1 to 1024 elements.
     func set<Element>(_ read: (JSONNode) throws -> Element) throws -> Set<Element> {
-        let elements = try elements(atMost: 1024)
+        let elements = try elements(atMost: SigningRules.mostEntries)
         guard !elements.isEmpty else { throw refusal(.badRules, "must not be empty") }
         return Set(try elements.map(read))
     }

@@ -101,8 +101,8 @@ struct RuleNames: Sendable {
     func shortText(_ address: Address) -> String { shortText(Payee(address, memo: nil)) }
 
     private func name(of payee: Payee) -> String? {
-        vocabulary.names.addresses.first { Payee($0.address, memo: $0.memo) == payee && $0.network == network?.name }?
-            .name
+        guard let network else { return nil }
+        return vocabulary.names.entries(of: payee.address, on: network).first { $0.memo == payee.memo }?.name
     }
 
     private func symbol(of token: Address) -> String? {

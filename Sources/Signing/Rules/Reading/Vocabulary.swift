@@ -9,15 +9,13 @@ import TextFormats
 
 /// The `assets`, `addresses`, `wallets` and `budgets` of a document, with which its rules are read.
 final class Vocabulary: Sendable {
-    private static let mostEntries = 1024
-
     let names: Names
     let budgets: [Budget]
     let formats: any AddressFormats
 
     init(_ document: JSONBody, formats: any AddressFormats) throws {
         var assets: [Names.KnownAsset] = []
-        for node in try document["assets"]?.elements(atMost: Self.mostEntries) ?? [] {
+        for node in try document["assets"]?.elements(atMost: SigningRules.mostEntries) ?? [] {
             let new = try Self.asset(node, formats)
             let neighbours = assets.filter { $0.network == new.network && $0.isOn(new.chainID) }
             guard !neighbours.contains(where: { $0.contract == new.contract || $0.symbol == new.symbol }) else {
@@ -26,7 +24,7 @@ final class Vocabulary: Sendable {
             assets.append(new)
         }
         var addresses: [Names.KnownAddress] = []
-        for node in try document["addresses"]?.elements(atMost: Self.mostEntries) ?? [] {
+        for node in try document["addresses"]?.elements(atMost: SigningRules.mostEntries) ?? [] {
             let new = try Self.address(node, formats)
             guard !addresses.contains(where: { $0.network == new.network && $0.name == new.name }) else {
                 throw node.refusal(.badRules, "has the same name as an earlier address on that chain")

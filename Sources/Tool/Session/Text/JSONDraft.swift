@@ -101,6 +101,17 @@ package struct JSONDraft {
         add(element.spaced, to: list)
     }
 
+    /// Adds several elements in one pass over the text, each on its own line.
+    package mutating func append(contentsOf elements: [JSONValue], to name: String, in object: Path = []) {
+        guard let first = elements.first else { return }
+        append(first, to: name, in: object)
+        guard let list = value(at: object + [.member(name)]), let last = items(of: list).last else { return }
+        var gap = separator(before: last.start)
+        if !gap.contains(0x0A) { gap = Array((bytes.contains(0x0D) ? ",\r\n    " : ",\n    ").utf8) }
+        let rest: [UInt8] = elements.dropFirst().flatMap { gap + Array($0.spaced.utf8) }
+        bytes.insert(contentsOf: rest, at: last.end)
+    }
+
     /// Puts a value before an element of a list, if that is present. It is set off as that element is.
     package mutating func insert(_ element: JSONValue, before path: Path) {
         guard let start = value(at: path)?.range.lowerBound else { return }
