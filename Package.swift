@@ -412,9 +412,8 @@ let tests: [Target] = [
     .tests(
         "Tool/PhraseTests",
         [
-            "CommandKit", "Contract", "GatewayAPI", "InboxLists", "Intent", "Members", "Networks", "RuleAnalysis",
-            "Rules",
-            "SignedOperations", "VectorKit",
+            "CommandKit", "Contract", "GatewayAPI", "InboxLists", "Intent", "Members", "Networks", "Protocol",
+            "RuleAnalysis", "Rules", "SignedOperations", "VectorKit",
         ]
     ),
     .tests(

@@ -15,6 +15,7 @@ static const unsigned char style[] = {
 #embed "Page/parts.css" suffix(,)
 #embed "Page/views.css" suffix(,)
 #embed "Page/payments.css" suffix(,)
+#embed "Page/inbox.css" suffix(,)
 #embed "Page/register.css" suffix(,)
     0};
 
@@ -31,6 +32,12 @@ static const unsigned char script[] = {
 #embed "Page/request.js" suffix(,)
 #embed "Page/proposals.js" suffix(,)
 #embed "Page/inbox.js" suffix(,)
+#embed "Page/inbox-table.js" suffix(,)
+#embed "Page/lists.js" suffix(,)
+#embed "Page/list-decisions.js" suffix(,)
+#embed "Page/list-delivery.js" suffix(,)
+#embed "Page/list-page.js" suffix(,)
+#embed "Page/reports.js" suffix(,)
 #embed "Page/chains.js" suffix(,)
 #embed "Page/month.js" suffix(,)
 #embed "Page/books.js" suffix(,)

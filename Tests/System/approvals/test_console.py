@@ -22,7 +22,7 @@ RULES = [
     SMALL, Office.RULE | {"name": "keys only", "seed_types": ["cold"], "passkeys": 0,
                           "approvers": ["alice", "dora", "fay"]},
     {name: value for name, value in Office.RULE.items() if name != "chain_ids"}
-    | {"approvers": ["dora", "fay", MARKUP]}]
+    | {"approvers": ["dora", "fay", MARKUP], "passkey_lists": True}]
 
 
 class LyingGateway(HostileGateway):
@@ -77,6 +77,7 @@ def gateway(desk):
     desk.gateway.bodies.clear()
     yield desk.gateway
     desk.gateway.changes.clear()
+    desk.gateway.refusals.clear()
     desk.gateway.rewrite = None
 
 
@@ -110,6 +111,42 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     browser.text(row(waiting), "Signed")
     browser.view("payments")
     assert "order-17" in browser.text(".payments li", signed["transaction_id"])
+
+
+def test_one_touch_decides_on_exactly_the_rows_on_the_screen_and_can_be_sent_again(browser, office, console, gateway):
+    def touches():
+        passkeys = browser.command("WebAuthn.getCredentials", authenticatorId=browser.device)["credentials"]
+        return sum(passkey["signCount"] for passkey in passkeys)
+
+    rows = [payment(2 * ETHER, nonce=number) | {"list": "May", "payment_id": f"may-{number}"} for number in range(31)]
+    first, *_ = map(office.ask, rows[:30])
+    browser.open(console.url)
+    assert browser.text("a[href^='#list']", "30 payments60 ETH") and not browser.texts(row(first))
+    browser.click("a[href^='#list']")
+    browser.find(".search input").send_keys("may-29")
+    browser.click(".mark input")
+    browser.click("#refresh")
+    browser.settle()
+    late, before = office.ask(rows[30]), touches()
+    browser.poll()
+    browser.text("#refresh", "Update")
+    assert (browser.text(".sums .amount"), browser.text(".approve")) == ("58 ETH", "Approve 29, reject 1")
+    browser.find(".field input").send_keys("Duplicate invoice")
+    gateway.refusals["/inbox/decisions"] = (503, "busy")
+    browser.click(".approve")
+    browser.text(".outcome", "Not confirmed: 1 rejection and 29 approvals")
+    gateway.refusals.clear()
+    browser.click(".resend")
+    browser.text(".outcome", "Saved 1 rejection and 29 approvals as fay.")
+    assert touches() == before + 1 and not office.inbox[late]["approvals"]
+    assert office.wallet.refuses("rejected", "/sign", **rows[29])["rejection_reason"] == "Duplicate invoice"
+    browser.click("#refresh")
+    browser.text(".approve", "Approve 1 payment")
+    browser.click(".approve")
+    browser.text(".outcome", "Saved 1 approval as fay.")
+    for waiting, request in (first, rows[0]), (late, rows[30]):
+        office.inbox.approve(waiting, office.dora)
+        office.wallet.call("/sign", **request)
 
 
 def test_the_link_of_a_notice_shows_only_its_request_or_says_that_it_does_not_wait(browser, office, console):

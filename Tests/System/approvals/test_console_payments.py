@@ -115,6 +115,23 @@ def test_a_row_tells_amount_receiver_and_chain_and_opens_to_the_rest(browser, bo
     assert browser.text(".payments .opened", "old Imported key") and browser.text(".payments .second", NOTES[2])
 
 
+def test_a_signers_report_adds_states_fees_balances_and_what_resumes(browser, books, gateway):
+    paid = {"id": "invoice-4711", "state": "mined", "final": True, "chain": "base", "fee": "0.00002 ETH",
+            "transaction_id": books.signed["transaction_id"]}
+    gateway.changes["/reports"] = lambda _: {"now_ms": 180_000, "reports": [{
+        "caller": "payouts", "received_ms": 0, "payments": [paid],
+        "balances": [{"wallet": "hot", "chain": "base", "asset": "USDC", "balance": "875000.5"}],
+        "open": {"count": 3, "totals": [{"chain": "base", "amount": "1200 USDC"}]}}]}
+    show(browser, books)
+    assert browser.texts(".payments .state") == ["Paid"] + ["Signed"] * 4
+    assert "3 minutes ago, and not verified" in browser.text(".payments .opened", "Fee paid0.00002 ETH")
+    browser.view("wallets")
+    assert "3 minutes ago, and not verified" in browser.text(".balances", "875,000.50 USDC")
+    gateway.changes["/overview"] = lambda answer: answer | {"instances": [{"frozen": True}]}
+    browser.view("inbox")
+    browser.text(".resuming", "3 payments1,200 USDCon Base")
+
+
 def test_a_wide_screen_has_columns_with_aligned_decimal_points_and_a_phone_has_none(browser, books):
     show(browser, books)
     points = browser.script(

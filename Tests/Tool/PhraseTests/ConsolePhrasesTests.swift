@@ -21,6 +21,7 @@ struct ConsolePhrasesTests {
         script.table("SUMMARY", of: SummaryLabel.self)
         script.list("NON_EFFECTS", of: SummaryLabel.self) { !$0.role.isEffect }
         script.list("ALARMS", of: SummaryLabel.self) { $0.role.isAlarm }
+        script.list("PLAIN_LABELS", of: SummaryLabel.self) { $0.role.isPlain }
         script.table("OPERATION", of: SigningKind.self, text: \.title)
         script.table("DETAIL", of: DetailLabel.self)
         script.list("WALLET_DETAILS", of: DetailLabel.self) { $0.role == .walletName || $0.role == .walletOrigin }
@@ -51,6 +52,8 @@ extension SummaryLabel.Role {
         case .circumstance, .sum, .recipientNote, .recipientAlarm: false
         }
     }
+
+    fileprivate var isPlain: Bool { self == .circumstance || self == .payment || self == .recipientNote }
 
     fileprivate var isAlarm: Bool {
         switch self {

@@ -44,7 +44,8 @@ const rejectionMessage = (approval, reason) => `renclave/rejection/v1\0${approva
 const UNIT = pattern`[\w.-]+|${SCREEN_PHRASE.unnamedCoin}`;
 const NAMED = /(?<address>\w+)(?: \("(?<name>[^"]*)"\))?/;
 const TRANSFER = pattern`^(?<amount>[\d.]+ ${UNIT}) ${SCREEN_PHRASE.to} ${NAMED}(?<rest>\W.*)?$`;
-const TOKEN_ACCOUNT = pattern`^ ${SCREEN_PHRASE.tokenAccount} \w+; ${SCREEN_PHRASE.accountOwner} ${NAMED}$`;
+const TOKEN_SOURCE = pattern` ${SCREEN_PHRASE.tokenAccount} \w+(?: \("[^"]*"\))?`;
+const TOKEN_ACCOUNT = pattern`^${TOKEN_SOURCE}; ${SCREEN_PHRASE.accountOwner} ${NAMED}$`;
 const OWN_WALLET = pattern`^(?<address>\w+) ${SCREEN_PHRASE.ownWallet} "(?<name>[^"]*)"$`;
 const TOKEN_CALL =
   pattern`^${[TOKEN_METHOD.transfer, TOKEN_METHOD.approve]} ${SCREEN_PHRASE.of} \w+ \(([\w.-]+|"[^"]*")\)$`;
@@ -153,3 +154,47 @@ function walletOf({ details }) {
   const name = details[0]?.label === DETAIL.wallet ? details[0].text : "";
   return { name, isImported: details[name ? 1 : 0]?.label === DETAIL.imported };
 }
+
+// A 256-bit number has 78 digits, and a token has at most 77 decimals.
+const EXACT_DECIMALS = 78;
+const MONEY = pattern`^(?:${SCREEN_PHRASE.atMost} )?(\d{1,78})(?:\.(\d{1,78}))? (${SCREEN_PHRASE.unnamedCoin}|[\w.-]+)`;
+const OWNERLESS_ACCOUNT = pattern`^${TOKEN_SOURCE}$`;
+
+/**
+ * @typedef {{amount: bigint, decimals: number, symbol: string, chain: string}} Money
+ * @typedef {{money: Money, fee: Money, sender: string, address: string, name: string, isUnnamed: boolean}} PlainPayment
+ */
+
+/** @type {(line: string, chain: string) => Money | null} The exact amount that begins a line. */
+function readMoney(line, chain) {
+  const [, whole, fraction = "", symbol] = MONEY.exec(line) ?? [];
+  if (!symbol || symbol === SCREEN_PHRASE.of) return null;
+  return { amount: BigInt(whole + fraction.padEnd(EXACT_DECIMALS, "0")), decimals: EXACT_DECIMALS, symbol, chain };
+}
+
+/**
+ * null unless it pays one amount of a known asset, and every line is known to be harmless: a person who approves a list
+ * sees none of them. This follows PlainPayment.swift, and Tests/Console/lists.json tests both.
+ * @returns {PlainPayment | null}
+ */
+function plainPaymentOf(approval) {
+  const { summary } = approval;
+  const labels = new Set(summary.map(({ label }) => label).filter((label) => PLAIN_LABELS.includes(label)));
+  const payment = paymentOf(approval);
+  if (!payment || approval.members_only || !isTransaction(approval) || labels.size < summary.length) return null;
+
+  const [sender, pay, call] = [SUMMARY.from, SUMMARY.pay, SUMMARY.call].map((label) => textOf(summary, label));
+  const chain = chainOf(summary);
+  const [money, fee] = [readMoney(pay, chain), readMoney(textOf(summary, SUMMARY.fee), chain)];
+  if (!sender || !chain || !money || !fee || money.symbol === SCREEN_PHRASE.unnamedCoin) return null;
+  if (call && !call.startsWith(TOKEN_METHOD.transfer)) return null;
+  // Solana names the payer again.
+  if (!["", `, from ${sender}`].includes(payment.rest) && !OWNERLESS_ACCOUNT.test(payment.rest)) return null;
+  // The fee includes the rent of the recipient's new token account.
+  const isHarmless = ({ label }) => label === DETAIL.create && TOKEN_SOURCE.test(pay);
+  if (!splitDetails(approval).unusual.every(isHarmless)) return null;
+  return { money, fee, sender, address: payment.address, name: payment.name, isUnnamed: hasUnnamedReceiver(approval) };
+}
+
+/** @returns {string} the same for the requests that a caller sends again for one payment, such as after a restart. */
+const paymentKey = ({ caller, payment_id: id, flexible, hash }) => JSON.stringify([caller, id ?? flexible?.id ?? hash]);

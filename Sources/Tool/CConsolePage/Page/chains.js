@@ -44,3 +44,15 @@ function explorerLink(network, id, transaction) {
   return el("a.explorer", { href: `https://${place}${transaction}`, target: "_blank", rel: "noopener noreferrer" },
     `View on ${place.split("/")[0].replace(/^www\./, "")}`, icon("out"));
 }
+
+// A signer names these EVM chains by a word, and the others by their ID.
+const CHAIN_WORDS = {
+  ethereum: "1", optimism: "10", bsc: "56", polygon: "137", base: "8453", arbitrum: "42161", avalanche: "43114",
+  "base-sepolia": "84532", sepolia: "11155111",
+};
+
+/** @param {string} word */
+function titleOfChainWord(word) {
+  const id = lookUp(CHAIN_WORDS, word) ?? word;
+  return /^\d+$/.test(id) ? chainTitle("ethereum", id) : chainTitle(word);
+}

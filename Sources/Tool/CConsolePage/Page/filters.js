@@ -51,12 +51,15 @@ function filterMenu({ name, all, optionOf }, lines, changed) {
 
 // Commas in numbers do not count, so "125000" finds 125,000.
 const searchable = (text) => text.toLowerCase().replace(/(?<=\d),(?=\d)/g, "");
+/** @type {(query: string) => string[]} */
+const searchWords = (query) => searchable(query).split(/\s+/).filter(Boolean);
 
 function matchesSearch(line, words) {
   const { payment, movement } = line;
   line.searched ??= searchable([
     movement && [moneyWords(movement), movement.name, movement.to, movement.owner, movement.asset, movement.method],
     chainTitle(payment.chain, payment.chainID), payment.id, payment.warning,
+    stateOf(payment.report)[1], payment.report?.list,
     ["note", "caller", "rule"].flatMap((field) => distinctValues(payment, field)),
     payment.walletName, line.ownWallet, payment.from, payment.approvers, payment.transactions,
   ].flat().join(" "));
@@ -66,7 +69,7 @@ function matchesSearch(line, words) {
 const isNarrowed = () => paymentSearch.trim() !== "" || chosenFilters.size > 0;
 
 function matchingLines(lines) {
-  const words = searchable(paymentSearch).split(/\s+/).filter(Boolean);
+  const words = searchWords(paymentSearch);
   const passes = (line) => PAYMENT_FILTERS.every(({ name, optionOf }) =>
     !chosenFilters.has(name) || optionOf(line)?.[0] === chosenFilters.get(name)[0]);
   return lines.filter((line) => passes(line) && (!words.length || matchesSearch(line, words)));

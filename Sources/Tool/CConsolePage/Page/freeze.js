@@ -23,7 +23,7 @@ async function loadFreeze(comingOverview) {
   const names = asObjects(rules?.fields.approvers, 512).filter((entry) => entry.may_freeze === true)
     .map((entry) => asText(entry.name));
   return {
-    hash: rules?.hash, names, instances: asObjects(overview.instances, 256),
+    hash: rules?.hash, names, instances: asObjects(overview.instances, 256), reports: await reportsIfFrozen(overview),
     people: readPeople(overview).filter(({ name, passkey }) => passkey && names.includes(name)),
   };
 }
@@ -76,7 +76,7 @@ function freezeObstacle({ hash, names }) {
 function showFreeze(state) {
   const { instances, people } = state;
   if (isAllFrozen(instances)) {
-    return el("div.stack", showFrozen(instances.map(({ peer }) => ({ peer, isFrozen: true }))));
+    return [showFrozen(instances.map(({ peer }) => ({ peer, isFrozen: true }))), resumingSection(state.reports)];
   }
   const problem = el("div", { role: "alert" });
   const freeze = async () => {

@@ -47,10 +47,14 @@ function remember(key, value, isLasting = false) {
   }
 }
 
+// What the page has downloaded lately. The timer counts it down.
+let recentBytes = 0;
+
 async function readJSON(response) {
   let count = 0;
   const transform = (part, output) => {
     count += part.length;
+    recentBytes += part.length;
     if (count > MOST_ANSWER_BYTES) throw new RangeError();
     output.enqueue(part);
   };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// The inbox: a row for each request, and for each proposal that waits.
+// Reads the inbox: its requests, its lists, and the proposals that wait.
 
 // The tone, the word and the icon.
 const STATES = {
@@ -10,6 +10,8 @@ const STATES = {
 };
 // A longer text of the gateway could push the request off the screen.
 const MOST_WARNING_CHARACTERS = 512;
+// A Merkle path has at most 14 hashes.
+const MOST_REQUESTS = 1 << 14;
 // The name under which this browser has last signed. It only chooses what the page offers.
 const OWN_NAME = `renclave name ${GATEWAY}`;
 
@@ -26,27 +28,50 @@ function readProgress(entry) {
     rejection: entry.rejection ? { name: asText(rejection.name), reason: bounded(rejection.reason) } : null,
     transaction: asText(entry.transaction_id),
     warning: bounded(entry.warning),
+    list: shortened(asText(entry.list), 128), acceptsPasskeyLists: entry.passkey_lists === true,
     because: { text: bounded(because.text), reason: asText(because.reason), condition: asText(because.condition) },
   };
 }
 
-const waitingIn = (inbox) => inbox.entries.filter((entry) => entry.state === "waiting");
 const isApprovedHere = ({ approvals }) => approvals.some(({ name }) => name === recall(OWN_NAME));
 const tally = ({ approvals, approval }) => `${approvals.length} of ${approval.approvals_needed}`;
+
+// What each text in the last response says, so that the timer reads only new ones.
+let knownTexts = new Map();
+
+/** @param {unknown} text */
+async function readText(text) {
+  const approval = await readApproval(text);
+  return { approval, payment: approval && plainPaymentOf(approval) };
+}
 
 async function loadRequests(comingOverview) {
   const [inbox, overview] = await Promise.all([call("/inbox"), comingOverview.catch(() => null)]);
   if (!Array.isArray(inbox.requests)) throw new Failure("The console couldn’t read the gateway’s inbox.");
-  const [entries, all] = [new Map(), asObjects(inbox.requests)];
+  const [entries, all] = [new Map(), asObjects(inbox.requests, MOST_REQUESTS)];
+  const texts = new Map(all.map(({ text }) => [text, knownTexts.get(text) ?? readText(text)]));
+  knownTexts = texts;
   for (const entry of all) {
-    const approval = await readApproval(entry.text);
-    if (approval && approval.id === entry.request) entries.set(approval.id, { approval, ...readProgress(entry) });
+    const { approval, payment } = await texts.get(entry.text);
+    if (!approval || approval.id !== entry.request || entries.has(approval.id)) continue;
+    entries.set(approval.id, { approval, payment, ...readProgress(entry) });
   }
   return {
-    entries: [...entries.values()], unread: all.length - entries.size,
+    entries: [...entries.values()], unread: inbox.requests.length - entries.size,
     people: overview?.rules ? readPeople(overview).filter((person) => person.passkey) : null,
-    isFrozen: isAllFrozen(asObjects(overview?.instances, 256)),
+    isFrozen: isAllFrozen(asObjects(overview?.instances, 256)), reports: await reportsIfFrozen(overview),
   };
+}
+
+/**
+ * Each restart leaves a stale request behind. One is shown only while its payment has nothing newer.
+ * @param {InboxEntry[]} entries the oldest first
+ */
+function withoutSuperseded(entries) {
+  const isStale = ({ state }) => state === "stale";
+  const byPayment = groupsBy(entries, ({ approval }) => paymentKey(approval));
+  const lastStale = new Set([...byPayment.values()].filter((all) => all.every(isStale)).map((all) => all.at(-1)));
+  return entries.filter((entry) => !isStale(entry) || lastStale.has(entry));
 }
 
 // Requests can be approved also if the proposals cannot be read.
@@ -54,41 +79,17 @@ async function loadInbox(comingOverview) {
   const [requests, all] = await Promise.all(
     [loadRequests(comingOverview), loadProposals(comingOverview).catch(() => [])]);
   const proposals = all.filter(({ state }) => state === "waiting");
-  showCount(waitingIn(requests).filter((entry) => !isApprovedHere(entry)).length + proposals.length);
-  return { ...requests, proposals };
+  const current = withoutSuperseded(requests.entries);
+  const lists = await listsIn(current);
+  const singles = [...current.filter(({ list }) => !list), ...lists.flatMap(({ exceptions }) => exceptions)];
+  const waiting = singles.filter(({ state }) => state === "waiting");
+  const tasks = [...waiting.map((entry) => [entry]), ...lists.flatMap(({ ordinary, warned }) => [ordinary, warned])];
+  showCount(tasks.filter((rows) => !rows.every(isApprovedHere)).length + proposals.length);
+  return { ...requests, proposals, lists, waiting, decided: singles.filter(({ state }) => state !== "waiting") };
 }
 
-function requestRow(entry) {
-  const { approval, state } = entry;
-  const [tone, word, symbol] = STATES[state];
-  const waits = state === "waiting";
-  const marks = [
-    !waits && badge(tone, word),
-    waits && (isApprovedHere(entry) ? badge("good", `You approved · ${tally(entry)}`) : badge("plain", tally(entry))),
-    (hasAlarm(approval) || entry.warning) && badge("bad", "Warning"),
-    waits && hasUnnamedReceiver(approval) && badge("wait", "Unnamed recipient"),
-  ];
-  return item({
-    href: `#request=${approval.id}`,
-    lead: waits ? avatar(paymentOf(approval) ? "out" : "document", "accent") : avatar(symbol, tone),
-    first: el("span.headline", headlineOf(approval)),
-    second: el("span.marks", marks, el("span.line", foreign(approval.caller),
-      entry.asked !== null && ` · ${moment(entry.asked, { timeZoneName: undefined })}`)),
-  });
-}
-
-function showInbox(inbox) {
-  const waiting = waitingIn(inbox);
-  const decided = inbox.entries.filter((entry) => entry.state !== "waiting").reverse();
-  return [
-    inbox.unread > 0 && el("p.notice.bad", `The gateway sent ${counted(inbox.unread, "request")} that this page `
-      + "can’t read or whose ID doesn’t match. Review them with ", el("code", "renclave inbox"), "."),
-    inbox.people?.length === 0 && el("p.notice", "The rules have no passkey for this page yet. ",
-      el("a", { href: "#passkey" }, "Set one up"), " to approve here."),
-    waiting.length + inbox.proposals.length === 0
-      && empty("Nothing to approve", "Requests appear here when a rule requires approval for them.", "check"),
-    waiting.length > 0 && section("Waiting for approval", list(waiting.map(requestRow))),
-    inbox.proposals.length > 0 && section("Proposed rules", list(inbox.proposals.map(proposalRow))),
-    decided.length > 0 && section("Recent requests", list(decided.map(requestRow))),
-  ];
-}
+// A request's ID stands for its text and its payment. The other fields have all that a view shows of `entries`.
+const inboxContent = (answer) => JSON.stringify({ ...answer, entries: null }, (key, value) => {
+  if (key === "payment") return undefined;
+  return key === "approval" ? value.id : value;
+});

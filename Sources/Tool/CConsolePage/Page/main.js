@@ -4,6 +4,8 @@
 // The frame, and when a view changes.
 
 const POLL_MS = 10_000;
+const BYTES_PER_POLL = 1 << 20;
+const MOST_POLLS_APART = 6;
 // Set once the gateway has answered this browser.
 const HAS_CONNECTED = `renclave connected ${GATEWAY}`;
 
@@ -96,7 +98,8 @@ function presentUnasked(answer, cause) {
     shown = contentOf(answer);
   }
   if (contentOf(answer) === shown) return offer();
-  const isInUse = area.querySelector(".entry, .freeze, details[open]") || area.contains(document.activeElement);
+  const isInUse = area.querySelector(".entry, .pay-run, .freeze, details[open]")
+    || area.contains(document.activeElement);
   return isInUse ? offer("Update", "primary") : present(answer);
 }
 
@@ -125,6 +128,12 @@ async function update(cause) {
   } finally {
     if (own === turn) finish();
   }
+}
+
+// A long list makes the inbox several megabytes, so it's loaded less often.
+function poll() {
+  recentBytes = Math.max(0, Math.min(recentBytes, MOST_POLLS_APART * BYTES_PER_POLL) - BYTES_PER_POLL);
+  if (recentBytes === 0) update("timer");
 }
 
 function finish() {
@@ -176,7 +185,7 @@ function start() {
   });
   area.addEventListener("decided", () => update("decided"));
   document.addEventListener("visibilitychange", () => update("timer"));
-  setInterval(() => update("timer"), POLL_MS);
+  setInterval(poll, POLL_MS);
   navigate();
 }
 

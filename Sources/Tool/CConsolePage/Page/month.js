@@ -161,7 +161,10 @@ function paymentsIn(month, payments) {
   }).sort((a, b) => a.time - b.time).reverse();
 }
 
-// A map from each key to its members. Those with an empty key are left out.
+/**
+ * A map from each key to its members. Those with an empty key are left out.
+ * @type {<T>(members: T[], keyOf: (member: T) => any) => Map<any, T[]>}
+ */
 function groupsBy(members, keyOf) {
   const groups = new Map();
   for (const member of members) {
@@ -221,5 +224,5 @@ async function loadMonth(name, isAsked) {
 }
 
 // Entries of the logs never change, so their number tells whether a month has.
-const monthContent = ({ month, payments, gaps, own }) => JSON.stringify([month.name, gaps, own?.size,
+const monthContent = ({ month, payments, gaps, own, reports }) => JSON.stringify([month.name, gaps, own?.size, reports,
   payments.map((payment) => payment.signatures.length + payment.warning.length)]);

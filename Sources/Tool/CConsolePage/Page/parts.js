@@ -21,6 +21,7 @@ const ICONS = {
   search: "M4 10.5a6.5 6.5 0 1 0 13 0 6.5 6.5 0 1 0-13 0M15.2 15.2 20 20",
   refresh: "M19.5 12a7.5 7.5 0 1 1-2.5-5.6L19.5 9M19.5 4.5V9H15",
   download: "M12 4v11M7.5 11l4.5 4.5 4.5-4.5M5 20h14",
+  list: "M9 7h11M9 12h11M9 17h11M4.5 7H5M4.5 12H5M4.5 17H5",
   out: "M7 17 17 7M9 7h8v8",
   check: "M5 12.5l4.5 4.5L19 7.5",
   cross: "M6.5 6.5l11 11M17.5 6.5l-11 11",
@@ -48,7 +49,7 @@ const section = (title, ...content) => el("section", el("h2", title), content);
 const empty = (title, words, symbol = "", ...more) =>
   el("div.card.empty", symbol && avatar(symbol), el("h2", title), el("p", prose(words)), more);
 
-// A row of a list. With `href` it is a link, and with `opened` it unfolds that.
+/** @param {Record<string, any>} parts of a row. With `href` it is a link, and with `opened` it unfolds that. */
 function item({ lead, first, second, end, href, opened }) {
   const content = [lead, el("span.lines", el("span.first", first), second && el("span.second", second)),
     end && el("span.end", end)];
@@ -57,6 +58,18 @@ function item({ lead, first, second, end, href, opened }) {
 }
 
 const list = (items) => el("ul.card.rows", items);
+
+/** @type {<T>(all: T[], size: number, show: (some: T[]) => any) => any} Shows the first rows, and more on request. */
+function paged(all, size, show) {
+  const place = el("div.stack");
+  const draw = (count) => {
+    const more = () =>
+      draw(count + 2 * size).querySelector(".rows").children[count].querySelector("summary, a")?.focus();
+    return fill(place, show(all.slice(0, count)), all.length > count
+      && button(".more", `Show more (${(all.length - count).toLocaleString("en")} left)`, more));
+  };
+  return all.length > 0 && draw(size);
+}
 
 function copyButton(text, label = "Copy") {
   const copy = async () => {
@@ -76,8 +89,8 @@ function field(id, label, help, attributes = {}) {
   return [input, el("div.field", el("label", { for: id }, label), input, below)];
 }
 
-function searchField(label, text, changed) {
-  const input = el("input", { id: "search", type: "search", placeholder: "Search", autocomplete: "off",
+function searchField(label, text, changed, id = "search") {
+  const input = el("input", { id, type: "search", placeholder: "Search", autocomplete: "off",
     "aria-label": label, input: () => changed(input.value) });
   input.value = text;
   return el("label.search", icon("search"), input);

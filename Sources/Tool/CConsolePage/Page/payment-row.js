@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// One row of the view Payments. A wide screen shows its cells as columns, and a phone as two lines.
+// One row of the view Payments. A wide screen shows its cells as columns, and a phone as three lines.
 
 const PAYMENT_VERBS = { allow: "Allow", stake: "Stake with", unstake: "Unstake from", trust: "Trust line to" };
 const SIGNED_KINDS = { message: "A message", typed_data: "Typed data", digest: "A digest, not decoded" };
-const PAYMENT_COLUMNS = ["Date (UTC)", "Recipient", "Reference", "Wallet", "Amount", "Asset"];
+const PAYMENT_COLUMNS = ["Date (UTC)", "Recipient", "Reference", "Wallet", "Amount", "Asset", "State"];
 const MOST_LISTED_TRANSACTIONS = 50;
 // A longer fraction ends with an ellipsis in its column. The open row has all its digits.
 const MOST_ALIGNED_DECIMALS = 8;
@@ -43,6 +43,7 @@ function signatureFact(payment, field, label) {
 
 function paymentFacts(line) {
   const { payment, movement } = line;
+  const { report } = payment;
   const [recipient, fee] = [movement?.owner || movement?.to, moneyWords(payment.fee)];
   const wallet = payment.walletName ? foreign(payment.walletName) : el("code", payment.walletID.slice(0, 16));
   const transactions = payment.transactions.slice(-MOST_LISTED_TRANSACTIONS).map((id) =>
@@ -62,6 +63,10 @@ function paymentFacts(line) {
     signatureFact(payment, "rule", "Rule"),
     payment.approvers.length > 0 && row("Approved by", listed(payment.approvers)),
     row("Signed", moment(payment.time)),
+    report && row("State", el("p", stateOf(report)[1], report.reason && [": ", foreign(report.reason)]),
+      sourceNote(report.source)),
+    report?.fee && row("Fee paid", foreign(report.fee)),
+    report?.list && row("List", foreign(report.list)),
     fee && row("Fee", "at most ", foreign(fee), payment.movements.length > 1 && ", for the whole transaction"),
     transactions.length > 0 && row(transactions.length > 1 ? "Transactions" : "Transaction", transactions,
       transactions.length > 1 && payment.payable.length === 1
@@ -76,7 +81,7 @@ function paymentRow(line) {
   const { payment } = line;
   const [whole, fraction, asset] = moneyParts(line);
   const references = [...payment.doubts.map(({ label }) => el("strong", label)),
-    ...[payment.note, payment.id].map((text) => text && foreign(text))].filter(Boolean);
+    ...[payment.id, payment.note].map((text) => text && foreign(text))].filter(Boolean);
   const isWhole = payment.kind === "transaction" && !payment.hasMemo && (isPayment(line) || payment.isCancellation);
   return el("li", el("details",
     el("summary.item.cells",
@@ -86,7 +91,8 @@ function paymentRow(line) {
       el("span.payer.line", foreign(walletLabel(payment))),
       el("span.money", el("span.units", whole), el("span.fraction", fraction)),
       el("span.asset", el("span.symbol", asset && [foreign(asset), " "]),
-        payment.chain && el("span.chain", "on ", foreign(chainTitle(payment.chain, payment.chainID))))),
+        payment.chain && el("span.chain", "on ", foreign(chainTitle(payment.chain, payment.chainID)))),
+      el("span.state", badge(...stateOf(payment.report)))),
     el("div.opened", payment.warning && el("p.notice.wait", payment.warning), paymentFacts(line),
       !isWhole && el("p.source", "The log doesn’t store text or data. See the caller’s request for those."))));
 }

@@ -10,9 +10,9 @@ const monthTitle = (month) =>
 
 // `own` has the named wallets' names by address. It is null if the gateway doesn't give them.
 async function loadPayments(_, name, cause) {
-  const month = await loadMonth(name, cause !== "timer");
+  const [month, reports] = await Promise.all([loadMonth(name, cause !== "timer"), loadReports()]);
   if (month.payments.length) month.own ??= await ownAddresses().catch(() => null);
-  return month;
+  return { ...month, reports };
 }
 
 // The enclave has derived both kinds of address. A name or a payer's address proves nothing: a caller can choose it.
@@ -36,16 +36,7 @@ function totalsCard(lines, heading) {
   return totals.firstChild && el("div.card.totals", el("h2.muted", heading), totals);
 }
 
-// It draws the first rows, and more on request.
-function pagedTable(lines) {
-  const place = el("div.stack");
-  const draw = (count) => {
-    const more = () => draw(count + 2 * PAYMENT_ROWS).querySelectorAll("summary")[count].focus();
-    return fill(place, paymentTable(lines.slice(0, count)), lines.length > count
-      && button(".more", `Show more (${(lines.length - count).toLocaleString("en")} left)`, more));
-  };
-  return lines.length > 0 && draw(PAYMENT_ROWS);
-}
+const pagedTable = (lines) => paged(lines, PAYMENT_ROWS, paymentTable);
 
 const sumsInWords = (lines) => totalsOf(lines).slice(0, 256)
   .map(({ sum, chain }, place) => [place > 0 && " · ", foreign(`${moneyWords(sum)} on ${chain}`)]);
@@ -104,7 +95,8 @@ function filterBar(lines, changed) {
   return [toggle, bar];
 }
 
-function showPayments({ month, payments, gaps, begins, own }) {
+function showPayments({ month, payments: signed, gaps, begins, own, reports }) {
+  const payments = withReports(signed, reports);
   const all = paymentLines(payments).map((line) => withOwnWallet(line, own));
   const [results, status] = [el("div.stack.payments"), el("p.spoken", { role: "status" })];
   let found = all;
@@ -132,6 +124,8 @@ function showPayments({ month, payments, gaps, begins, own }) {
       prose(" For the full list, run `renclave audit show --payments`.")),
     own === null && el("p.notice.wait",
       "The gateway didn’t return your wallets’ addresses, so internal transfers may be counted as payments."),
+    reports.length > 0 && el("div.reported", el("p.source", "States and fees paid come from your signers."),
+      reports.map(({ source }) => sourceNote(source)), month.until > Date.now() && unloggedPayments(payments, reports)),
     results, status,
     el("p.source", prose(`Signed doesn’t mean paid: only the chain shows what was executed. Times are in UTC. ${
       Number.isFinite(begins) && begins > month.since ? `The audit log begins on ${moment(begins)}. ` : ""

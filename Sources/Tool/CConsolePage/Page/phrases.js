@@ -19,6 +19,9 @@ const NON_EFFECTS = [
 const ALARMS = [
   "DELEGATE", "WARNING", "LOOK-ALIKE",
 ];
+const PLAIN_LABELS = [
+  "Operation", "Chain", "Chain id", "From", "Pay", "Call", "Fee", "Own wallet", "Unnamed",
+];
 
 /** Networks.SigningKind */
 const OPERATION = {
@@ -26,13 +29,14 @@ const OPERATION = {
   authorization: "Sign an authorization",
 };
 
-/** Intent.DetailLabel */
+/** Contract.DetailLabel */
 const DETAIL = {
   wallet: "Wallet", imported: "Imported", seedType: "Seed type", seedData: "Seed data", strength: "Strength",
   walletID: "Wallet id", signedBy: "Signed by", path: "Path", nonce: "Nonce", sequence: "Sequence", gas: "Gas",
   gasPrice: "Gas price", gasCoin: "Gas coin", blobs: "Blobs", blockhash: "Blockhash", block: "Block",
   expires: "Expires", lastBlock: "Last block", lastEpoch: "Last epoch", lockTime: "Lock time", spend: "Spend",
   signer: "Signer", computeUnits: "Compute units", unitPrice: "Unit price", priorityFee: "Priority fee",
+  create: "Create",
 };
 const WALLET_DETAILS = [
   "Wallet", "Imported", "Seed type", "Seed data", "Strength", "Wallet id", "Path",
@@ -42,7 +46,7 @@ const ROUTINE_DETAILS = [
   "Lock time", "Spend", "Signer", "Compute units", "Unit price", "Priority fee",
 ];
 
-/** Intent.ScreenPhrase */
+/** Contract.ScreenPhrase */
 const SCREEN_PHRASE = {
   to: "to", of: "of", wei: "wei", satoshis: "satoshis", bytes: "bytes", argument: "argument", atMost: "at most",
   unnamedCoin: "of the chain's coin", unknownMethod: "an UNKNOWN method", tokenAccount: "(a token account), from",

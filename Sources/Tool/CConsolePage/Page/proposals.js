@@ -65,18 +65,21 @@ function proposalRow(proposal) {
 }
 
 async function loadProposal(comingOverview, id) {
-  return { proposal: (await loadProposals(comingOverview)).find((each) => each.id === id) };
+  const proposal = (await loadProposals(comingOverview)).find((each) => each.id === id);
+  return { proposal, reports: proposal?.endsFreeze ? await loadReports() : null };
 }
 
 function changeRow({ text, permitsMore, lines }) {
   const words = (line) => foreign(addresses(withGroupedAmounts(line)));
+  const content = (line) =>
+    (MORE_LINES.test(line) ? el("span.muted", `${line}, which the command shows`) : words(line));
   const lineRow = (line) => el(line[0] === CHANGE_PHRASE.added ? "li.comes" : "li.goes",
-    el("span.sign", line[0] === CHANGE_PHRASE.added ? "+" : "−"), el("span", words(line.slice(2))));
-  return el("li.change", el("div.head", el("h3", words(text)), permitsMore && badge("bad", "Permits more")),
+    el("span.sign", line[0] === CHANGE_PHRASE.added ? "+" : "−"), el("span", content(line.slice(2))));
+  return el("li.change", el("div.head", el("h3", content(text)), permitsMore && badge("bad", "Permits more")),
     lines.length > 0 && el("ul", lines.map(lineRow)));
 }
 
-function showProposal({ proposal }) {
+function showProposal({ proposal, reports }) {
   if (!proposal) return empty("This proposal is not in the inbox", "It may have expired.", "rules");
   const { id, version, proposer, time, note, approvers, changes, state, drop } = proposal;
   return [
@@ -88,6 +91,7 @@ function showProposal({ proposal }) {
       state === "waiting" && [
         el("p.muted", "Members approve on their own machines. The command shows the changes before they sign. The "
           + "last approval loads the rules."), command(`renclave inbox approve ${id}`)]),
+    resumingSection(reports),
     section(countOfChanges(changes), changes.length > 0 && list(changes.map(changeRow))),
     el("p.source", "This list isn’t verified. Rely on the changes that the command shows."),
     el("details.details", el("summary", "Details"),

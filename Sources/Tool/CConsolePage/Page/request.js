@@ -4,6 +4,8 @@
 // One request. Its card keeps its text for as long as it is on the page, and its buttons sign that text.
 
 const MOST_REASON_BYTES = 256;
+const BAD_REASON = `Enter a reason of at most ${MOST_REASON_BYTES} bytes, without invisible characters.`;
+const isReason = (text) => text !== "" && utf8(text).length <= MOST_REASON_BYTES && !/[\p{C}\p{Zl}\p{Zp}]/u.test(text);
 // Headings for a budget's reason, and for the condition in a text that an earlier release has stored.
 const CAUSES = {
   over_budget: "Over budget", no_grant: "Budgets are paused", max_value: "Over the limit", max_amount: "Over the limit",
@@ -135,9 +137,7 @@ class Card {
   }
 
   reject(reason) {
-    if (!reason || utf8(reason).length > MOST_REASON_BYTES || /[\p{C}\p{Zl}\p{Zp}]/u.test(reason)) {
-      return this.tell("bad", `Enter a reason of at most ${MOST_REASON_BYTES} bytes, without invisible characters.`);
-    }
+    if (!isReason(reason)) return this.tell("bad", BAD_REASON);
     const message = rejectionMessage(this.approval, reason);
     return this.decide("/inbox/reject", message, this.people, { reason }, "You rejected it as ");
   }

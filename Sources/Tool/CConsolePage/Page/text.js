@@ -88,4 +88,4 @@ function duration(milliseconds) {
 
 const utf8 = (text) => new TextEncoder().encode(text);
 const hex = (bytes) => Array.from(new Uint8Array(bytes), (byte) => byte.toString(16).padStart(2, "0")).join("");
-const sha256 = (text) => crypto.subtle.digest("SHA-256", utf8(text));
+const sha256 = (content) => crypto.subtle.digest("SHA-256", typeof content === "string" ? utf8(content) : content);

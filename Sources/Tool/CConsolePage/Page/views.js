@@ -9,14 +9,18 @@
 // - `show(answer, subject)` returns its elements. Without `load`, it has no answer and is never refreshed.
 // - `content(answer)` tells whether an answer has changed, if its JSON does not.
 const VIEWS = {
-  inbox: { title: "Inbox", icon: "inbox", load: loadInbox, show: showInbox },
-  request: { title: "Request", below: "inbox", load: loadRequest, show: showRequest },
+  inbox: { title: "Inbox", icon: "inbox", isWide: true, load: loadInbox, show: showInbox, content: inboxContent },
+  list: { title: "List", below: "inbox", isWide: true, load: loadList, show: showList, content: inboxContent },
+  request: { title: "Request", below: "inbox", load: loadRequest, show: showRequest, content: inboxContent },
   proposal: { title: "Proposal", below: "inbox", load: loadProposal, show: showProposal },
 
   payments: {
     title: "Payments", icon: "payments", isWide: true, load: loadPayments, show: showPayments, content: monthContent,
   },
-  wallets: { title: "Wallets", icon: "wallet", load: loadWallets, show: showWallets },
+  wallets: {
+    title: "Wallets", icon: "wallet", load: () => Promise.all([loadWallets(), loadReports()]),
+    show: ([wallets, reports]) => [balancesSection(reports), section("Addresses", showWallets(wallets))],
+  },
 
   // Each answer about budgets has other milliseconds, so only its words tell whether it has changed.
   rules: {

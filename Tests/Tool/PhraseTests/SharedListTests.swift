@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Foundation
+import GatewayAPI
+import InboxLists
+import Protocol
+import Testing
+import VectorKit
+
+@Suite("lists, with the same cases as the console")
+struct SharedListTests {
+    private struct Row: Decodable {
+        let text: String
+        let id: String?
+        let replace: [String]?
+        let warning: String?
+        let reads: String?
+    }
+
+    private struct Cases: Decodable {
+        let payments: [Row]
+        let rows: [Row]
+        let list: [String: [String]]
+    }
+
+    private struct Recorded: Decodable {
+        struct Lines: Decodable {
+            let summary: [[String: String]]
+            let details: [[String: String]]
+        }
+
+        let approvals: [String: Lines]
+    }
+
+    private let cases: Cases
+    private let recorded: Recorded
+
+    init() throws {
+        let folder = Vectors.ownFolder.appending(path: "../Console")
+        cases = try JSONDecoder().decode(Cases.self, from: Data(contentsOf: folder.appending(path: "lists.json")))
+        recorded = try JSONDecoder().decode(Recorded.self, from: Data(contentsOf: folder.appending(path: "texts.json")))
+    }
+
+    private func entry(_ row: Row) throws -> InboxEntry {
+        func line(_ fields: [String: String]) -> ApprovalText.Line {
+            ApprovalText.Line(label: fields["label"] ?? "", text: fields["text"] ?? "")
+        }
+        let lines = try #require(recorded.approvals[row.text])
+        let zeros = [UInt8](repeating: 0, count: 32)
+        var text = ApprovalText()
+        (text.quorumKey, text.hash) = (zeros, zeros)
+        (text.caller, text.rule, text.needed, text.validUntil) = ("payouts", "large", 2, 1)
+        text.paymentID = row.id
+        text.summary = lines.summary.map(line)
+        text.details = lines.details.map(line)
+        var written = String(decoding: text.bytes, as: UTF8.self)
+        if let change = row.replace { written = written.replacing(change[0], with: change[1]) }
+        let request = InboxRequest(
+            identifier: Array(zeros.prefix(16)), key: zeros, text: Array(written.utf8), approvers: [], inBody: [],
+            fromInbox: [], wasUsed: false)
+        var entry = try InboxEntry(request, at: 0)
+        entry.list = "May"
+        entry.warning = row.warning
+        return entry
+    }
+
+    @Test("only a plain payment is read, with its amount, fee and recipient")
+    func payments() throws {
+        for row in cases.payments {
+            let reading = try PlainPayment(entry(row).text).map { payment -> String in
+                let moneys = [payment.money, payment.fee].map { "\($0.amount) \($0.asset.symbol), " }.joined()
+                let address = payment.recipient.prefix { $0 != " " }
+                return "\(moneys)\(address)\(payment.isKnownRecipient ? "" : ", unnamed")"
+            }
+            #expect(reading == row.reads, "\(row.text) \(row.replace ?? [])")
+        }
+    }
+
+    @Test("a list has the same groups and exact totals")
+    func groups() throws {
+        func words(_ totals: [PaymentGroup.Total]) -> [String] { totals.map { "\($0.amount) \($0.asset.symbol)" } }
+        let entries = try cases.rows.map(entry)
+        let list = try #require(InboxList.all(in: entries).first)
+        let reading: [String: [String]] = [
+            "id": [list.identifier], "totals": words(list.ordinary.totals), "fees": words(list.ordinary.fees),
+            "unnamed": words(list.ordinary.toStrangers.totals), "largest": words(list.ordinary.largest(1).map(\.total)),
+            "warned": words(list.warned.totals), "exceptions": list.exceptions.map { "\($0.cause)" },
+        ]
+        #expect(reading == cases.list)
+    }
+}
