@@ -26,6 +26,8 @@ export interface Payment {
   name?: string;
   amount?: string;
   note?: string;
+  /** The name of the list that it belongs to. */
+  list?: string;
   /** Only on EVM chains. */
   nonce?: number;
   /** It can change until the payment is final, such as when an expired transaction is rebuilt. */

@@ -32,6 +32,8 @@ export interface PaymentTerms {
   chain?: string | undefined;
   /** For approvers and the audit log. */
   note?: string | undefined;
+  /** People approve the payments with the same list name together. */
+  list?: string | undefined;
   /** The address that pays, in place of the first one of the `wallet` or of the signer. */
   from?: string | undefined;
 }
@@ -100,7 +102,7 @@ interface CheckedList {
 }
 
 const ENDED_UNPAID: readonly State[] = ["failed", "cancelled", "replaced"];
-const TERMS = ["id", "to", "amount", "chain", "note", "from"] as const;
+const TERMS = ["id", "to", "amount", "chain", "note", "list", "from"] as const;
 const POLL_MS = 500;
 /** Below the idle timeout of common proxies, which is a minute. */
 const LONG_POLL_SECONDS = 30;
@@ -336,10 +338,10 @@ function familyOf(chain: string | undefined): string {
   return /^(solana|tron)(?=-|$)/.exec(chain?.toLowerCase() ?? "")?.[0] ?? "ethereum";
 }
 
-function checked({ id, to, amount, chain, note }: PaymentTerms) {
+function checked({ id, to, amount, chain, note, list }: PaymentTerms) {
   requireId(id);
   if (typeof amount !== "string") throw new TypeError('The amount must be a string with a symbol, such as "25 USDC".');
-  return { id, to, amount, chain, note };
+  return { id, to, amount, chain, note, list };
 }
 
 function requireIdIfNamed({ paymentId }: { paymentId?: unknown }): void {

@@ -133,7 +133,7 @@ extension EVMFamily {
     ) -> String? {
         // Another limit would make another request, which no one has approved or rejected.
         var limit = settings.maxFee?.text
-        if limit == nil, earlier?.isKnownToApprovers == true { limit = earlier?.maxFee }
+        if limit == nil, earlier?.keepsFeeLimit == true { limit = earlier?.maxFee }
         // A payment that waits by itself must outlive its nonce, and prices that rise meanwhile.
         if limit == nil, order.continues { limit = transaction.highestFee.times(4).description }
         return limit != nil && transaction.unsigned.canBeFlexible ? limit : nil

@@ -42,7 +42,7 @@ extension Engine {
             let order = Order<Family>(
                 id: payment.id, note: payment.note, transfer: transfer, effect: payment.effect,
                 summary: payment.summary, continues: true)
-            return enqueue(.pay(order, .init(awaitsApprovals: true)), from: nil)
+            return enqueue(.pay(order, .init(awaitsApprovals: true)), from: nil, hint: schedule.takeHint(for: key))
         }
     }
 
@@ -214,7 +214,10 @@ extension Engine {
         let isInInbox = earlier?.refusal?.request != nil && earlier?.state.name == .waiting
         let setback = error.setback
         if setback.rejects(isInInbox: isInInbox, hasID: order.id != nil) {
-            if let earlier { book.update(earlier.key) { $0.phase = .rejected(Refusal(error, after: nil)) } }
+            if let earlier {
+                book.update(earlier.key) { $0.phase = .rejected(Refusal(error, after: nil)) }
+                schedule.forget(earlier.key)
+            }
             // An error would lead people to pay under a new id, while the gateway may hold a signature.
             let mustExpire = earlier?.attempts.contains { $0.expires && $0.status.isWatched } ?? false
             return finish(mustExpire ? .success(.recorded) : .failure(error))
@@ -230,6 +233,9 @@ extension Engine {
         let payment = record(error, for: order, continues: continues)
         if continues {
             rememberRequest(of: payment.key, after: error)
+            if payment.refusal?.request != earlier?.refusal?.request {
+                schedule.recordNewRequest(of: payment.key, at: now)
+            }
             schedule.retry(payment, after: setback, isCostly: jobs[0].hasAskedNode, at: now)
         }
         finish(order.continues && continues ? .success(.recorded) : .failure(error))
@@ -239,6 +245,9 @@ extension Engine {
         let earlier = jobs[0].key.flatMap { book[$0] }
         var payment = earlier ?? newPayment(for: order)
         var refusal = Refusal(error, after: payment.refusal)
+        if continues, error.setback == .inboxFull {
+            refusal.explanation?.append(" Approvers will see it as soon as the inbox has room.")
+        }
         // A retry that its client abandoned says nothing new about why the payment waits.
         let isAbandoned = jobs[0].hasClientLeft && error.reason == Reason.requestTimeout.rawValue
         if isAbandoned, case .waiting(let known?, _) = payment.phase { refusal = known }
@@ -324,7 +333,12 @@ extension Payment {
         if state.name != .waiting { since = now }
         // Another note would put a second request beside the one that waits.
         if self.refusal?.request == nil { note = order.note }
-        if order.continues { summary = order.summary }
+        if order.continues {
+            // The inbox keeps a request in the list that it has entered with.
+            let list = self.refusal?.request == nil ? order.summary.list : summary.list
+            summary = order.summary
+            summary.list = list
+        }
         transfer = order.transfer
         self.caller = caller
         phase = .waiting(refusal, continues: continues)

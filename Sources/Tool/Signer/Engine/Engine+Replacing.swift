@@ -92,8 +92,7 @@ extension Engine {
     }
 
     private mutating func stop(_ payment: Payment<Family>, _ explanation: String) {
-        let inbox =
-            payment.refusal?.request.map { " To remove it from the inbox, run: renclave inbox reject \($0)" } ?? ""
+        let inbox = payment.adviceOnRequest(reason: "cancelled")
         book.update(payment.key) { $0.phase = .cancelled(explanation: explanation + inbox) }
         schedule.forget(payment.key)
         finish(.success(.recorded))
@@ -131,5 +130,13 @@ extension Engine {
         sending.replacement = Refusal(
             reason: error.reason, explanation: "Its \(kind) hasn't been signed. \(error.sentence)", request: request)
         book.update(signing.key) { $0.phase = .sending(sending) }
+    }
+}
+
+extension Payment {
+    /// Follows another sentence, once the payment has ended; empty unless it has a request in the inbox.
+    func adviceOnRequest(reason: String) -> String {
+        guard let request = refusal?.request else { return "" }
+        return " To remove it from the inbox, an approver can run: renclave inbox reject \(request) --reason \(reason)"
     }
 }

@@ -19,8 +19,10 @@ extension Engine {
         guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "still has an unresolved transaction") }
         book.save(payment)
         jobs[0].stage = .signing(signing)
-        let order = payment.order(
+        var order = payment.order(
             for: draft.transaction, in: draft.slot, maxFee: draft.maxFee, isCancellation: draft.isCancellation)
+        // A budget can run out after the dry run. A replacement is no row of the list.
+        if signing.phaseBefore != nil { order.list = payment.summary.list }
         perform(.sign(order))
     }
 
@@ -39,28 +41,15 @@ extension Engine {
             try review(run)
             if case .refused(let error) = run.verdict { return try offerLowerFee(after: error) }
             jobs[0].mustOpenRequest = if case .needsApprovals = run.verdict { true } else { false }
-            // Without its entry, the request must be opened again.
-            guard case .needsApprovals(let entry?) = run.verdict, let key,
-                entry.request == book[key]?.refusal?.request
-            else {
-                jobs[0].stage = .ready
-                return
-            }
-            // A client's repeat must also make the payment continue by itself again.
-            if case .pay(let order, _) = jobs[0].task, order.continues,
-                book[key]?.continues(as: settings.caller) != true
-            {
-                jobs[0].stage = .ready
-                return
-            }
-            noteProgress(entry, of: key)
-            finish(.success(.stillAwaitsApprovals))
+            if !endsAsStillWaiting(key, after: run) { jobs[0].stage = .ready }
         case .probing: try probeEnded(result)
         case .opening(let signing): try openingEnded(result, signing)
         case .reviewing:
             let run = try result.get()
             try review(run)
             if case .refused(let error) = run.verdict, error.setback == .outage { throw error }
+            let isPoll = jobs[0].call == nil && jobs[0].draft?.maxFee != nil
+            if isPoll, endsAsStillWaiting(jobs[0].key, after: run) { return }
             if case .needsApprovals = run.verdict { jobs[0].mustOpenRequest = true }
             jobs[0].stage = .ready
         case .checkingApprovals(var signing):
@@ -90,6 +79,21 @@ extension Engine {
         jobs[0].refusedFees += 1
         jobs[0].hasPolled = false
         jobs[0].stage = .ready
+    }
+
+    /// Ends the job if the payment's request is still in the inbox. Otherwise, that must be opened again.
+    private mutating func endsAsStillWaiting(_ key: PaymentKey?, after run: DryRun) -> Bool {
+        // A dry run can name a stale request that the same text would renew.
+        guard case .needsApprovals(let entry?) = run.verdict, let key, entry.request == book[key]?.refusal?.request,
+            jobs[0].hint != .gone
+        else { return false }
+        // A client's repeat must also make the payment continue by itself again.
+        if case .pay(let order, _) = jobs[0].task, order.continues, book[key]?.continues(as: settings.caller) != true {
+            return false
+        }
+        noteProgress(entry, of: key)
+        finish(.success(.stillAwaitsApprovals))
+        return true
     }
 
     private mutating func noteProgress(_ entry: Refusal, of key: PaymentKey) {

@@ -53,6 +53,8 @@ extension Engine {
     /// - Returns: whether the job now waits for a dry run.
     mutating func startPoll(of payment: Payment<Family>) -> Bool {
         guard !jobs[0].hasPolled, jobs[0].draft == nil, payment.refusal?.request != nil else { return false }
+        // The new transaction gets a dry run of its own.
+        if Family.transactionsExpire, jobs[0].hint == .approved, payment.permittedSlots == .any { return false }
         if payment.maxFee != nil, let last = lastRequests[payment.key] {
             poll(payment.order(for: last.transaction, in: last.slot, maxFee: payment.maxFee), of: payment.key)
             return true
@@ -69,6 +71,7 @@ extension Engine {
         let draft = signing.draft
         var order = payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)
         order.opensRequest = true
+        order.list = payment.summary.list
         book.save(payment)
         jobs[0].mustOpenRequest = false
         jobs[0].stage = .opening(signing)

@@ -71,7 +71,10 @@ struct Engine<Family: ChainFamily>: Sendable {
         surveyIfDue()
         let account = AccountState(head: head, isRestored: isRestored, family: family.stored)
         let changes = book.takeChanges { [jobs] payment in jobs.contains { $0.concerns(payment) } }
-        for change in changes where change.payment.state.name != .waiting { lastRequests[change.payment.key] = nil }
+        for change in changes where change.payment.state.name != .waiting {
+            lastRequests[change.payment.key] = nil
+            schedule.forget(change.payment.key)
+        }
         defer {
             saved = account
             actions = []
@@ -99,7 +102,10 @@ struct Engine<Family: ChainFamily>: Sendable {
         case .surveyed(let survey): surveyEnded(survey)
         case .freezeChecked(let isFrozen): freezeChecked(isFrozen)
         case .started: isStarted = true
-        case .tick: rejectOldPayments()
+        case .inboxChecked(let hints): schedule.endInboxCheck(with: hints, at: now)
+        case .tick:
+            rejectOldPayments()
+            if isStarted, let requests = schedule.beginInboxCheck(at: now) { perform(.checkInbox(requests: requests)) }
         }
     }
 
@@ -120,9 +126,9 @@ struct Engine<Family: ChainFamily>: Sendable {
 
     // MARK: Jobs
 
-    mutating func enqueue(_ task: Job<Family>.Task, from call: CallID?) {
+    mutating func enqueue(_ task: Job<Family>.Task, from call: CallID?, hint: InboxHint? = nil) {
         lastJob += 1
-        jobs.append(Job(number: lastJob, task: task, call: call))
+        jobs.append(Job(number: lastJob, task: task, call: call, hint: hint))
     }
 
     private mutating func runJobs() {
@@ -253,6 +259,8 @@ struct Job<Family: ChainFamily>: Sendable {
     let task: Task
     /// nil if the engine has started the job by itself.
     let call: CallID?
+    /// What has woken its payment.
+    let hint: InboxHint?
     var stage = Stage.ready
     var quote = PendingQuote.missing
     /// The earlier or new payment of an order.

@@ -23,6 +23,8 @@ enum Event<Family: ChainFamily>: Sendable {
     case surveyed(Family.Survey)
     /// nil if the gateway could not tell.
     case freezeChecked(isFrozen: Bool?)
+    /// By request, without those that still wait; nil if the gateway could not tell.
+    case inboxChecked([String: InboxHint]?)
     /// From now on, the engine also works on payments that no client has just requested.
     case started
     /// Time has passed.
@@ -64,6 +66,7 @@ enum EngineAction<Family: ChainFamily>: Sendable {
     case rebroadcast(Broadcast<Family>)
     case survey(Family.SurveyRequest)
     case checkFreeze
+    case checkInbox(requests: [String])
     case notify(Notice)
 }
 
@@ -107,6 +110,8 @@ struct SignatureOrder<Chain: ChainTypes>: Sendable {
     var requiresApprovals = false
     /// Makes a dry run enter the inbox if it needs approvals.
     var opensRequest = false
+    /// Set only if the request can enter the inbox as a row of that list.
+    var list: String?
 }
 
 /// What the enclave would do with a transaction, by the gateway's word.

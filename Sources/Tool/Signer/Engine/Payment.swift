@@ -31,6 +31,8 @@ struct Payment<Chain: ChainTypes>: Sendable {
     /// Whether the node was ever found not to have it. An equal request is warned of that only once.
     var wasDropped = false
     var review = Review()
+    /// Whether only a signer with a screening program may request its first signature.
+    var needsScreening = false
 
     /// The ID that a repeated request gets; nil while the payment may still be signed.
     var firstTransaction: TransactionID? {
@@ -48,6 +50,14 @@ struct Payment<Chain: ChainTypes>: Sendable {
     }
 
     var isKnownToApprovers: Bool { refusal?.request != nil || refusal?.reason == Reason.rejected.rawValue }
+
+    /// Whether another fee limit could put a second request beside one that approvers have.
+    var keepsFeeLimit: Bool {
+        if isKnownToApprovers { return true }
+        // The signer may have stopped before the gateway named the request.
+        guard case .waiting = phase else { return false }
+        return attempts.isEmpty && review.needsInbox
+    }
 
     /// Whether a signer with this caller requests the signature again by itself. Another caller can have wider rules,
     /// and would pay what the payment's own caller may not.
@@ -106,6 +116,8 @@ struct PaymentSummary: Equatable, Sendable {
     var toWallet: OwnWallet?
     /// The symbol of the coin that pays the fee, if the rules define one.
     var coin: String?
+    /// The name of the list that people approve it with.
+    var list: String?
 
     /// The parts of an amount such as `25 USDC`; nil if it has no symbol from the rules, as over JSON-RPC.
     var money: (quantity: String, symbol: String)? {

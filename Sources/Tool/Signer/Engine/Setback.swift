@@ -9,6 +9,8 @@ import TextFormats
 /// What an error means for a payment that is not signed yet.
 enum Setback: Equatable, Sendable {
     case needsApprovals
+    /// It needs approvals, but the gateway has not put it into the inbox.
+    case inboxFull
     /// No payment can be signed for now: signing is frozen, the enclave is locked, or a server is down or limits us.
     case outage
     /// This payment can't be signed for now, but others may.
@@ -23,7 +25,7 @@ enum Setback: Equatable, Sendable {
     /// Whether `POST payments` accepts a new payment all the same, and waits.
     var passesByItself: Bool {
         switch self {
-        case .needsApprovals, .outage, .delay: true
+        case .needsApprovals, .inboxFull, .outage, .delay: true
         case .obstacle, .declined, .rejected: false
         }
     }
@@ -35,7 +37,7 @@ enum Setback: Equatable, Sendable {
         case .declined: !isInInbox
         // Without an id, nothing is left to wait for once the call has ended.
         case .outage, .obstacle: !isInInbox && !hasID
-        case .needsApprovals, .delay: false
+        case .needsApprovals, .inboxFull, .delay: false
         }
     }
 }
@@ -47,7 +49,7 @@ extension SignerError {
         if isTemporary { return .outage }
         if isOfNode { return isOfExecution ? .declined : .obstacle }
         switch Reason(rawValue: reason) {
-        case .approvalRequired: return .needsApprovals
+        case .approvalRequired: return refusal != nil && openRequest == nil ? .inboxFull : .needsApprovals
         case .frozen, .wrongState, .rulesRequired, .rulesExpired, .floorUnknown, .stateUnwritable: return .outage
         case .noGrant, .inboxFull: return .delay
         case .rejected, .notPermitted: return .rejected

@@ -105,7 +105,7 @@ struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     private func draft(_ transaction: Transaction, in slot: Slot, after earlier: Payment<Self>?) -> Draft<Self> {
         // Another limit would make another request, which no one has approved or rejected.
-        let known = earlier?.isKnownToApprovers == true ? earlier?.maxFee : nil
+        let known = earlier?.keepsFeeLimit == true ? earlier?.maxFee : nil
         return Draft(
             slot: slot, transaction: transaction, isCancellation: false,
             maxFee: known ?? Chain.approvedFee(for: transaction).description)

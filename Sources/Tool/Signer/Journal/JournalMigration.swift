@@ -87,6 +87,7 @@ enum JournalMigration {
                 if version == 3 { try database.execute(script: JournalSchema.additions) }
                 if (3...4).contains(version) { try database.execute(script: JournalSchema.ownWallets) }
                 if (3...5).contains(version) { try database.execute(script: JournalSchema.reviews) }
+                if (3...6).contains(version) { try database.execute(script: JournalSchema.listsAndScreening) }
                 if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
                 try database.execute(script: JournalSchema.stamp)
             }
@@ -118,6 +119,7 @@ enum JournalMigration {
         try restoreNamedNonces(in: database)
         try database.execute(
             script: dropping + JournalSchema.additions + JournalSchema.ownWallets + JournalSchema.reviews)
+        try database.execute(script: JournalSchema.listsAndScreening)
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {

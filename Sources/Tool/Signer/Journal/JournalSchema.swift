@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 6
+    static let version: Int64 = 7
     /// "rncl".
     static let application: Int64 = 0x726E_636C
 
@@ -50,13 +50,19 @@ enum JournalSchema {
         ALTER TABLE attempts ADD COLUMN details BLOB;
         CREATE TABLE reviews (id TEXT NOT NULL, caller TEXT NOT NULL, review BLOB NOT NULL, PRIMARY KEY (id, caller));
         """
+    /// What version 7 adds, in both stores.
+    static let listsAndScreening = """
+        ALTER TABLE payments ADD COLUMN list text;
+        ALTER TABLE payments ADD COLUMN needs_screening boolean;
+        """
+
     static let stamp = "PRAGMA user_version = \(version);"
 
     /// Each is a transaction of its own, so that the pages reach the disk.
     static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
 
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
-        let all = tables + additions + ownWallets + reviews + stamp
+        let all = tables + additions + ownWallets + reviews + listsAndScreening + stamp
         try database.execute(script: "BEGIN; \(all) PRAGMA application_id = \(application); COMMIT;")
     }
 

@@ -54,7 +54,7 @@ struct PaymentReport: Sendable {
         let texts: [(String, String?)] = [
             ("quantity", money?.quantity), ("symbol", money?.symbol), ("fee", fee),
             ("block_time", receipt?.details.blockTime?.rfc3339), ("rejected_by", payment.standingRejection?.name),
-            ("warning", warning),
+            ("list", payment.summary.list), ("warning", warning),
         ]
         return texts.map { ($0, $1.map(WrittenJSON.text)) }
     }

@@ -16,13 +16,13 @@ extension Records {
     private static let upsert = """
         INSERT INTO payments (id, account, key, effect, created_ms, note, recipient, name, amount, caller, transfer,
             max_fee, phase, continues, is_stuck, problem, reason, explanation, request, since_ms, repeat_mark,
-            was_dropped, state, is_open, to_wallet, review, coin)
+            was_dropped, state, is_open, to_wallet, review, coin, list, needs_screening)
         VALUES (?, ?, ?, ?, ?, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22,
-            ?23, ?24, ?25, ?26, ?27)
+            ?23, ?24, ?25, ?26, ?27, ?28, ?29)
         ON CONFLICT (account, key) DO UPDATE SET note = ?6, recipient = ?7, name = ?8, amount = ?9, caller = ?10,
             transfer = ?11, max_fee = ?12, phase = ?13, continues = ?14, is_stuck = ?15, problem = ?16, reason = ?17,
             explanation = ?18, request = ?19, since_ms = ?20, repeat_mark = ?21, was_dropped = ?22, state = ?23,
-            is_open = ?24, to_wallet = ?25, review = ?26, coin = ?27
+            is_open = ?24, to_wallet = ?25, review = ?26, coin = ?27, list = ?28, needs_screening = ?29
         RETURNING number
         """
 
@@ -40,7 +40,7 @@ extension Records {
                     phase.continues, payment.sending.isStuck, payment.sending.problem, phase.refusal?.reason,
                     phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
                     payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet, payment.review,
-                    summary.coin,
+                    summary.coin, summary.list, payment.needsScreening,
                 ])
         } catch {
             if case .constraint = error { throw IDTaken() }
@@ -198,6 +198,7 @@ extension Payment where Chain: StoredChain {
             since: row["since_ms"], attempts: attempts.map(Attempt.init), repeatMark: row["repeat_mark"],
             wasDropped: row["was_dropped"])
         review = try row.added("review") ?? Review(ofEarlierRelease: self)
+        needsScreening = try row.added("needs_screening") ?? false
     }
 }
 
@@ -260,5 +261,6 @@ extension PaymentSummary {
         try self.init(recipient: row["recipient"], name: row["name"], amount: row["amount"])
         toWallet = try row.added("to_wallet")
         coin = try row.added("coin")
+        list = try row.added("list")
     }
 }

@@ -33,6 +33,7 @@ enum SignerSchemas {
     ]
     private static let orderOptions: [JSONValue.Property] = [
         ("note", .text, "A note of up to 256 bytes, shown to approvers and recorded in the audit log."),
+        ("list", .text, "A name of 1 to 128 bytes. People approve the payments with the same name together."),
         (
             "chain", .text,
             """
@@ -85,7 +86,7 @@ enum SignerSchemas {
             required: required + chain,
             optional: [
                 ("id", .text, "The payment ID. Absent for an eth_sendTransaction call without one."),
-                ("note", .text, "The client's note."),
+                ("note", .text, "The client's note."), ("list", .text, "The name of the list that it belongs to."),
                 ("to", .text, "The recipient's address."), ("name", .text, "The recipient's name in the rules."),
                 ("amount", .text, "The amount, with its symbol except for payments made over JSON-RPC."),
                 ("quantity", .text, #"The amount's number, such as "25.5". Absent for JSON-RPC payments."#),

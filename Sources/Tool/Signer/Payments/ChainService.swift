@@ -148,6 +148,7 @@ extension ChainService {
             // The gateway's word is enough, because a hostile one can broadcast the transactions itself.
             return .freezeChecked(
                 isFrozen: try? await context.client.gateway.runs(of: nil).contains { $0.status.isFrozen })
+        case .checkInbox(let requests): return .inboxChecked(try? await context.client.hints(about: requests))
         case .reply, .notify: return nil
         }
     }
@@ -190,6 +191,7 @@ extension ChainService {
 
     /// An enclave of an earlier release doesn't know `require_approvals`. So that approved payments continue during an
     /// upgrade, it gets the request without that field, unless a dry run shows that it would sign without approvals.
+    /// If it doesn't know `list`, people approve the payment by itself.
     private func request<Value>(
         _ order: SignatureOrder<Family>, by payer: Payer, _ send: (JSONNode, SignatureLabels) async throws -> Value
     ) async throws -> Value {
@@ -197,6 +199,10 @@ extension ChainService {
         var labels = order.labels
         do {
             return try await send(transaction, labels)
+        } catch let error as SignerError where order.list != nil && error.reason == Reason.unknownField.rawValue {
+            var single = order
+            single.list = nil
+            return try await request(single, by: payer, send)
         } catch let error as SignerError where labels.requiresApprovals && error.reason == Reason.unknownField.rawValue
         {
             labels.requiresApprovals = false

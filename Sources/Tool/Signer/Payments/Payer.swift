@@ -3,6 +3,7 @@
 
 import Chains
 import Contract
+import GatewayAPI
 import GatewayAccess
 import Intent
 import Networks
@@ -53,12 +54,14 @@ struct SignatureLabels: Sendable {
     var toWallet: OwnWallet?
     var requiresApprovals = false
     var opensRequest = false
+    var list: String?
 
     func write(to object: inout JSONObject) {
         object.write(WalletCalls.request.paymentID, identifier)
         object.write(WalletCalls.request.note, note)
         object.write(WalletCalls.request.requiresApprovals, requiresApprovals ? true : nil)
         object.write(WalletCalls.request.opensRequest, opensRequest ? true : nil)
+        object.write(WalletCalls.request.list, list)
         flexible?.write(to: &object)
         toWallet?.write(to: &object)
     }
@@ -71,7 +74,7 @@ extension SignatureOrder {
         let flexible = maxFee.map { FlexibleTerms(identifier: id ?? "eth_sendTransaction", maxFee: $0) }
         return SignatureLabels(
             identifier: id, note: note, flexible: flexible, toWallet: toWallet, requiresApprovals: requiresApprovals,
-            opensRequest: opensRequest)
+            opensRequest: opensRequest, list: list)
     }
 }
 
@@ -121,6 +124,28 @@ extension WalletClient {
             entry: Refusal(
                 reason: reason.rawValue, explanation: sentences.compactMap(\.self).joined(separator: " "),
                 request: entry))
+    }
+
+    /// The gateway's word on those requests that no longer wait for people.
+    func hints(about requests: [String]) async throws -> [String: InboxHint] {
+        let keys = ListCalls.Progress.keys
+        var hints: [String: InboxHint] = [:]
+        for start in stride(from: 0, to: requests.count, by: ListCalls.mostRequests) {
+            let page = requests[start...].prefix(ListCalls.mostRequests).map(WrittenJSON.text)
+            let body = WrittenJSON.object([(ListCalls.requests.name, .list(page))]).bytes
+            let answer = try await gateway.call(ListCalls.states, body)
+            let fields = try answer.read(ListCalls.states, from: gateway.address) { $0 }
+            for entry in try fields[ListCalls.progress] {
+                let request = Hex.encode(try entry[keys.request])
+                switch try entry[keys.state] {
+                case .waiting: break
+                case .approved, .signed: hints[request] = .approved
+                case .rejected: hints[request] = .rejected
+                case .stale, nil: hints[request] = .gone
+                }
+            }
+        }
+        return hints
     }
 
     /// The id of a sealed wallet. If its file has none, the id follows from a proven key.

@@ -9,10 +9,11 @@ import TextFormats
 
 /// A payment as a client has written it, before its name and its symbol are resolved.
 struct WrittenPayment: Sendable {
-    static let fields = ["id", "to", "amount", "note", "chain"]
+    static let fields = ["id", "to", "amount", "note", "chain", "list"]
 
     let id: PaymentID
     let note: String?
+    let list: String?
     let to: JSONNode
     let amount: JSONNode
     let chain: JSONNode?
@@ -20,6 +21,7 @@ struct WrittenPayment: Sendable {
     init(_ object: JSONBody) throws {
         id = try PaymentID(object.required("id"))
         note = try object["note"]?.note()
+        list = try object[WalletCalls.request.list]
         to = try object.required("to").short()
         amount = try object.required("amount").short()
         chain = try object["chain"]?.short()
@@ -92,6 +94,7 @@ struct PaymentTerms: Sendable {
         let named = try names.transfer(to: written.to, amount: written.amount, isOwnWallet: toWallet != nil)
         var summary = named.summary
         summary.toWallet = toWallet
+        summary.list = written.list
         do {
             let resolved = try await payments.chains[place].resolve([named], from: payer)[0].get()
             try await resolved.pay(written.id, written.note, summary)

@@ -18,6 +18,14 @@ final class SimulatedGateway<World: SimulatedWorld> {
         case rejected
     }
 
+    /// How it responds to `POST /inbox/states`.
+    enum Hints {
+        case honest, unsupported, lies
+    }
+
+    var hints = Hints.honest
+    /// The calls that count against the caller's rate.
+    private(set) var callCount = 0
     var dice: Dice
     var isFrozen = false
     var isLocked = false
@@ -46,6 +54,16 @@ final class SimulatedGateway<World: SimulatedWorld> {
         ]
     }
 
+    func hints(about requests: [String]) -> [String: InboxHint]? {
+        switch hints {
+        case .honest: return people?.hints(about: requests)
+        case .unsupported: return nil
+        case .lies:
+            let all: [InboxHint] = [.approved, .rejected, .gone]
+            return requests.sorted().reduce(into: [:]) { $0[$1] = all[dice.number(0...2)] }
+        }
+    }
+
     private func objection(to order: SignatureOrder<Family>, isDryRun: Bool, at now: Moment) -> SignerError? {
         if isFrozen { return Refusals.frozen }
         if isLocked { return Refusals.locked }
@@ -67,13 +85,15 @@ final class SimulatedGateway<World: SimulatedWorld> {
     }
 
     func dryRun(_ order: SignatureOrder<Family>, at now: Moment) -> Result<DryRun, SignerError> {
+        callCount += 1
         var verdict = DryRun.Verdict.wouldSign
         if let error = objection(to: order, isDryRun: true, at: now) {
-            if order.opensRequest, error.setback == .needsApprovals {
+            let needsApprovals = [.needsApprovals, .inboxFull].contains(error.setback)
+            if order.opensRequest, needsApprovals {
                 return .failure(objection(to: order, isDryRun: false, at: now) ?? error)
             }
             let entry = error.openRequest == nil ? nil : Refusal(error, after: nil)
-            verdict = error.setback == .needsApprovals ? .needsApprovals(entry: entry) : .refused(error)
+            verdict = needsApprovals ? .needsApprovals(entry: entry) : .refused(error)
         }
         return .success(DryRun(verdict: verdict, requests: requests(for: order)))
     }
@@ -82,6 +102,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
     func sign(
         _ request: SignatureOrder<Family>, orders: [String: Order<Family>], at now: Moment
     ) -> Result<SignedBytes, SignerError> {
+        callCount += 1
         if let error = objection(to: request, isDryRun: false, at: now) { return .failure(error) }
         var transaction = World.sign(request.transaction)
         let (id, isCancellation) = (transaction.id, transaction.amount == 0)

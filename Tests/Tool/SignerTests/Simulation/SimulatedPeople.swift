@@ -4,6 +4,8 @@
 import Contract
 import TextFormats
 
+@testable import Signer
+
 /// A budget that runs out and refills, rules that change, and the approvers behind an honest gateway's inbox.
 final class SimulatedPeople {
     enum Verdict {
@@ -26,6 +28,7 @@ final class SimulatedPeople {
 
     var hasBudget = false
     var rulesVersion = 1
+    var isInboxFull = false
     /// The audit log's waits and rejections.
     private(set) var log: [(id: String, note: String?, isRejection: Bool)] = []
     /// The IDs that a person has rejected, and nobody has approved since.
@@ -33,6 +36,22 @@ final class SimulatedPeople {
     /// The IDs that were approved after a rejection.
     private(set) var reconsidered: Set<String> = []
     private var inbox: [String: [Entry]] = [:]
+
+    /// How many requests people can decide.
+    var openCount: Int { inbox.values.joined().count { $0.state == .open && $0.rulesVersion == rulesVersion } }
+
+    func hints(about requests: [String]) -> [String: InboxHint] {
+        var hints: [String: InboxHint] = requests.reduce(into: [:]) { $0[$1] = .gone }
+        for entry in inbox.values.joined() where entry.rulesVersion == rulesVersion || entry.state == .rejected {
+            hints[Hex.encode(entry.request)] =
+                switch entry.state {
+                case .open: nil
+                case .approved, .signed: .approved
+                case .rejected: .rejected
+                }
+        }
+        return hints
+    }
 
     func requests(for id: String) -> [PaymentRequest] {
         inbox[id, default: []].map {
@@ -42,7 +61,7 @@ final class SimulatedPeople {
         }
     }
 
-    /// - Returns: nil for a dry run whose request would open an entry.
+    /// - Returns: nil for a dry run whose request would open an entry, and if the inbox is full.
     func judge(_ id: String, note: String?, requiresApprovals: Bool, isDryRun: Bool) -> Verdict? {
         var entries = inbox[id, default: []]
         defer { if !isDryRun { inbox[id] = entries } }
@@ -55,6 +74,7 @@ final class SimulatedPeople {
         if let entry, entry.state == .open { return .waits(request: Hex.encode(entry.request)) }
         guard !isDryRun else { return nil }
         guard entry == nil else { return .rejected }
+        guard !isInboxFull else { return nil }
         let request = (0..<16).map { UInt8(truncatingIfNeeded: log.count >> (8 * $0)) }
         entries.append(Entry(request: request, note: note, rulesVersion: rulesVersion))
         log.append((id, note, false))

@@ -12,6 +12,7 @@ final class SimulatedSigner<World: SimulatedWorld> {
     private(set) var engine: Engine<Family>?
     /// Counts the starts. An earlier process gets no results.
     private(set) var generation = 0
+    private(set) var commitCount = 0
     var settings = EngineSettings(
         caller: "payouts", bumps: !Family.transactionsExpire, resendAfter: .seconds(Family.transactionsExpire ? 2 : 6),
         bumpAfter: .seconds(15), stuckAfter: .seconds(40), mostUnmined: 16)
@@ -49,6 +50,7 @@ final class SimulatedSigner<World: SimulatedWorld> {
 
     func commit(_ step: Step<Family>) throws {
         guard step.hasChanges else { return }
+        commitCount += 1
         try database.transaction(writes: true) { try records.commit(step, of: account) }
     }
 

@@ -13,6 +13,7 @@ extension Simulation {
     func runWithDecisions(repeatsList: Bool) async throws {
         let people = SimulatedPeople()
         gateway.people = people
+        gateway.hints = [.honest, .unsupported, .lies][dice.number(0...2)]
         for amount: UInt64 in 1...40 {
             _ = invoices.add(amount: amount, continues: dice.chance(80) || Family.transactionsExpire)
         }

@@ -187,6 +187,7 @@ final class Simulation<World: SimulatedWorld> {
             return .rebroadcastEnded(await World.send(broadcast, to: node))
         case .survey(let request): return .surveyed(await World.survey(request, at: node))
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.isFrozen)
+        case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
         case .reply, .notify, .sign: return nil
         }
     }

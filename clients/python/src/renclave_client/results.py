@@ -44,6 +44,8 @@ class Payment(Result):
     """The receiver's name in the rules."""
     amount: str | None = None
     note: str | None = None
+    list: str | None = None
+    """The name of the list that it belongs to."""
     nonce: int | None = None
     """Only on EVM chains."""
     transaction_id: str | None = None

@@ -97,17 +97,17 @@ class Signer:
 
     def pay(
         self, amount: str, *, to: str, id: str, note: str | None = None, sender: str | None = None,
-        chain: str | None = None,
+        chain: str | None = None, list: str | None = None,
     ) -> Payment:
         """Pay an amount such as "25 USDC" to an address or a name in the rules.
 
         `chain` is required if the recipient and the asset fit several of the signer's chains. With a named wallet, it
-        is also required on Solana and Tron.
+        is also required on Solana and Tron. People approve the payments with the same `list` name together.
 
         An id is paid at most once, so after any exception, repeat the call with the same id. The payment that is
         returned is `waiting`, `sent`, `stuck` or `mined`. Use `wait` to know that it is paid.
         """
-        terms = _terms(amount, to, id, note, chain)
+        terms = _terms(amount, to, id, note, chain, list)
         try:
             payment = Payment.read(self._connection.call("payments", terms | {"from": self._sender(sender, chain)}))
         except (IdConflict, OutcomeUnknown):
@@ -121,10 +121,10 @@ class Signer:
 
     def check(
         self, amount: str, *, to: str, id: str | None = None, note: str | None = None, sender: str | None = None,
-        chain: str | None = None,
+        chain: str | None = None, list: str | None = None,
     ) -> Forecast:
         """Tell what `pay` would do, and pay nothing. It raises what is wrong with the terms, the id or the journal."""
-        terms = _terms(amount, to, str(uuid.uuid4()) if id is None else id, note, chain)
+        terms = _terms(amount, to, str(uuid.uuid4()) if id is None else id, note, chain, list)
         answer = self._connection.call("payments/check", {"from": self._sender(sender, chain), "payments": [terms]})
         row = answer["payments"][0]
         if error := row.get("error") or answer.get("obstacle"):
@@ -237,11 +237,11 @@ def rejection_reason(payment: Payment) -> str:
     return "rejected" if payment.rejected_by or not payment.reason else payment.reason
 
 
-def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None) -> dict[str, object]:
+def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None, list: str | None) -> dict[str, object]:
     if not isinstance(amount, str):
         raise TypeError('The amount must be a string with a symbol, such as "25.5 USDC".')
     _require_id(id)
-    terms = {"id": id, "to": to, "amount": amount, "note": note, "chain": chain}
+    terms = {"id": id, "to": to, "amount": amount, "note": note, "chain": chain, "list": list}
     return {name: value for name, value in terms.items() if value is not None}
 
 
