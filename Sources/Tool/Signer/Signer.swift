@@ -27,6 +27,7 @@ package struct Signer: Sendable {
     private let budgets: BudgetReport
     private let waiter: ApprovalWaiter
     private let lowBalances: [TypedAmount]
+    private let screens: Bool
     /// Both are nil without a node.
     let paymentCalls: PaymentCalls?
     private let webhook: EventWebhook?
@@ -37,6 +38,7 @@ package struct Signer: Sendable {
         token = options.token
         gateway = client.gateway
         lowBalances = options.lowBalances
+        screens = options.sending.screening != nil
         waiter = ApprovalWaiter(limit: options.wait, logger: logger)
         monitor = Monitor(logger: logger)
         let served = try await ServedChains(options, accounts: accounts, monitor: monitor)
@@ -56,7 +58,8 @@ package struct Signer: Sendable {
         }
         rpc = RPCEndpoint(
             methods: EthereumMethods(
-                accounts: accounts, chain: chain, payments: sender, waiter: waiter, result: options.result),
+                accounts: accounts, chain: chain, payments: sender, waiter: waiter, result: options.result,
+                screens: screens),
             monitor: monitor)
         web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
         wallets = WalletProxy(
@@ -164,6 +167,9 @@ package struct Signer: Sendable {
             try head.requireHonored(with: request.body)
         } catch {
             return refusal(error, on: head.route)
+        }
+        guard !screens || head.route.isServedWithScreening else {
+            return await rest("invalid") { throw SignerError.cannotBeScreened }
         }
         return await answer(request, with: head)
     }

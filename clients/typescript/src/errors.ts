@@ -56,9 +56,9 @@ export class NotAuthorized extends RenclaveError {
     "Ask the operator to check the signer's URL, token and caller. If you retry a payment, use the same ID.";
 }
 
-/** No rule permits it. */
+/** No rule permits it, or the screening program has denied it. */
 export class NotPermitted extends RenclaveError {
-  static override readonly reasons = ["not_permitted"];
+  static override readonly reasons = ["not_permitted", "screening_denied"];
   override readonly name = "NotPermitted";
   override readonly nextStep =
     "Do not retry, split the request or try other terms. Tell a person: only the members can change the rules.";
@@ -185,7 +185,7 @@ export class StillPending extends OutcomeUnknown {
 /** The signer's journal needs attention, or a server has failed. */
 export class OperatorNeeded extends RenclaveError {
   static override readonly reasons = [
-    "needs_confirmation", "address_in_use", "journal_required", "journal_unavailable", "internal",
+    "needs_confirmation", "address_in_use", "journal_required", "journal_unavailable", "internal", "screening_required",
   ];
   override readonly name = "OperatorNeeded";
 }
@@ -203,7 +203,7 @@ export class Unavailable extends RenclaveError {
   static override readonly reasons = [
     "gateway_unavailable", "node_unavailable", "nonce_pending", "busy", "rate_limited", "request_timeout",
     "enclave_unavailable", "enclave_timeout", "audit_unavailable", "entropy_failed", "out_of_secure_memory",
-    "clock_went_back", "state_unwritable", "floor_unknown",
+    "clock_went_back", "state_unwritable", "floor_unknown", "screening_pending",
   ];
   override readonly name = "Unavailable";
   override readonly nextStep =

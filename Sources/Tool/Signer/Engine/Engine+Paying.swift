@@ -26,6 +26,8 @@ extension Engine {
             order.id == nil
             ? book.paymentsWithoutID(effect: order.effect).allSatisfy { $0.firstTransaction != nil } : earlier == nil
         guard isPlain, Family.slot(namedIn: order.transfer) == nil, !mustQueue(order, from: call) else { return }
+        // A job that leaves the queue to be screened would miss its quote.
+        guard !settings.screens else { return }
         // Further back, it would be too old by its turn.
         guard !Family.transactionsExpire || jobs.count <= 8 else { return }
         requestQuote(for: .pay(order, earlier: nil, age: retry.age), at: jobs.count - 1)
@@ -36,7 +38,9 @@ extension Engine {
             if let newest = book.occupants(of: slot).last { enqueue(.bump(newest.key, slot), from: nil) }
             return
         }
-        while let key = schedule.next(hasRoom: hasRoom, at: now) {
+        // Those that are being screened will need room too.
+        let hasRoom = hasRoom && book.unmined.count + jobsInScreening.count < settings.mostUnmined
+        while canScreenMore, let key = schedule.next(hasRoom: hasRoom, at: now) {
             guard let payment = book[key], payment.continues(as: settings.caller), let transfer = payment.transfer
             else { continue }
             let order = Order<Family>(
@@ -54,12 +58,15 @@ extension Engine {
         guard !endsEarly(order) else { return }
         try requireCompleteJournal()
         if let replaced = try paymentReplaced(by: order) { return try replace(replaced, as: order) }
+        guard !cannotScreen(order) else { return finish(.failure(.cannotBeScreened)) }
         // A cancellation pays nothing, and is the way to clear a slot that blocks others.
         guard order.id != nil || !settings.requiresID || family.isCancellation(order.transfer) else {
             throw .idRequired
         }
         try requireNoRejection(of: order)
+        try requireNoObjection(to: order)
         var earlier = jobs[0].key.flatMap { book[$0] }
+        if let earlier, lacksScreening(for: earlier, order) { throw .lacksScreening }
         if retry.awaitsApprovals, let earlier, startPoll(of: earlier) { return }
         if let earlier, startProbe(of: earlier) { return }
         if let earlier, startRecheck(ofRefused: earlier, for: order) { return }
@@ -67,6 +74,7 @@ extension Engine {
             throw .mustWait(for: earlier, "belongs to another payment that is not final yet")
         }
         if earlier?.permittedSlots ?? .any == .any, mustQueue(order, from: jobs[0].call) { return queue(order) }
+        if startScreening(of: order) { return }
         guard let quote = try quote(for: .pay(order, earlier: earlier, age: retry.age)) else { return }
         // The quote can show that an earlier attempt may have been mined.
         if order.id == nil, earlier != nil, handleRepeat(of: order) { return }
@@ -100,6 +108,9 @@ extension Engine {
             return false
         }
         jobs[0].key = earlier.key
+        if settings.screens, !earlier.needsScreening, earlier.effect == order.effect {
+            book.update(earlier.key) { $0.needsScreening = true }
+        }
         if jobs[0].call == nil {
             if earlier.continues(as: settings.caller) { return false }
             finish(.success(.recorded))
@@ -121,6 +132,8 @@ extension Engine {
         let closed: Result<Reply, SignerError> =
             order.continues ? .success(.recorded) : .failure(isUnpaid ? .cancelled : .stillCancelling)
         if payment.isCancelRequested { return closed }
+        let canBeSigned = [.waiting, .rejected].contains(payment.state.name) || payment.hasExpiredTooOften
+        if canBeSigned, lacksScreening(for: payment, order) { return .failure(.lacksScreening) }
         switch payment.state {
         case .sent where payment.hasExpiredTooOften: return nil
         case .waiting where order.continues && payment.continues(as: settings.caller): return .success(.recorded)
@@ -186,7 +199,7 @@ extension Engine {
         jobs[0].key = key
         return Payment(
             key: key, id: order.id, effect: order.effect, created: now, note: order.note, summary: order.summary,
-            phase: .waiting(nil, continues: false), since: now)
+            phase: .waiting(nil, continues: false), since: now, needsScreening: settings.screens)
     }
 
     // MARK: The limit of unmined payments

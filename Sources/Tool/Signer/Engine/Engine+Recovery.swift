@@ -89,6 +89,7 @@ extension Engine {
             var logged = recovered.attempts
             for place in logged.indices { logged[place].slot = family.slot(forLogged: logged[place], at: now) }
             payment.add(logged: logged)
+            if settings.screens { payment.needsScreening = true }
             let wasCancelled = recovered.attempts.last?.isCancellation == true
             if wasCancelled, [.waiting, .rejected].contains(payment.state.name) {
                 payment.phase = .cancelled(

@@ -224,8 +224,9 @@ extension Engine {
             describeDelay(in: slot)
         case (.pay(let order, _), _):
             guard let payment = jobs[0].key.flatMap({ book[$0] }) else { return hold(order, after: error) }
-            let isRejectedRetry = payment.hasExpiredTooOften && error.reason == Reason.rejected.rawValue
-            if [.waiting, .rejected].contains(payment.state.name) || isRejectedRetry {
+            let isDecision = error.reason == Reason.rejected.rawValue || error.isOf(.screeningDenied)
+            let endsStuckState = payment.hasExpiredTooOften && (isDecision || error.isOf(.screeningPending))
+            if [.waiting, .rejected].contains(payment.state.name) || endsStuckState {
                 return hold(order, after: error)
             }
             if let id = order.id, id == payment.id, let first = payment.firstTransaction {

@@ -16,6 +16,8 @@ struct EngineSettings: Sendable {
     var stuckAfter = Duration.seconds(600)
     /// How far the signer signs ahead of the chain. Besu's pool takes 200 transactions from one sender.
     var mostUnmined = 128
+    /// Whether a screening program must allow each payment.
+    var screens = false
 }
 
 /// Pays from one account. It is a pure state machine: each event gives changes for the journal, and actions.
@@ -30,6 +32,8 @@ struct Engine<Family: ChainFamily>: Sendable {
     var isRestored: Bool
     /// The first is the active one.
     var jobs: [Job<Family>] = []
+    /// Those that wait for the screening program, by their numbers.
+    var jobsInScreening: [Int: Job<Family>] = [:]
     var schedule = Schedule()
     var broadcaster = Broadcaster()
     var watch: Watch
@@ -56,6 +60,7 @@ struct Engine<Family: ChainFamily>: Sendable {
         isRestored = account.isRestored
         saved = account
         watch = Watch(at: now)
+        if settings.screens { markOpenPaymentsForScreening() }
         for payment in book.payments.values where payment.continues(as: settings.caller) {
             schedule.resume(payment, at: now)
         }
@@ -70,7 +75,9 @@ struct Engine<Family: ChainFamily>: Sendable {
         runJobs()
         surveyIfDue()
         let account = AccountState(head: head, isRestored: isRestored, family: family.stored)
-        let changes = book.takeChanges { [jobs] payment in jobs.contains { $0.concerns(payment) } }
+        let changes = book.takeChanges { [jobs, jobsInScreening] payment in
+            jobs.contains { $0.concerns(payment) } || jobsInScreening.values.contains { $0.concerns(payment) }
+        }
         for change in changes where change.payment.state.name != .waiting {
             lastRequests[change.payment.key] = nil
             schedule.forget(change.payment.key)
@@ -94,6 +101,7 @@ struct Engine<Family: ChainFamily>: Sendable {
             guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
             jobs[place].quote = .received(quote, at: now)
             if case .quoting = jobs[place].stage { jobs[place].stage = .ready }
+        case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
         case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
         case .signed(let result, let rejections):
             continueJob { engine throws(SignerError) in try engine.signingEnded(result, rejections) }
@@ -269,6 +277,7 @@ struct Job<Family: ChainFamily>: Sendable {
     var hasDetectedDrops = false
     var hasPolled = false
     var hasProbed = false
+    var screening: (verdict: ScreeningVerdict, time: Moment)?
     /// Whether a dry run has shown that the payment needs approvals, and isn't in the inbox.
     var mustOpenRequest = false
     /// The last draft that the job has built, and how many of the dearer ones the rules have refused.

@@ -15,6 +15,7 @@ enum Event<Family: ChainFamily>: Sendable {
     /// The client has its response, for a reply with `awaitsDelivery`.
     case delivered(CallID)
     case quoted(job: Int, Result<Family.Quote, SignerError>)
+    case screened(job: Int, ScreeningVerdict)
     case dryRunEnded(Result<DryRun, SignerError>)
     /// - Parameter rejections: those that the gateway has reported with the signature.
     case signed(Result<SignedBytes, SignerError>, rejections: [Rejection] = [])
@@ -60,6 +61,7 @@ enum EngineAction<Family: ChainFamily>: Sendable {
     ///   - order: set for a payment in people's terms, which the chain must confirm.
     ///   - wasAccepted: whether it was accepted earlier, under rules that may have changed since.
     case quote(job: Int, Family.QuoteRequest, order: Order<Family>?, wasAccepted: Bool)
+    case screen(job: Int, Order<Family>)
     case dryRun(SignatureOrder<Family>)
     case sign(SignatureOrder<Family>)
     case broadcast(Broadcast<Family>)

@@ -11,6 +11,7 @@ struct Schedule: Sendable {
     private enum Lane {
         case approvals
         case roomInInbox
+        case screening
         case other
     }
 
@@ -86,6 +87,7 @@ struct Schedule: Sendable {
             switch setback {
             case .needsApprovals: .approvals
             case .inboxFull: .roomInInbox
+            case .unscreened: .screening
             case .outage: payment.isBoundToSlot ? .other : nil
             case .delay, .obstacle, .declined, .rejected: .other
             }
@@ -118,6 +120,13 @@ struct Schedule: Sendable {
             let lane = histories[key]?.activeLane.take()
         else { return }
         endPause(in: lane)
+    }
+
+    /// The same for one that the screening program has allowed.
+    mutating func recordConsent(for key: PaymentKey) {
+        guard histories[key]?.activeLane == .screening else { return }
+        histories[key]?.activeLane = nil
+        endPause(in: .screening)
     }
 
     /// For a payment that has stopped waiting.
@@ -203,7 +212,7 @@ struct Schedule: Sendable {
             switch lane {
             case .approvals: inbox.givesHints ? Self.paceWithHints : Self.firstPause
             case .roomInInbox: max(Self.firstPause, Self.backoff(since: inboxFullSince, at: now))
-            case .other: Self.firstPause
+            case .screening, .other: Self.firstPause
             }
         nextTurns[lane] = now.adding(pause)
         // Otherwise, slow tries in two lanes would leave the backlog no turn.

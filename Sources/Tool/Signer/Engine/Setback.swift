@@ -11,6 +11,8 @@ enum Setback: Equatable, Sendable {
     case needsApprovals
     /// It needs approvals, but the gateway has not put it into the inbox.
     case inboxFull
+    /// No screening program has allowed it yet.
+    case unscreened
     /// No payment can be signed for now: signing is frozen, the enclave is locked, or a server is down or limits us.
     case outage
     /// This payment can't be signed for now, but others may.
@@ -25,7 +27,7 @@ enum Setback: Equatable, Sendable {
     /// Whether `POST payments` accepts a new payment all the same, and waits.
     var passesByItself: Bool {
         switch self {
-        case .needsApprovals, .inboxFull, .outage, .delay: true
+        case .needsApprovals, .inboxFull, .unscreened, .outage, .delay: true
         case .obstacle, .declined, .rejected: false
         }
     }
@@ -37,13 +39,15 @@ enum Setback: Equatable, Sendable {
         case .declined: !isInInbox
         // Without an id, nothing is left to wait for once the call has ended.
         case .outage, .obstacle: !isInInbox && !hasID
-        case .needsApprovals, .inboxFull, .delay: false
+        case .needsApprovals, .inboxFull, .unscreened, .delay: false
         }
     }
 }
 
 extension SignerError {
     var setback: Setback {
+        if isOf(.screeningDenied) { return .rejected }
+        if isOf(.screeningPending) || isOf(.screeningRequired) { return .unscreened }
         if isOf(.noncePending) || circumstance == .slowSimulation { return .delay }
         if lacksFunds { return isTemporary ? .delay : .obstacle }
         if isTemporary { return .outage }

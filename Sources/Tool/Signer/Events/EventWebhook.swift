@@ -9,7 +9,7 @@ import Primitives
 import TextFormats
 package import WebhookSigning
 
-/// Where the signer posts its events.
+/// Where the signer posts its events, or the payments to screen.
 package struct WebhookTarget: Sendable {
     /// The URL can hold a secret, so messages name only its host.
     let address: NodeAddress
@@ -23,6 +23,22 @@ package struct WebhookTarget: Sendable {
         self.address = address
         self.secret = secret
         digest = SHA256.digest(Array(url.utf8))
+    }
+
+    /// Signed by Standard Webhooks; nil if there is no memory for that.
+    func request(posting body: [UInt8], id: String) -> JSONRequest? {
+        let time = "\(Moment.now.milliseconds / 1000)"
+        guard let signature = secret.signature(of: body, id: id, timestamp: time) else { return nil }
+        var request = address.request(posting: body)
+        request.headers.add(contentsOf: [
+            ("webhook-id", id), ("webhook-timestamp", time), ("webhook-signature", signature),
+        ])
+        return request
+    }
+
+    /// Why a request got no response.
+    func cause(of error: any Error) -> String {
+        error is TimeLimitExceeded ? "the request timed out" : address.server.cause(of: error)
     }
 }
 
@@ -101,21 +117,15 @@ struct EventWebhook: Sendable {
     }
 
     private func post(_ event: PaymentEvent) async -> Undelivered? {
-        var request = target.address.request(posting: event.json.bytes)
-        request.needsOnlyHead = true
-        let time = "\(Moment.now.milliseconds / 1000)"
-        guard let signature = target.secret.signature(of: event.json.bytes, id: event.id, timestamp: time) else {
+        guard var request = target.request(posting: event.json.bytes, id: event.id) else {
             return Undelivered(cause: "not enough memory to sign the event")
         }
-        request.headers.add(contentsOf: [
-            ("webhook-id", event.id), ("webhook-timestamp", time), ("webhook-signature", signature),
-        ])
+        request.needsOnlyHead = true
         do {
             let status = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit).status
             return (200...299).contains(status) ? nil : Undelivered(cause: "HTTP status \(status)")
         } catch {
-            return Undelivered(
-                cause: error is TimeLimitExceeded ? "the request timed out" : target.address.server.cause(of: error))
+            return Undelivered(cause: target.cause(of: error))
         }
     }
 }

@@ -23,6 +23,15 @@ enum SignerOpenAPI {
             "servers": [["url": ".", "description": "The signer's URL, including its token."]],
             "paths": .members(payments + wallets + others),
             "webhooks": [
+                "screening": [
+                    "post": [
+                        "summary": "A payment sent to the --screening-url URL, signed like an event.",
+                        "requestBody": content(.schema("Screening")).adding("required", true),
+                        "responses": [
+                            "200": content(.schema("Verdict")).adding("description", "Any other response means later.")
+                        ],
+                    ]
+                ],
                 "event": [
                     "post": [
                         "summary": """
@@ -37,7 +46,7 @@ enum SignerOpenAPI {
                             ]
                         ],
                     ]
-                ]
+                ],
             ],
             "components": ["schemas": SignerSchemas.all],
         ]

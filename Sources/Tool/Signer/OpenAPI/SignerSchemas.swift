@@ -20,7 +20,7 @@ enum SignerSchemas {
             "Warning": .object(optional: [
                 ("warning", .text, "Present if a different transaction was already signed with this payment_id.")
             ]),
-            "Error": error,
+            "Screening": screening, "Verdict": verdict, "Error": error,
         ]
     }
 
@@ -113,6 +113,16 @@ enum SignerSchemas {
             ("timestamp", .time, "When the payment changed."),
             ("data", .schema("Payment"), "The payment at that time."),
         ])
+    }
+
+    private static var screening: JSONValue {
+        .object(required: [order[0], chain[0], chain[2], ("to", .text, "The recipient's address."), order[2]])
+    }
+
+    private static var verdict: JSONValue {
+        .object(
+            required: [("decision", .choice(["allow", "deny", "later"]), "Whether the payment may be signed.")],
+            optional: [("reason", .text, "Required with deny. It appears in the payment's explanation.")])
     }
 
     private static var eventList: JSONValue {

@@ -126,6 +126,9 @@ extension ChainService {
                 return try await self.quote(request, for: order, from: payer, on: chain)
             }
             return .quoted(job: job, quote)
+        case .screen(let job, let order):
+            let verdict = await context.options.screening?.verdict(on: order, from: payer, on: chain)
+            return .screened(job: job, verdict ?? .later(failure: nil))
         case .dryRun(let order):
             let run = await result {
                 try await request(order, by: payer) { try await context.client.dryRun($0, by: payer, labels: $1) }

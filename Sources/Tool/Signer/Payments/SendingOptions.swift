@@ -20,6 +20,8 @@ package struct SendingOptions: Sendable {
     package var confirmations: Int64?
     /// nil if the signer continues the journal's open payments from its start.
     package var gate: SendingGate?
+    /// If set, it must allow each payment, and the signer signs nothing else.
+    package var screening: ScreeningProgram?
 
     package init() {}
 
@@ -31,7 +33,7 @@ package struct SendingOptions: Sendable {
         EngineSettings(
             caller: caller, requiresID: requiresID, bumps: bumps && !transactionsExpire,
             resendAfter: transactionsExpire ? min(resendAfter, .seconds(2)) : resendAfter, bumpAfter: bumpAfter,
-            stuckAfter: stuckAfter)
+            stuckAfter: stuckAfter, screens: screening != nil)
     }
 }
 

@@ -95,6 +95,7 @@ package struct SignerRefusal: Error, NodeDelay, Sendable {
         let ofRules: [Reason?] = [.notPermitted, .overBudget, .noGrant, .rejected, .approvalRequired, .outOfRange]
         let ofSigner: [SignerError.Cause?] = [
             .idConflict, .insufficientFunds, .nodeRefused, .noncePending, .outcomeUnknown, .paymentClosed,
+            .screeningDenied, .screeningRequired,
         ]
         return ofRules.contains(Reason(rawValue: reason)) || ofSigner.contains(SignerError.Cause(rawValue: reason))
     }

@@ -26,7 +26,7 @@ extension EthereumMethods {
         let signing = calls.prefix { $0.method != Method.sendTransaction.rawValue }.indices.compactMap { place in
             calls[place].method.flatMap(SigningMethod.init).map { (place: place, method: $0) }
         }
-        guard signing.count > 1 else { return [:] }
+        guard signing.count > 1, !screens else { return [:] }
         let start = ContinuousClock.now
         var requests: [Result<SignatureRequest<WrittenJSON>, SignerError>] = []
         for (place, method) in signing {

@@ -52,6 +52,8 @@ struct EthereumMethods: Sendable {
     let payments: TransactionSender?
     let waiter: ApprovalWaiter
     let result: SignerOptions.ResultForm
+    /// Whether the signer has a screening program.
+    let screens: Bool
 
     func answer(_ method: Method, _ call: RPCCall, for client: SignerRequest.Client) async throws -> WrittenJSON {
         switch method {
@@ -82,6 +84,7 @@ struct EthereumMethods: Sendable {
 
     /// What the gateway must be asked for a call.
     func request(_ method: SigningMethod, _ call: RPCCall) async throws -> SignatureRequest<WrittenJSON> {
+        guard !screens else { throw SignerError.cannotBeScreened }
         switch method {
         case .signTransaction:
             return try await request(TransactionFields(call.arguments("transaction")[0]))

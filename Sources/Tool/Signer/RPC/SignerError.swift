@@ -41,6 +41,10 @@ struct SignerError: Error, Sendable {
         /// Says nothing about whether the payment is paid.
         case cannotCancel = "cannot_cancel"
         case unknownCursor = "unknown_cursor"
+        case screeningDenied = "screening_denied"
+        case screeningPending = "screening_pending"
+        /// This call, or this process, can't screen the payment.
+        case screeningRequired = "screening_required"
 
         fileprivate var status: Int {
             switch self {
@@ -49,7 +53,8 @@ struct SignerError: Error, Sendable {
                 .cannotCancel, .unknownCursor:
                 409
             case .gatewayUnavailable, .forgedAnswer, .nodeUnavailable, .nodeRefused, .outcomeUnknown: 502
-            case .journalUnavailable, .noncePending: 503
+            case .journalUnavailable, .noncePending, .screeningPending: 503
+            case .screeningDenied, .screeningRequired: 403
             }
         }
     }

@@ -70,6 +70,17 @@ enum SignerRoute: Sendable {
         }
     }
 
+    /// Whether a signer with a screening program serves it. Such a route signs only through the engine, if at all.
+    var isServedWithScreening: Bool {
+        switch self {
+        case .upcheck, .healthcheck, .ready, .metrics, .budgets, .balances, .events, .openAPI, .publicKeys: true
+        case .wallet(.address), .wallet(.account), .wallet(.create), .payments: true
+        // `EthereumMethods` refuses each method that returns a signature.
+        case .rpc: true
+        default: false
+        }
+    }
+
     private static func named(_ path: Substring) -> SignerRoute? {
         switch path {
         case "", "/": .rpc

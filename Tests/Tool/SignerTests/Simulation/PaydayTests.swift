@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Foundation
 import Testing
 import TextFormats
+import VectorKit
 
 @testable import Signer
 
 /// All times are those of the simulated clock.
 @Suite("A long list that waits for people")
 struct PaydaySimulationTests {
-    private static let rows = ProcessInfo.processInfo.environment["RENCLAVE_LONG"] == "1" ? 1000 : 200
+    private static let rows = RunLength.of(short: 200, long: 1000)
 
     private func waitingList<World: SimulatedWorld>(
         on _: World.Type, rows: Int = 60, _ people: SimulatedPeople

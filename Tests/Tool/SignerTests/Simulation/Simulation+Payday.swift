@@ -20,6 +20,7 @@ extension Simulation {
         latency = 10
         gateway.people = people
         signer.settings = EngineSettings(caller: "payouts", resendAfter: .seconds(2), mostUnmined: 2000)
+        signer.settings.screens = screening != nil
         for amount in 1...rows { _ = invoices.add(amount: amount, continues: true) }
         try beginChain()
         try startSigner()

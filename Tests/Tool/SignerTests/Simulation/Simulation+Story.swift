@@ -102,7 +102,8 @@ extension Simulation {
         for number in 1...Invoices<World>.usualCount {
             let isTwin = number > 1 && dice.chance(3)
             let amount = UInt64(isTwin ? number - 1 : number)
-            let id = invoices.add(amount: amount, continues: dice.chance(80) || Family.transactionsExpire)
+            let id = invoices.add(
+                amount: amount, continues: dice.chance(80) || Family.transactionsExpire || screening != nil)
             if dice.chance(3) {
                 gateway.results[amount] =
                     World.isToken(amount) && !Family.transactionsExpire && dice.chance(60) ? .movedNothing : .reverted

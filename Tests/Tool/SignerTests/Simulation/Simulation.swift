@@ -66,6 +66,8 @@ final class Simulation<World: SimulatedWorld> {
     /// If set, each call to a node or to the gateway takes this many milliseconds.
     var latency: Int64?
     var frozenSince: Moment?
+    /// If set, no payment may be signed without its consent.
+    var screening: SimulatedScreening?
     /// Set once the disk was lost, because a recovery then repeats the past.
     var hasLostJournal = false
     /// Set while the journal is empty after a loss. The operator then keeps the clients away.
@@ -149,10 +151,14 @@ final class Simulation<World: SimulatedWorld> {
             inFlight.remove(name)
             if case .failure(let error) = result, error.setback == .rejected { refusedIDs.insert(name) }
         case .notify: break
+        case .screen(let job, let order):
+            let verdict = screening?.verdict(on: order.id ?? "", at: now)
+            post(.event(.screened(job: job, verdict ?? .later(failure: "timed out"))), delay: verdict == nil ? 5000 : 0)
         case .sign(let order):
             guard signer.engine?.isRestored != true else {
                 throw Violation(description: "a restored journal has signed")
             }
+            try checkScreening(of: order)
             // The request has left, so a crash no longer stops the signature.
             let result = gateway.sign(order, orders: invoices.orders, at: now)
             post(.event(.signed(result, rejections: gateway.requests(for: order).rejections)))
@@ -162,13 +168,14 @@ final class Simulation<World: SimulatedWorld> {
         }
     }
 
-    private func post(_ message: Message, calls: Int = 0) {
+    private func post(_ message: Message, calls: Int = 0, delay: Int64 = 0) {
         var due = now.milliseconds + Int64(dice.chance(2) ? dice.number(100...1200) : dice.number(1...20))
         if let latency {
             due = now.milliseconds
             if case .event = message { due += latency * Int64(max(calls, 1)) }
         }
         if calls > 0, let gate = node.gate { due = max(due, gate.time) }
+        due += delay
         messages.insert((due, signer.generation, message), at: messages.firstIndex { $0.due > due } ?? messages.count)
     }
 
@@ -188,7 +195,7 @@ final class Simulation<World: SimulatedWorld> {
         case .survey(let request): return .surveyed(await World.survey(request, at: node))
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.isFrozen)
         case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
-        case .reply, .notify, .sign: return nil
+        case .reply, .notify, .sign, .screen: return nil
         }
     }
 

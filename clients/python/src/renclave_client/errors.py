@@ -60,12 +60,12 @@ class NotAuthorized(RenclaveError):
 
 
 class NotPermitted(RenclaveError):
-    """No rule permits it."""
+    """No rule permits it, or the screening program has denied it."""
 
     next_step = (
         "Do not retry, split the request or try other terms. Tell a person: only the members can change the rules."
     )
-    reasons = ("not_permitted",)
+    reasons = ("not_permitted", "screening_denied")
 
 
 class OverBudget(RenclaveError):
@@ -200,7 +200,10 @@ class StillPending(OutcomeUnknown):
 class OperatorNeeded(RenclaveError):
     """The signer's journal needs attention, or a server has failed."""
 
-    reasons = ("needs_confirmation", "address_in_use", "journal_required", "journal_unavailable", "internal")
+    reasons = (
+        "needs_confirmation", "address_in_use", "journal_required", "journal_unavailable", "internal",
+        "screening_required",
+    )
 
 
 class ForgedAnswer(RenclaveError):
@@ -217,7 +220,7 @@ class Unavailable(RenclaveError):
     reasons = (
         "gateway_unavailable", "node_unavailable", "nonce_pending", "busy", "rate_limited", "request_timeout",
         "enclave_unavailable", "enclave_timeout", "audit_unavailable", "entropy_failed", "out_of_secure_memory",
-        "clock_went_back", "state_unwritable", "floor_unknown",
+        "clock_went_back", "state_unwritable", "floor_unknown", "screening_pending",
     )
 
 

@@ -73,7 +73,13 @@ struct SignerCommand: ToolCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The file with the secret that signs webhook events. It is created if missing.", valueName: "file"),
+            "Ask the program at this URL before each payment, and refuse all other calls that sign.", valueName: "url"))
+    var screeningUrl: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The file with the secret that signs events and screening requests. It is created if missing.",
+            valueName: "file"),
         completion: .file())
     var webhookSecretFile: String?
 
@@ -134,7 +140,7 @@ struct SignerCommand: ToolCommand {
                 """)
         }
         options.sending.requiresID = requireId
-        options.webhook = try webhookTarget(hasNode: !options.chains.isEmpty, in: session)
+        try addWebhookAndScreening(to: &options, in: session)
         options.lowBalances = try lowBalance.map { try TypedAmount($0, in: "--low-balance") }
         guard lowBalance.isEmpty || !options.chains.isEmpty else {
             throw CommandFailure.misuse("--low-balance requires --node.")
@@ -144,15 +150,30 @@ struct SignerCommand: ToolCommand {
         return options
     }
 
-    private func webhookTarget(hasNode: Bool, in session: CommandSession) throws(CommandFailure) -> WebhookTarget? {
-        guard let url = webhook ?? session.environment(Self.webhookVariable).flatMap({ $0.isEmpty ? nil : $0 }) else {
-            guard webhookSecretFile == nil else { throw .misuse("--webhook-secret-file requires --webhook.") }
-            return nil
+    private func addWebhookAndScreening(
+        to options: inout SignerOptions, in session: CommandSession
+    ) throws(CommandFailure) {
+        let hasNode = !options.chains.isEmpty
+        if let url = webhook ?? session.environment(Self.webhookVariable).flatMap({ $0.isEmpty ? nil : $0 }) {
+            options.webhook = try target(url, of: "--webhook", hasNode: hasNode, in: session)
         }
+        if let screeningUrl {
+            let target = try target(screeningUrl, of: "--screening-url", hasNode: hasNode, in: session)
+            options.sending.screening = ScreeningProgram(at: target)
+        }
+        guard webhookSecretFile == nil || options.webhook != nil || screeningUrl != nil else {
+            throw .misuse("--webhook-secret-file requires --webhook or --screening-url.")
+        }
+    }
+
+    private func target(
+        _ url: String, of option: String, hasNode: Bool, in session: CommandSession
+    ) throws(CommandFailure) -> WebhookTarget {
         guard let file = webhookSecretFile, hasNode else {
-            throw .misuse("--webhook requires --node and --webhook-secret-file.")
+            throw .misuse("\(option) requires --node and --webhook-secret-file.")
         }
-        guard NodeAddress(url) != nil else { throw .misuse("The webhook's URL \(NodeAddress.rule).") }
+        let invalid = CommandFailure.misuse("The URL in \(option) \(NodeAddress.rule).")
+        guard NodeAddress(url) != nil else { throw invalid }
         if !MemberFiles.exists(file) {
             let line = Array("whsec_\(Base64.encode(try AttestationNonce.fresh()))\n".utf8)
             try FileBatch.write(line.span, to: file, mode: 0o600, force: false, remarkingOn: session.output)
@@ -160,7 +181,8 @@ struct SignerCommand: ToolCommand {
         guard let secret = WebhookSecret(file: try MemberFiles.read(file, "webhook secret", in: session)) else {
             throw .misuse("The file in --webhook-secret-file \(WebhookSecret.rule).")
         }
-        return WebhookTarget(url: url, secret: secret)
+        guard let target = WebhookTarget(url: url, secret: secret) else { throw invalid }
+        return target
     }
 
     static func newToken() throws(CommandFailure) -> String {
