@@ -130,6 +130,9 @@ def use_inbox(company: Watched, dora: KeyHolder) -> None:
     inbox = Inbox(company.first)
     inbox.call = lambda target, body=None: (200, company.call(target, body))
     inbox.approve(request, dora)
+    company.call("/inbox/states", {"requests": [request]})
+    approval = EXCHANGES["POST /inbox/approve"]["request"]
+    company.call("/inbox/decisions", {"decisions": [approval, approval | {"request": NONCE}]})
     inbox.reject(request, dora, "Northwind has sent a corrected invoice")
     wait_until("the peer has a copy", lambda: "POST /inbox/copies" in EXCHANGES)
     company.call("/inbox/copy", EXCHANGES["POST /inbox/copies"]["request"]["requests"][0])

@@ -30,7 +30,7 @@ struct InboxTests {
         return try InboxEntry(request, at: time)
     }
 
-    private static func approval(_ name: String, at time: Int64, isVoid: Bool = false) -> InboxEntry.Approval {
+    static func approval(_ name: String, at time: Int64, isVoid: Bool = false) -> InboxEntry.Approval {
         var approval = InboxEntry.Approval(
             ApproverSignature(name: name, signature: Array(repeating: 1, count: 64)), at: time)
         approval.isVoid = isVoid
@@ -52,7 +52,7 @@ struct InboxTests {
             let payment = try #require(CallersPayment(caller: caller, identifier: "INV-0"))
             return Inbox(rejections: stored.rejections, now: { now }).requests(for: payment).map(\.rejection?.name)
         }
-        #expect(stored.rejections.count == 1000 && stored.entries.count == Inbox.mostEntries)
+        #expect(stored.rejections.count == 1000 && stored.entries.count == 1000)
         #expect(try rejecters(caller: "c", at: 999) == ["a"])
         #expect(try rejecters(caller: "other", at: 999) == [])
         #expect(try rejecters(caller: "c", at: 1000) == [])
@@ -116,14 +116,17 @@ struct InboxTests {
         #expect(try !inbox.merge(Self.entry(1)) && inbox.entries.isEmpty)
     }
 
-    @Test("long texts fill it sooner, and only decided entries make room")
-    func size() throws {
-        let inbox = Inbox { 0 }
-        for number in 0..<60 { inbox.merge(try Self.entry(number, caller: "c\(number % 3)", padding: 30_000)) }
-        #expect(inbox.entries.count == 34)
-        #expect(try !inbox.merge(Self.entry(60, padding: 30_000)))
-        _ = inbox.change(inbox.entries[5].identifier) { $0.signedAt = 1 }
-        #expect(try inbox.merge(Self.entry(60, padding: 30_000)) && inbox.entries.count { $0.isOpen } == 34)
+    @Test("copies agree on the list, and the newest rules decide whether passkeys may approve it")
+    func mergingLists() throws {
+        var (old, new) = try (Self.entry(1), Self.entry(1))
+        old.list = "March"
+        old.acceptsPasskeyLists = true
+        old.rules = RulesStamp(version: 1, digest: [])
+        new.rules = RulesStamp(version: 2, digest: [])
+        #expect(old.forEarlierRelease.merged(with: old) == old && old.merged(with: old.forEarlierRelease) == old)
+        for merged in [old.merged(with: new), new.merged(with: old)] {
+            #expect(merged.list == "March" && !merged.acceptsPasskeyLists)
+        }
     }
 
     @Test("of two entries for one request, only the older one whose run answers can be approved")

@@ -59,6 +59,14 @@ final class Route: Sendable {
         }
     }
 
+    /// The same for work that reads the body's fields.
+    convenience init(reading call: Call, _ work: @escaping @Sendable (Received, JSONBody) async throws -> Answer) {
+        self.init(call) { received in
+            let body = try JSONBody(received.body, call.request)
+            return .task { try await work(received, body) }
+        }
+    }
+
     var path: String { call.path }
     /// Whether a body is read; for `GET` it is ignored.
     var readsBody: Bool { call.method == .post }

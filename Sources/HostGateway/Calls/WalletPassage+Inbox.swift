@@ -34,13 +34,11 @@ extension WalletPassage {
 
     /// The keys of the entries that peers may know more about: those of the requests that lack approvals, and the
     /// earlier requests for the payment of a dry run.
-    func inboxKeys(of results: CallResults) -> [[UInt8]] {
-        var keys = results.waitingKeys
+    func inboxKeys(of results: CallResults) -> Set<[UInt8]> {
+        var keys = Set(results.waitingKeys)
         for case .answered(let result) in results.parts where !result.isSignature {
             guard let payment = result.callersPayment else { continue }
-            for entry in services.inbox.own.entries(where: { $0.callersPayment == payment }) {
-                if !keys.contains(entry.key) { keys.append(entry.key) }
-            }
+            keys.formUnion(services.inbox.own.entries(with: .paymentID(payment)).map(\.key))
         }
         return keys
     }
@@ -62,12 +60,11 @@ extension WalletPassage {
 
     /// Looks into the fleet's inbox, and claims the approvals that are enough.
     func sort(_ results: CallResults) async -> Sorted {
-        let keys = inboxKeys(of: results)
         let view = await services.inbox.view(
-            key: keys.count == 1 ? keys[0] : nil, requestIdentifier: received.requestIdentifier)
+            keys: inboxKeys(of: results), requestIdentifier: received.requestIdentifier)
         var sorted = Sorted(results: results)
         for case (let place, .waits(let request, let refusal)) in results.parts.enumerated() {
-            let call = WaitingCall(refusal, request, in: services.inbox, as: view, webhook: services.webhook)
+            let call = WaitingCall(refusal, request, in: services.inbox, as: view)
             if let entry = call.claimApproved() {
                 sorted.approved.append(Approved(place: place, call: call, entry: entry, peer: view.peer(for: entry)))
             } else {

@@ -89,7 +89,7 @@ struct WalletPassage: Sendable {
         case .answered(let result):
             guard let decision = result.decision, decision.operation != nil else { return }
             let signed = services.inbox.noteSignature(result, decision, used: entry)
-            if let signed { services.webhook?.send(.signed(signed)) }
+            if let signed { services.inbox.notices?.announce(.signed, signed) }
         case .refused(let refusal):
             if let short = refusal.budget { services.webhook?.note(short) }
         case .waits:
@@ -131,8 +131,7 @@ struct WalletPassage: Sendable {
     }
 
     private func isInOwnInbox(_ results: CallResults) -> Bool {
-        let keys = results.waitingKeys
-        return !services.inbox.own.entries { keys.contains($0.key) }.isEmpty
+        !services.inbox.own.entries(withKeys: Set(results.waitingKeys)).isEmpty
     }
 
     /// The enclave enters a wait for lack of the grant only when the call comes again: until then, the holder might

@@ -11,26 +11,36 @@ import TextFormats
 ///
 /// An entry only ever gains facts, so copies from peers can be merged in any order.
 final class Inbox: Sendable {
-    static let mostEntries = 256
-    /// Of their JSON. The whole inbox fits into one answer of a peer.
-    static let mostBytes = 3 << 19
+    /// Each dry run lists the requests for its payment ID, and a caller can open thousands of them.
+    private static let mostForPaymentID = 256
 
-    private struct Kept {
-        let entry: InboxEntry
-        let byteCount: Int
+    private struct State {
+        var table = InboxTable()
+        var room = InboxRoom()
+        var rejections = KeptRejections()
+        var unsavedRejections: [KeptRejection] = []
+        /// That of the rules in ``room``.
+        var outline: RulesOutline?
 
-        init(_ entry: InboxEntry) {
-            self.entry = entry
-            byteCount = entry.json.count
+        /// - Returns: false if there is no room.
+        mutating func put(_ entry: InboxEntry, isNew: Bool = false) -> Bool {
+            let row = InboxTable.Row(entry)
+            let evicted = isNew ? room.evictions(forNew: row, in: table) : room.evictions(forAdmitted: row, in: table)
+            guard let evicted else { return false }
+            for spare in evicted { table.remove(spare.entry.identifier) }
+            table.put(row)
+            return true
+        }
+
+        @discardableResult
+        mutating func keepRejection(of entry: InboxEntry, at now: Int64) -> Bool {
+            guard let rejection = KeptRejection(entry), rejections.add(rejection, at: now) else { return false }
+            unsavedRejections.append(rejection)
+            return true
         }
     }
 
-    /// The oldest first.
-    private let kept = Mutex<[Kept]>([])
-    private let keptRejections = Mutex(KeptRejections())
-    /// Those that answered at the last look; nil before it.
-    private let runs = Mutex<Set<[UInt8]>?>(nil)
-    private let knownRules = Mutex(RulesInForce.unknown)
+    private let state = Mutex(State())
     private let now: @Sendable () -> Int64
 
     /// - Parameter now: milliseconds since 1970.
@@ -39,70 +49,123 @@ final class Inbox: Sendable {
         now: @escaping @Sendable () -> Int64 = { Moment.now.milliseconds }
     ) {
         self.now = now
-        for rejection in rejections { keptRejections.withLock { _ = $0.add(rejection, at: now()) } }
-        for entry in entries { merge(entry) }
+        for rejection in rejections { state.withLock { _ = $0.rejections.add(rejection, at: now()) } }
+        // No run is known to have ended yet, so stale entries would use up their callers' shares.
+        for entry in entries { merge(entry, wasAdmitted: true) }
     }
+
+    private func withCurrent<Value: Sendable>(_ work: (inout State) throws -> Value) rethrows -> Value {
+        try state.withLock { state in
+            state.table.removeExpired(at: now())
+            return try work(&state)
+        }
+    }
+
+    // MARK: Reading
 
     var time: Int64 { now() }
 
-    /// The entries whose time is not over, the oldest first.
-    var entries: [InboxEntry] { withCurrent { $0.map(\.entry) } }
+    var size: InboxSize { withCurrent { $0.table.size } }
 
-    /// Some of them. It copies no others, because each signature asks.
-    func entries(where isWanted: (InboxEntry) -> Bool) -> [InboxEntry] {
-        withCurrent { $0.compactMap { isWanted($0.entry) ? $0.entry : nil } }
+    var revisions: ClosedRange<UInt64> { state.withLock { $0.table.revisions } }
+
+    /// The entries that haven't expired, the oldest first.
+    var entries: [InboxEntry] { withCurrent { $0.table.rows }.oldestFirst }
+
+    func entries(with index: InboxTable.Index) -> [InboxEntry] { withCurrent { $0.table.entries(with: index) } }
+
+    /// - Parameter keys: nil for all.
+    func entries(withKeys keys: Set<[UInt8]>?) -> [InboxEntry] {
+        guard let keys else { return entries }
+        return keys.flatMap { entries(with: .key($0)) }.sorted { $0.precedes($1) }
     }
 
-    var rejections: [KeptRejection] { keptRejections.withLock { $0.all(at: now()) } }
+    func entry(_ identifier: [UInt8]) -> InboxEntry? { withCurrent { $0.table.row(identifier)?.entry } }
+
+    func changes(after known: UInt64, untilBytes limit: Int) -> (entries: [InboxEntry], revision: UInt64) {
+        withCurrent { $0.table.changes(after: known, untilBytes: limit) }
+    }
+
+    var rejections: [KeptRejection] { state.withLock { $0.rejections.all(at: now()) } }
 
     func rejectedRequests(for payment: CallersPayment) -> [PaymentRequest] {
-        keptRejections.withLock { $0.requests(for: payment, at: now()) }
+        state.withLock { $0.rejections.requests(for: payment, at: now()) }
     }
 
-    /// All requests for a payment, including rejected ones whose entries have made room.
+    /// The newest requests for a payment, and all rejected ones, even if their entries have made room.
     func requests(for payment: CallersPayment) -> [PaymentRequest] {
-        let present = entries { $0.callersPayment == payment }.map(\.paymentRequest)
+        let present = entries(with: .paymentID(payment)).suffix(Self.mostForPaymentID).map(\.paymentRequest)
         let rejected = rejectedRequests(for: payment)
         return rejected + present.filter { request in !rejected.contains { $0.identifier == request.identifier } }
     }
 
-    /// Takes note of the runs that answer. The entries of others make room, if none is left.
-    func note(runs: Set<[UInt8]>) { self.runs.withLock { $0 = runs } }
-
-    /// The rules at the last look. The entries that they outdate make room first.
-    var rules: RulesInForce {
-        get { knownRules.withLock { $0 } }
-        set { knownRules.withLock { $0 = newValue } }
+    /// An entry as people see it. A stored warning tells only what was known when its entry was made, so this adds
+    /// one for twins that have come since.
+    func addingWarning(to entry: InboxEntry, runs: Set<[UInt8]>) -> InboxEntry {
+        guard entry.warning == nil, entry.isUndecided, entry.payment.isFlexible else { return entry }
+        var shown = entry
+        shown.warning = entries(with: .payment(entry.payment)).warning(for: entry, runs: runs)
+        return shown
     }
+
+    // MARK: Runs and rules
+
+    /// Takes note of the runs that answer. The entries of others make room, if none is left.
+    func note(runs: Set<[UInt8]>) { state.withLock { $0.room.runs = runs } }
+
+    /// The rules at the last look.
+    var rules: RulesInForce { state.withLock { $0.room.rules } }
+
+    /// Switches to other rules, and keeps the entries open that the change doesn't concern.
+    ///
+    /// - Returns: the entries that needed a new stamp for that.
+    func adopt(_ rules: RulesInForce, outline: RulesOutline?) -> [InboxEntry] {
+        withCurrent { state in
+            let (earlier, earlierOutline) = (state.room.rules, state.outline)
+            defer {
+                state.room.rules = rules
+                state.outline = outline
+            }
+            guard earlier.version != RulesInForce.unknown.version, earlier.version < rules.version else { return [] }
+            // An entry that was kept open before still has its old digest.
+            let concernsNoCaller = rules.callerDigests.isSuperset(of: earlier.callerDigests)
+            let change = concernsNoCaller ? RecipientChange() : earlierOutline.flatMap { outline?.change(since: $0) }
+            guard let change else { return [] }
+            var kept: [InboxEntry] = []
+            for var entry in state.table.rows.oldestFirst where rules.outdate(entry) && !earlier.outdate(entry) {
+                guard let stamp = entry.rules, stamp.version <= earlier.version, !change.concerns(entry.text) else {
+                    continue
+                }
+                entry.rules = RulesStamp(version: rules.version, digest: stamp.digest)
+                if state.put(entry) { kept.append(entry) }
+            }
+            return kept
+        }
+    }
+
+    // MARK: Changing
 
     /// Adds an entry, or what it knows beyond the one that is here.
     ///
     /// - Returns: whether anything has changed.
     @discardableResult
-    func merge(_ entry: InboxEntry) -> Bool {
-        let isNewRejection = keepRejection(of: entry)
-        var entry = entry
-        // A peer that has missed a rejection can offer its open copy after the rejected one has made room.
-        let kept = entry.callersPayment.map(rejectedRequests)?.first { $0.identifier == entry.identifier }
-        if entry.rejection == nil, let rejection = kept?.rejection {
-            entry.rejection = InboxEntry.Rejection(name: rejection.name, reason: rejection.reason, at: now())
-        }
-        return mergeEntry(entry) || isNewRejection
-    }
-
-    @discardableResult
-    private func keepRejection(of entry: InboxEntry) -> Bool {
-        guard let rejection = KeptRejection(entry) else { return false }
-        return keptRejections.withLock { $0.add(rejection, at: now()) }
-    }
-
-    private func mergeEntry(_ entry: InboxEntry) -> Bool {
-        withCurrent { kept in
-            guard let place = kept.firstIndex(where: { $0.entry.identifier == entry.identifier }) else {
-                return entry.text.validUntil > now() && add(entry, to: &kept)
+    func merge(_ entry: InboxEntry, wasAdmitted: Bool = false) -> Bool {
+        withCurrent { state in
+            let now = now()
+            let isNewRejection = state.keepRejection(of: entry, at: now)
+            var entry = entry
+            // A peer that has missed a rejection can offer its open copy after the rejected one has made room.
+            let kept = entry.callersPayment.map { state.rejections.requests(for: $0, at: now) } ?? []
+            if entry.rejection == nil,
+                let rejection = kept.first(where: { $0.identifier == entry.identifier })?.rejection
+            {
+                entry.rejection = InboxEntry.Rejection(name: rejection.name, reason: rejection.reason, at: now)
             }
-            let merged = kept[place].entry.merged(with: entry)
-            return merged != kept[place].entry && Self.replace(at: place, by: merged, in: &kept)
+            guard let known = state.table.row(entry.identifier)?.entry else {
+                return entry.text.validUntil > now && state.put(entry, isNew: !wasAdmitted) || isNewRejection
+            }
+            let merged = known.merged(with: entry)
+            return merged != known && state.put(merged) || isNewRejection
         }
     }
 
@@ -111,30 +174,16 @@ final class Inbox: Sendable {
     /// - Parameter runs: those that answer.
     /// - Returns: nil if the inbox is full.
     func enter(_ new: InboxEntry, runs: Set<[UInt8]>) -> (entry: InboxEntry, isNew: Bool)? {
-        withCurrent { kept in
-            let twins = kept.map(\.entry).filter { $0.key == new.key }.markingStale(runs: runs)
+        withCurrent { state in
+            let twins = state.table.entries(with: .key(new.key)).markingStale(runs: runs)
             let same = twins.first { $0.identifier == new.identifier }
             if let open = twins.first(where: \.isOpen) ?? same { return (open, false) }
             var new = new
-            new.warning = new.warning ?? kept.map(\.entry).warning(for: new, runs: runs)
-            return add(new, to: &kept) ? (new, true) : nil
+            if new.warning == nil, new.payment.isFlexible {
+                new.warning = state.table.entries(with: .payment(new.payment)).warning(for: new, runs: runs)
+            }
+            return state.put(new, isNew: true) ? (new, true) : nil
         }
-    }
-
-    /// Entries as people see them. A stored warning tells only what was known when its entry was made, so this adds
-    /// those for twins that have come since.
-    func addingWarnings(to shown: [InboxEntry], runs: Set<[UInt8]>) -> [InboxEntry] {
-        let byPayment = Dictionary(grouping: entries { $0.text.flexible != nil }, by: \.payment)
-        return shown.map { entry in
-            var entry = entry
-            entry.warning = entry.warning ?? byPayment[entry.payment]?.warning(for: entry, runs: runs)
-            return entry
-        }
-    }
-
-    /// The same for one.
-    func addingWarning(to entry: InboxEntry, runs: Set<[UInt8]>) -> InboxEntry {
-        addingWarnings(to: [entry], runs: runs)[0]
     }
 
     /// Changes one entry.
@@ -143,14 +192,18 @@ final class Inbox: Sendable {
     func change(
         _ identifier: [UInt8], _ change: (inout InboxEntry) throws -> Void
     ) rethrows -> (before: InboxEntry, after: InboxEntry)? {
-        try withCurrent { kept in
-            guard let place = kept.firstIndex(where: { $0.entry.identifier == identifier }) else { return nil }
-            let before = kept[place].entry
+        try withCurrent { state in
+            guard let before = state.table.row(identifier)?.entry else { return nil }
             var after = before
             try change(&after)
-            guard Self.replace(at: place, by: after, in: &kept) else { return nil }
+            if before.isUndecided, !after.isUndecided {
+                // A signature or a rejection is recorded even in a full inbox, where its entry can then make room.
+                if !state.put(after) { state.table.put(InboxTable.Row(after)) }
+            } else if after != before, !state.put(after) {
+                return nil
+            }
             // Under the same lock, so a signature either closes the entry first, or finds the rejection.
-            keepRejection(of: after)
+            state.keepRejection(of: after, at: now())
             return (before, after)
         }
     }
@@ -160,76 +213,31 @@ final class Inbox: Sendable {
     ///
     /// - Returns: the entries that have changed; nil if another one has claimed the payment.
     func claimPayment(for entry: InboxEntry) -> [InboxEntry]? {
-        withCurrent { kept in
-            guard let current = kept.first(where: { $0.entry.identifier == entry.identifier })?.entry,
-                !current.signatures.isEmpty
-            else { return nil }
+        withCurrent { state in
+            guard let current = state.table.row(entry.identifier)?.entry, !current.signatures.isEmpty else {
+                return nil
+            }
             guard current.signedAt == nil else { return [] }
             var changed: [InboxEntry] = []
-            for place in kept.indices {
-                var other = kept[place].entry
-                guard other.payment == entry.payment, other.identifier != entry.identifier, other.isUndecided,
-                    !other.signatures.isEmpty
-                else { continue }
+            for var other in state.table.entries(with: .payment(entry.payment)) {
+                guard other.identifier != entry.identifier, other.isUndecided, !other.signatures.isEmpty else {
+                    continue
+                }
                 other.voidApprovals()
-                if Self.replace(at: place, by: other, in: &kept) { changed.append(other) }
+                // It adds a few bytes, and must not fail in a full inbox.
+                state.table.put(InboxTable.Row(other))
+                changed.append(other)
             }
             return changed
         }
     }
 
-    private func withCurrent<Value: Sendable>(_ work: (inout [Kept]) throws -> Value) rethrows -> Value {
-        try kept.withLock { kept in
-            let now = now()
-            kept.removeAll { $0.entry.text.validUntil <= now }
-            return try work(&kept)
+    /// The changes since the last call, for the file.
+    func takeUnsaved() -> StoredInbox {
+        withCurrent { state in
+            var changes = state.table.takeUnsaved()
+            changes.rejections = exchange(&state.unsavedRejections, with: [])
+            return changes
         }
-    }
-
-    /// Outdated entries make room, the oldest first, then decided ones, and then those whose run has ended. New entries
-    /// leave a third of the bytes for approvals, and one caller can fill only half, so that a stolen key blocks no
-    /// other caller.
-    private func add(_ entry: InboxEntry, to kept: inout [Kept]) -> Bool {
-        var entry = entry
-        entry.isStale = false
-        var all = (kept + [Kept(entry)]).sorted { $0.entry.precedes($1.entry) }
-        let runs = runs.withLock { $0 }
-        let rules = rules
-        func isOutdated(_ one: Kept) -> Bool { rules.outdate(one.entry) }
-        func hasEnded(_ one: Kept) -> Bool {
-            if one.entry.hasLostGrant { return true }
-            guard let run = one.entry.text.flexible?.run, let runs else { return false }
-            return !runs.contains(run) && run != entry.text.flexible?.run
-        }
-        func fit(_ some: [Kept], in share: Int) -> Bool {
-            let byteCount = some.map(\.byteCount).reduce(0, +)
-            return some.count <= Self.mostEntries / share && byteCount <= Self.mostBytes * 2 / 3 / share
-        }
-        func isOfCaller(_ one: Kept) -> Bool {
-            one.entry.text.caller == entry.text.caller && one.entry.isOpen && !hasEnded(one)
-        }
-        // An outdated entry can open again, so it counts for its caller until it leaves.
-        while !fit(all.filter(isOfCaller), in: 2) {
-            guard let spare = all.firstIndex(where: { isOfCaller($0) && isOutdated($0) }) else { return false }
-            all.remove(at: spare)
-        }
-        while !fit(all, in: 1) {
-            let spares = [
-                all.firstIndex(where: isOutdated), all.firstIndex { !$0.entry.isOpen }, all.firstIndex(where: hasEnded),
-            ]
-            guard let spare = spares.compactMap(\.self).first else { return false }
-            all.remove(at: spare)
-        }
-        kept = all
-        return kept.contains { $0.entry.identifier == entry.identifier }
-    }
-
-    private static func replace(at place: Int, by entry: InboxEntry, in kept: inout [Kept]) -> Bool {
-        let new = Kept(entry)
-        guard kept.map(\.byteCount).reduce(0, +) - kept[place].byteCount + new.byteCount <= mostBytes else {
-            return false
-        }
-        kept[place] = new
-        return true
     }
 }

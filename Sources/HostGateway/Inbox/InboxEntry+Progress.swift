@@ -17,23 +17,6 @@ struct Payment: Hashable, Sendable {
     var isFlexible: Bool { identifier != nil }
 }
 
-/// What the inbox knows of its enclave's rules.
-struct RulesInForce: Sendable {
-    /// They outdate nothing.
-    static let unknown = RulesInForce(version: 0, callerDigests: [])
-
-    let version: UInt64
-    let callerDigests: Set<[UInt8]>
-
-    /// Whether they may write another text for an entry's request, or refuse it. A peer can have newer rules.
-    func outdate(_ entry: InboxEntry) -> Bool {
-        guard entry.isUndecided, version != Self.unknown.version else { return false }
-        // Nothing tells under which rules an earlier release has written its text.
-        guard let stamp = entry.rules else { return true }
-        return stamp.version < version && !callerDigests.contains(stamp.digest)
-    }
-}
-
 extension InboxEntry {
     var payment: Payment { Payment(caller: text.caller, hash: text.hash, identifier: text.flexible?.identifier) }
 
@@ -73,6 +56,17 @@ extension InboxEntry {
         rules = stamp
     }
 
+    /// Takes what the enclave says about a repeat of its request, beside the text. It stays in its first list.
+    mutating func refresh(from request: InboxRequest) {
+        guard key == request.key else { return }
+        approvers = request.approvers
+        list = list ?? request.list
+        guard acceptsPasskeyLists != (request.acceptsPasskeyLists == true) else { return }
+        acceptsPasskeyLists.toggle()
+        // Between copies, the newer stamp decides.
+        renew(request.rules)
+    }
+
     /// Keeps the first cause. Only a short budget takes the place of another one, because approvers must hear of it.
     mutating func learn(_ cause: WaitingCause?) {
         guard let cause else { return }
@@ -95,6 +89,9 @@ extension InboxEntry {
             approvals[place].isVoid = earlier.isVoid || approval.isVoid
         } else if approval.time > earlier.time {
             approvals[place] = approval
+        } else if approval.time == earlier.time, approval.hasListPath, !earlier.hasListPath {
+            // A gateway of an earlier release drops the path from its copy.
+            approvals[place] = approval
         }
     }
 
@@ -108,8 +105,15 @@ extension InboxEntry {
         merged.hasLostGrant = hasLostGrant || other.hasLostGrant
         merged.learn(other.because)
         merged.renew(other.rules)
+        merged.list = [list, other.list].compactMap(\.self).min()
+        let version = merged.rules?.version
+        merged.acceptsPasskeyLists = [self, other].contains { $0.acceptsPasskeyLists && $0.rules?.version == version }
         return merged
     }
+}
+
+extension InboxEntry.Approval {
+    var hasListPath: Bool { signature.assertion?.listPath != nil }
 }
 
 extension [InboxEntry] {
@@ -118,14 +122,16 @@ extension [InboxEntry] {
     ///
     /// - Parameter runs: those that answer.
     func markingStale(runs: Set<[UInt8]>, rules: RulesInForce = .unknown) -> [InboxEntry] {
+        var decidedAt: [[UInt8]: Int64] = [:]
+        for entry in self {
+            guard let time = entry.signedAt ?? entry.rejection?.time else { continue }
+            decidedAt[entry.key] = Swift.max(time, decidedAt[entry.key, default: time])
+        }
         var taken: Set<[UInt8]> = []
         return map { entry in
             var entry = entry
             let hasRun = entry.text.flexible.map { runs.contains($0.run) } ?? true
-            let isDecided = contains { twin in
-                guard twin.key == entry.key, twin.identifier != entry.identifier else { return false }
-                return twin.signedAt ?? twin.rejection?.time ?? .min > entry.askedAt
-            }
+            let isDecided = entry.isUndecided && decidedAt[entry.key, default: .min] > entry.askedAt
             let isReplaced = entry.signedAt == nil && (isDecided || taken.contains(entry.key))
             entry.isStale = !hasRun || entry.hasLostGrant || isReplaced || rules.outdate(entry)
             if entry.isOpen { taken.insert(entry.key) }
@@ -154,6 +160,13 @@ extension [InboxEntry] {
         let approved = twins.filter { $0.count() >= $0.text.needed }
         guard runs.isSuperset(of: approved.compactMap(\.text.flexible?.run)) else { return PaymentWarning.silentRun }
         if let twin = approved.last { return PaymentWarning.twin(twin, "was already approved") }
+        // The entry that caused a predecessor's warning may have expired or made room since.
+        let predecessor = twins.last { twin in
+            let hasEnded = twin.text.flexible.map { !runs.contains($0.run) } ?? false
+            return twin.isUndecided && twin.warning != nil && twin.precedes(entry)
+                && (twin.key == entry.key || hasEnded)
+        }
+        if let predecessor { return predecessor.warning }
         // A stale entry can open again, but never beside another one of the same request.
         return twins.last { $0.isUndecided && $0.key != entry.key }.map {
             PaymentWarning.twin($0, "is already waiting")

@@ -3,11 +3,12 @@
 
 import Contract
 import GatewayAPI
+import Protocol
 import Synchronization
 import TextFormats
 
 /// The inboxes of the peers. It remembers which of them have missed a change, and waits for none that has timed out,
-/// until ``repair(from:)`` reaches it again.
+/// until ``repair(_:)`` reaches it again.
 final class InboxPeers: Sendable {
     /// How many other gateways there are, and how many of them have stored a change.
     struct Reach: Sendable {
@@ -21,43 +22,66 @@ final class InboxPeers: Sendable {
         case missed
     }
 
-    private struct State {
-        var silent: Set<PeerEndpoint> = []
-        var behind: Set<PeerEndpoint> = []
+    /// Merges and saves a peer's entries.
+    typealias Take = @Sendable ([InboxEntry]) async -> Void
+
+    /// What this gateway knows of a peer's whole inbox.
+    private struct Progress {
+        /// All changes up to this one are merged.
+        var revision: UInt64?
+        /// The open entries that it has listed, or was offered.
+        var known: Set<[UInt8]> = []
     }
 
+    private struct State {
+        var silent: Set<PeerEndpoint> = []
+        /// The IDs of the entries whose changes they have missed.
+        var behind: [PeerEndpoint: Set<[UInt8]>] = [:]
+        var progress: [PeerEndpoint: Progress] = [:]
+    }
+
+    /// Half of a gateway's usual limit for a body, and as many entries as an earlier release reads.
+    static let page = InboxSize(count: 256, bytes: 512 << 10)
+    /// For more keys, it asks for all changes instead.
+    private static let mostKeys = 16
+    /// Enough for a full inbox. A peer can't keep a reader waiting for longer.
+    private static let mostPages = InboxRoom.total.bytes / page.bytes + 2
     private static let identifier = "inbox"
-    /// Half of a gateway's usual limit for a body.
-    private static let mostBytesInCall = 512 << 10
 
     private let peers: Peers
+    private let own: Inbox
     private let ownGateway: String
     private let state = Mutex(State())
 
-    init(_ peers: Peers, ownGateway: String) {
+    init(_ peers: Peers, of own: Inbox, ownGateway: String) {
         self.peers = peers
+        self.own = own
         self.ownGateway = ownGateway
     }
 
-    /// Asks each peer for its entries, after it has got the open ones that it lacks. Only it knows whether it has
-    /// signed them.
+    /// Takes each peer's entries, after it has got the open ones that it lacks. Only it knows whether it has signed
+    /// them.
     ///
-    /// - Parameter key: of the entries that matter; nil for all.
-    func copies(key: [UInt8]?, offering open: [InboxEntry], requestIdentifier: String) async -> [PeerInbox] {
-        await peers.collect(requestIdentifier: requestIdentifier) { [self] peer in
-            guard !isSilent(peer), let copy = await list(at: peer, key: key) else { return nil }
-            let known = Set(copy.entries.map(\.identifier))
-            let missing = open.filter { !known.contains($0.identifier) }
-            guard !missing.isEmpty, case .stored = await send(missing, to: peer) else { return copy }
-            return await list(at: peer, key: key) ?? copy
+    /// - Parameter keys: of the entries that matter; nil for all.
+    /// - Returns: the peers that have responded, by their runs.
+    func fetch(keys: Set<[UInt8]>?, requestIdentifier: String, _ take: @escaping Take) async -> [[UInt8]: PeerEndpoint]
+    {
+        let runs = await peers.collect(requestIdentifier: requestIdentifier) {
+            [self] peer -> ([UInt8], PeerEndpoint)? in
+            guard !isSilent(peer) else { return nil }
+            guard let keys, keys.count <= Self.mostKeys else {
+                return await exchangeChanges(with: peer, take).map { ($0, peer.endpoint) }
+            }
+            return await exchangeEntries(withKeys: keys, with: peer, take).map { ($0, peer.endpoint) }
         }
+        return Dictionary(runs) { _, last in last }
     }
 
     /// A rejection is worth the wait for a silent peer, which may be back.
     func publish(_ entries: [InboxEntry]) async -> Reach {
         let hasRejection = entries.contains { $0.state == .rejected }
         let deliveries = await peers.collect(requestIdentifier: Self.identifier) { [self] peer in
-            isSilent(peer) && !hasRejection ? miss(peer) : await send(entries, to: peer)
+            isSilent(peer) && !hasRejection ? miss(entries.map(\.identifier), at: peer) : await send(entries, to: peer)
         }
         var (holders, missed) = (Set<String>(), 0)
         for delivery in deliveries {
@@ -70,28 +94,25 @@ final class InboxPeers: Sendable {
     /// A gateway that has restarted doesn't know what its peers had missed.
     func assumeAllAreBehind() async {
         let all = await peers.endpoints()
-        state.withLock { $0.behind.formUnion(all) }
+        let identifiers = own.entries.map(\.identifier)
+        state.withLock { state in
+            for peer in all { state.behind[peer, default: []].formUnion(identifiers) }
+        }
     }
 
-    /// Gives all entries to the peers that are behind or silent.
-    ///
-    /// - Returns: the entries of those that have responded.
-    func repair(from inbox: Inbox) async -> [PeerInbox] {
-        guard state.withLock({ !$0.behind.isEmpty || !$0.silent.isEmpty }) else { return [] }
-        return await peers.withClients(requestIdentifier: Self.identifier) { clients in
+    /// Gives the peers that are behind or silent what they have missed, and takes their changes.
+    func repair(_ take: @escaping Take) async {
+        guard state.withLock({ !$0.behind.isEmpty || !$0.silent.isEmpty }) else { return }
+        await peers.withClients(requestIdentifier: Self.identifier) { clients in
             let listed = clients.map(\.endpoint)
-            // A change from now on marks them again.
             let due = state.withLock { state in
                 state.silent.formIntersection(listed)
-                return exchange(&state.behind, with: []).union(state.silent)
+                state.behind = state.behind.filter { listed.contains($0.key) }
+                state.progress = state.progress.filter { listed.contains($0.key) }
+                return state.silent.union(state.behind.keys)
             }
-            return await clients.filter { due.contains($0.endpoint) }.collect(until: { _ in false }) { [self] peer in
-                guard await list(at: peer, key: [UInt8](repeating: 0, count: 32)) != nil else {
-                    _ = miss(peer)
-                    return nil
-                }
-                _ = await send(inbox.entries, to: peer)
-                return await list(at: peer, key: nil)
+            _ = await clients.filter { due.contains($0.endpoint) }.collect(until: { _ in false }) { [self] peer in
+                await repair(peer, take)
             }
         }
     }
@@ -100,9 +121,75 @@ final class InboxPeers: Sendable {
 
     private func isSilent(_ peer: PeerClient) -> Bool { state.withLock { $0.silent.contains(peer.endpoint) } }
 
-    private func miss(_ peer: PeerClient) -> Delivery {
-        state.withLock { _ = $0.behind.insert(peer.endpoint) }
+    private func miss(_ identifiers: [[UInt8]], at peer: PeerClient) -> Delivery {
+        state.withLock { $0.behind[peer.endpoint, default: []].formUnion(identifiers) }
         return .missed
+    }
+
+    private func repair(_ peer: PeerClient, _ take: Take) async -> Delivery {
+        let responds = await list(at: peer, Self.query(for: [[UInt8](repeating: 0, count: 32)])) != nil
+        // A change from now on marks it again.
+        let identifiers = state.withLock { $0.behind.removeValue(forKey: peer.endpoint) } ?? []
+        let missed = identifiers.compactMap(own.entry)
+        guard responds else { return miss(missed.map(\.identifier), at: peer) }
+        let delivery = await send(missed.sorted { $0.precedes($1) }, to: peer)
+        _ = await exchangeChanges(with: peer, take)
+        return delivery
+    }
+
+    /// - Returns: the peer's run.
+    private func exchangeEntries(withKeys keys: Set<[UInt8]>, with peer: PeerClient, _ take: Take) async -> [UInt8]? {
+        let open = own.entries(withKeys: keys).filter(\.isOpen)
+        guard var copy = await list(at: peer, Self.query(for: keys)) else { return nil }
+        let known = Set(copy.entries.map(\.identifier))
+        let missing = open.filter { !known.contains($0.identifier) }
+        if !missing.isEmpty, case .stored = await send(missing, to: peer) {
+            copy = await list(at: peer, Self.query(for: keys)) ?? copy
+        }
+        await take(copy.entries)
+        return copy.run
+    }
+
+    /// - Returns: the peer's run.
+    private func exchangeChanges(with peer: PeerClient, _ take: Take) async -> [UInt8]? {
+        var progress = state.withLock { $0.progress[peer.endpoint] } ?? Progress()
+        guard let copy = await takeChanges(of: peer, &progress, take) else { return nil }
+        if !isOwn(progress.revision) {
+            let open = own.entries.filter(\.isOpen)
+            let missing = open.filter { !progress.known.contains($0.identifier) }
+            // If it misses them now, the repair sends them.
+            progress.known = Set(open.map(\.identifier))
+            if !missing.isEmpty, case .stored = await send(missing, to: peer) {
+                _ = await takeChanges(of: peer, &progress, take)
+            }
+        }
+        state.withLock { [progress] in $0.progress[peer.endpoint] = progress }
+        return copy.run
+    }
+
+    /// - Returns: its last response; nil if there was none.
+    private func takeChanges(of peer: PeerClient, _ progress: inout Progress, _ take: Take) async -> PeerInbox? {
+        var last: PeerInbox?
+        for _ in 0..<Self.mostPages {
+            if isOwn(progress.revision) { progress = Progress(revision: own.revisions.upperBound) }
+            let digits = Hex.encode(progress.revision?.littleEndianBytes ?? [])
+            guard let copy = await list(at: peer, "\(AuditCalls.revision.name)=\(digits)") else { break }
+            await take(copy.entries)
+            if copy.hasRestarted(since: progress.revision) { progress.known = [] }
+            progress.known.formUnion(copy.entries.map(\.identifier))
+            progress.revision = copy.revision
+            last = copy
+            guard copy.hasMore else { break }
+        }
+        return last
+    }
+
+    /// `PEERS` can include this gateway.
+    private func isOwn(_ revision: UInt64?) -> Bool { revision.map { own.revisions.contains($0) } ?? false }
+
+    /// An earlier release ignores `keys`, and lists its whole inbox.
+    private static func query(for keys: Set<[UInt8]>) -> String {
+        (keys.count == 1 ? "key=" : "keys=") + keys.map { Hex.encode($0) }.joined(separator: ",")
     }
 
     private func ask(
@@ -120,18 +207,24 @@ final class InboxPeers: Sendable {
         }
     }
 
-    private func list(at peer: PeerClient, key: [UInt8]?) async -> PeerInbox? {
-        let query = key.map { "key=\(Hex.encode($0))" } ?? ""
-        return try? await PeerInbox(ask(peer, InboxCalls.list, query: query), of: peer.endpoint)
+    private func list(at peer: PeerClient, _ query: String) async -> PeerInbox? {
+        try? await PeerInbox(ask(peer, InboxCalls.list, query: query))
     }
 
     private func send(_ entries: [InboxEntry], to peer: PeerClient) async -> Delivery {
-        var gateway = peer.endpoint.url
+        var (gateway, rest) = (peer.endpoint.url, entries[...])
         do {
-            for batch in Self.batches(of: entries) { gateway = try await send(batch: batch, to: peer) ?? gateway }
+            while case let batch = rest.prefix(filling: Self.page), !batch.isEmpty {
+                do {
+                    gateway = try await send(batch: batch, to: peer) ?? gateway
+                } catch JoinFailure.Cause.refused(status: 400, reason: _) {
+                    gateway = try await send(batch: batch.map(\.forEarlierRelease), to: peer) ?? gateway
+                }
+                rest.removeFirst(batch.count)
+            }
             return .stored(by: gateway)
         } catch {
-            return miss(peer)
+            return miss(rest.map(\.identifier), at: peer)
         }
     }
 
@@ -148,33 +241,5 @@ final class InboxPeers: Sendable {
             for entry in batch { _ = try await ask(peer, InboxCalls.copy, body: entry.json) }
             return nil
         }
-    }
-
-    private static func batches(of entries: [InboxEntry]) -> [[InboxEntry]] {
-        var (batches, room) = ([[InboxEntry]](), 0)
-        for entry in entries {
-            let count = entry.json.count
-            if count > room {
-                batches.append([])
-                room = mostBytesInCall
-            }
-            batches[batches.count - 1].append(entry)
-            room -= count
-        }
-        return batches
-    }
-}
-
-/// A peer's response to `GET /inbox`.
-struct PeerInbox: Sendable {
-    let peer: PeerEndpoint
-    let run: [UInt8]?
-    let entries: [InboxEntry]
-
-    fileprivate init(_ answer: [UInt8], of peer: PeerEndpoint) throws {
-        let body = try JSONBody(answer: answer, InboxCalls.list)
-        self.peer = peer
-        run = try body[InboxCalls.run]
-        entries = try body[InboxCalls.entries].prefix(Inbox.mostEntries).compactMap { try? InboxEntry($0) }
     }
 }

@@ -81,7 +81,7 @@ struct KeptRejections: Sendable {
     /// Only people can fill it. A gateway then refuses further rejections, and tells the approver.
     static let mostAccepted = 4096
     /// Leaves room for the rejections that peers have accepted at the same time.
-    static let capacity = mostAccepted + Inbox.mostEntries
+    static let capacity = mostAccepted + 1024
 
     /// The oldest first.
     private var list: [KeptRejection] = []

@@ -58,18 +58,15 @@ extension SharedInbox {
         func isClosed(_ entry: InboxEntry) -> Bool {
             // If people approved a new request, the one that they rejected stays rejected.
             let isOpen = used == nil ? entry.signedAt == nil : entry.isUndecided
-            return entry.identifier == used || isOpen && entry.text.hash == payment.hash && entry.payment == payment
+            return entry.identifier == used || isOpen
         }
-        let callersPayment = result.callersPayment
-        func hasSameID(_ entry: InboxEntry) -> Bool {
-            guard let callersPayment else { return false }
-            return entry.text.paymentID == callersPayment.identifier && entry.text.caller == callersPayment.caller
-        }
-        // Every signature pays for this scan, and most find nothing.
-        let related = own.entries { isClosed($0) || hasSameID($0) }
+        var related = own.entries(with: .payment(payment))
+        if let entry = used.flatMap(own.entry), entry.payment != payment { related.append(entry) }
         let closed = related.filter(isClosed)
             .compactMap { close($0, at: own.time, transaction: transaction(), keepsApprovals: $0.identifier == used) }
-        for entry in related where hasSameID(entry) { warnOfSignature(in: entry) }
+        if let callersPayment = result.callersPayment {
+            for entry in own.entries(with: .paymentID(callersPayment)) { warnOfSignature(in: entry) }
+        }
         return closed.first { $0.identifier == used } ?? closed.last
     }
 
@@ -102,7 +99,7 @@ extension SharedInbox {
             let signature = recent.withLock({ $0.signature(of: entry.payment, after: entry.askedAt) }),
             let closed = close(entry, at: signature.time, transaction: signature.transaction, keepsApprovals: false)
         {
-            webhook?.send(.signed(closed))
+            notices?.announce(.signed, closed)
         }
         return true
     }

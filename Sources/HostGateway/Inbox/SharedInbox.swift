@@ -30,7 +30,8 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
         /// What concerns one request. If budgets count it, this run holds their grant, so other runs have lost it.
         func narrowed(to query: InboxQuery) -> View {
             var view = self
-            view.entries.removeAll { !query.keys.contains($0.key) }
+            let keys = query.keys
+            view.entries = entries.filter { keys.contains($0.key) }
             for (place, entry) in view.entries.enumerated() where query.needsGrant(forKey: entry.key) {
                 guard let run = entry.text.flexible?.run, let ownRun, run != ownRun else { continue }
                 view.entries[place].hasLostGrant = true
@@ -45,11 +46,13 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     let own: Inbox
     /// They are in the file too, so that a hosted console can learn that the enclave is locked.
     let pages = PinnedOrigins()
-    let webhook: Webhook?
+    /// nil without a webhook.
+    let notices: InboxNotices?
     let recent = Mutex(RecentSignatures())
     private let peers: InboxPeers?
     private let enclave: any EnclaveAccess
     private let store: Store
+    private let savedOrigins = Mutex<[String]>([])
     /// Ends when the enclave is first seen with rules.
     private let firstRules = AsyncStream.makeStream(of: Void.self)
     /// By their identifiers. Those that change together share one write, and one call to each peer.
@@ -59,12 +62,13 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     /// - Parameter gateway: tells this gateway from its peers.
     init(store: Store, enclave: any EnclaveAccess, gateway: String, webhook: Webhook?) {
         let stored = store.files?.inbox.content ?? StoredInbox()
-        own = Inbox(stored.entries, rejections: stored.rejections)
+        let own = Inbox(stored.entries, rejections: stored.rejections)
+        self.own = own
         pages.replace(with: stored.origins)
-        self.webhook = webhook
+        notices = webhook.map(InboxNotices.init)
         self.store = store
         self.enclave = enclave
-        peers = store.peers(sharing: .inbox).map { InboxPeers($0, ownGateway: gateway) }
+        peers = store.peers(sharing: .inbox).map { InboxPeers($0, of: own, ownGateway: gateway) }
     }
 
     /// Whether a peer can have an entry that this gateway lacks.
@@ -73,48 +77,69 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     /// Takes note of the enclave's rules. While it has none, the last ones count.
     func note(_ status: RulesStatus?) async {
         guard let version = status?.version, let approving = status?.approving else { return }
-        own.rules = approving.callerDigests.map { RulesInForce(version: version, callerDigests: Set($0)) } ?? .unknown
+        let rules = approving.callerDigests.map { RulesInForce(version: version, callerDigests: Set($0)) } ?? .unknown
+        if rules != own.rules { await adopt(rules, version: version) }
         firstRules.continuation.finish()
         guard pages.all != approving.origins else { return }
         pages.replace(with: approving.origins)
         await save()
     }
 
+    /// If the enclave doesn't respond, or has other rules by now, the next look tries again.
+    private func adopt(_ rules: RulesInForce, version: UInt64) async {
+        guard let held = try? await enclave.ask(.rules, NoFields(), requestIdentifier: Self.identifier),
+            rules != own.rules
+        else { return }
+        let document = try? JSONBody(answer: held.json, RulesCalls.held)[RulesCalls.document]
+        let outline = document.flatMap { try? RulesOutline(document: Array($0.utf8)) }
+        if let outline, outline.version != version { return }
+        for entry in own.adopt(rules, outline: outline) { publishLater(entry) }
+    }
+
     /// - Parameters:
-    ///   - key: of the entries that matter; nil for all.
+    ///   - keys: of the entries that matter; nil for all.
     ///   - asksPeers: false for the question of a peer.
-    func view(key: [UInt8]? = nil, asksPeers: Bool = true, requestIdentifier: String) async -> View {
+    func view(keys: Set<[UInt8]>? = nil, asksPeers: Bool = true, requestIdentifier: String) async -> View {
         let info = await enclave.information(requestIdentifier: requestIdentifier)
         var view = View(entries: [], ownRun: info?.rules?.approving?.run)
         await note(info?.rules)
-        let open = own.entries { (key == nil || $0.key == key) && $0.isOpen }
-        let copies = await (asksPeers ? peers : nil)?.copies(
-            key: key, offering: open, requestIdentifier: requestIdentifier)
-        for copy in copies ?? [] {
-            if let run = copy.run { view.peerRuns[run] = copy.peer }
+        if asksPeers, let peers {
+            view.peerRuns = await peers.fetch(keys: keys, requestIdentifier: requestIdentifier) { await self.take($0) }
         }
         if asksPeers { own.note(runs: view.runs) }
-        await take((copies ?? []).flatMap(\.entries))
-        view.entries = own.entries { key == nil || $0.key == key }.markingStale(runs: view.runs, rules: own.rules)
-        // A peer would store them, and finds them out itself.
-        if asksPeers { view.entries = own.addingWarnings(to: view.entries, runs: view.runs) }
+        view.entries = own.entries(withKeys: keys).markingStale(runs: view.runs, rules: own.rules)
         return view
     }
 
-    /// Opens the outdated entries of a request again, because the rules of this stamp have written the same text.
-    func renew(_ entries: [InboxEntry], under stamp: RulesStamp?, runs: Set<[UInt8]>) -> [InboxEntry] {
+    /// The same for the requests with these IDs, and their twins.
+    func view(ofRequests identifiers: [[UInt8]], requestIdentifier: String) async -> View {
+        let keys = identifiers.compactMap { own.entry($0)?.key }
+        // A peer may have the others.
+        return await view(keys: keys.count == identifiers.count ? Set(keys) : nil, requestIdentifier: requestIdentifier)
+    }
+
+    /// The entries of a view as people see them.
+    func addingWarnings(to view: View) -> [InboxEntry] {
+        let runs = view.runs
+        return view.entries.map { own.addingWarning(to: $0, runs: runs) }
+    }
+
+    /// Opens the outdated entries of a request again, because newer rules have written the same text.
+    func renew(_ entries: [InboxEntry], by request: InboxRequest, runs: Set<[UInt8]>) -> [InboxEntry] {
         let rules = own.rules
         var renewed: Set<[UInt8]> = []
+        func renew(_ entry: inout InboxEntry) {
+            entry.renew(request.rules)
+            entry.refresh(from: request)
+        }
         let all = entries.map { entry in
-            guard rules.outdate(entry), let changed = own.change(entry.identifier, { $0.renew(stamp) }) else {
-                return entry
-            }
+            guard rules.outdate(entry), let changed = own.change(entry.identifier, renew) else { return entry }
             if changed.before != changed.after { renewed.insert(entry.identifier) }
             return changed.after
         }.markingStale(runs: runs, rules: rules)
         for entry in all where renewed.contains(entry.identifier) {
             publishLater(entry)
-            if entry.state == .waiting { webhook?.send(.waiting(own.addingWarning(to: entry, runs: runs))) }
+            if entry.state == .waiting { notices?.announce(.waiting, own.addingWarning(to: entry, runs: runs)) }
         }
         return all
     }
@@ -148,7 +173,7 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     /// once.
     var waitingCount: Int {
         let rules = own.rules
-        let current = own.entries { !rules.outdate($0) }
+        let current = own.entries.filter { !rules.outdate($0) }
         return Dictionary(grouping: current, by: \.key).values.count { $0.last?.state == .waiting }
     }
 
@@ -172,19 +197,31 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     }
 
     func save() async {
-        await store.save(\.inbox) { [self] in
-            StoredInbox(entries: own.entries, origins: pages.all, rejections: own.rejections)
+        // Without a file, the changes would pile up.
+        if store.files == nil { _ = own.takeUnsaved() }
+        await store.update(\.inbox) { [self] file in
+            var changes = own.takeUnsaved()
+            let origins = pages.all
+            changes.origins = origins
+            let unchanged = StoredInbox(origins: savedOrigins.withLock { exchange(&$0, with: origins) })
+            try file.append(changes == unchanged ? nil : changes, liveBytes: own.size.bytes) { stored.sections }
         }
     }
 
-    func catchUp() async {
-        guard let peers else { return }
-        await take(peers.repair(from: own).flatMap(\.entries))
+    private var stored: StoredInbox {
+        StoredInbox(entries: own.entries, origins: pages.all, rejections: own.rejections)
     }
+
+    func catchUp() async { await peers?.repair { await self.take($0) } }
 
     /// Pushes the changes that no client waits for.
     func run() async {
-        async let resumed: Void = cancelWhenGracefulShutdown { await self.resume() }
+        async let resumed: Void = cancelWhenGracefulShutdown {
+            await self.resume()
+            await self.notices?.run {
+                await self.addingWarnings(to: self.view(requestIdentifier: Self.identifier))
+            }
+        }
         await withGracefulShutdownHandler {
             for await _ in later.stream {
                 await publish(Array(unpublished.withLock { exchange(&$0, with: [:]) }.values))
@@ -193,6 +230,11 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
             self.later.continuation.finish()
         }
         await resumed
+        guard own.size != .zero else { return }
+        // The next start may be that of an earlier release, which reports appended sections as damage.
+        await store.update(\.inbox) { [self] file in
+            if !file.isCompact { try file.rewrite(stored.sections) }
+        }
     }
 
     /// Catches up with the peers, and tells again of the requests that waited before the start: a stop drops the events
@@ -200,10 +242,10 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     private func resume() async {
         if !own.entries.isEmpty { await peers?.assumeAllAreBehind() }
         for await _ in firstRules.stream {}
-        guard !Task.isCancelled, peers != nil || webhook != nil else { return }
+        guard !Task.isCancelled, peers != nil || notices != nil else { return }
         let earlier = Set(store.files?.inbox.content.entries.map(\.identifier) ?? [])
-        for entry in await view(requestIdentifier: Self.identifier).entries {
-            if entry.state == .waiting, earlier.contains(entry.identifier) { webhook?.send(.waiting(entry)) }
+        for entry in await addingWarnings(to: view(requestIdentifier: Self.identifier)) {
+            if entry.state == .waiting, earlier.contains(entry.identifier) { notices?.announce(.waiting, entry) }
         }
     }
 }

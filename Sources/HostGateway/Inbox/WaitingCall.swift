@@ -19,20 +19,16 @@ struct WaitingCall: Sendable {
     private let request: InboxRequest
     private let view: SharedInbox.View
     private let inbox: SharedInbox
-    private let webhook: Webhook?
 
     /// - Parameter view: has at least the entries of this request.
-    init(
-        _ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, as view: SharedInbox.View, webhook: Webhook?
-    ) {
+    init(_ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, as view: SharedInbox.View) {
         var view = view.narrowed(to: InboxQuery(request))
         inbox.noteLostGrants(among: view.entries)
-        view.entries = inbox.renew(view.entries, under: request.rules, runs: view.runs)
+        view.entries = inbox.renew(view.entries, by: request, runs: view.runs)
         self.refusal = refusal
         self.request = request
         self.view = view
         self.inbox = inbox
-        self.webhook = webhook
     }
 
     /// The newest entry whose approvals are enough. If this instance is to sign it, no other entry of its payment can
@@ -78,8 +74,7 @@ struct WaitingCall: Sendable {
             return refusal.rejected(rejection, of: rejected)
         }
         // Clocks of gateways differ, and an entry that seems older than its signed twin would be stale.
-        let time = max(
-            inbox.own.time, inbox.own.entries { $0.key == request.key }.compactMap(\.signedAt).max() ?? 0)
+        let time = max(inbox.own.time, inbox.own.entries(with: .key(request.key)).compactMap(\.signedAt).max() ?? 0)
         guard var new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife else {
             return refusal
         }
@@ -87,17 +82,19 @@ struct WaitingCall: Sendable {
         new.because = cause
         let runs = view.runs.union([new.text.flexible?.run].compactMap(\.self))
         guard let (entry, isNew) = inbox.own.enter(inbox.warningOfRecentSignature(new), runs: runs) else {
-            return refusal
+            inbox.notices?.announceFullInbox(for: new.text.caller)
+            return refusal.inFullInbox
         }
         guard entry.signedAt == nil else { return refusal.signedBefore }
-        if entry.approvers != request.approvers {
-            _ = inbox.own.change(entry.identifier) { $0.approvers = request.approvers }
-        }
         if isNew {
-            webhook?.send(.waiting(entry))
+            inbox.notices?.announce(.waiting, entry)
             unpublished.append(entry)
-        } else if let changed = inbox.own.change(entry.identifier, { $0.learn(cause) }) {
-            if changed.before != changed.after { unpublished.append(changed.after) }
+        } else {
+            let changed = inbox.own.change(entry.identifier) { entry in
+                entry.refresh(from: request)
+                entry.learn(cause)
+            }
+            if let changed, changed.before != changed.after { unpublished.append(changed.after) }
         }
         let shown = inbox.own.addingWarning(to: entry, runs: view.runs)
         return refusal.waiting(in: shown, given: entry.count(with: request.inBody))
@@ -112,6 +109,17 @@ extension Refusal {
         refusal.message = entry.progress(given: given) ?? message
         if let warning = entry.warning { refusal.message += " \(warning)" }
         refusal.hint = "ask approvers to run renclave inbox approve \(identifier); then send the same request again"
+        return refusal
+    }
+
+    fileprivate var inFullInbox: Refusal {
+        var refusal = self
+        refusal.message =
+            "The inbox is full, so approvers can't see this request yet. They must first approve or reject "
+            + "the requests that are waiting."
+        refusal.hint =
+            "ask approvers to run renclave inbox, then send the same request again; or approve it using files: "
+            + "renclave approve-operation"
         return refusal
     }
 

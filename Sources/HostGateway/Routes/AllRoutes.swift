@@ -21,9 +21,8 @@ extension GatewayParts {
             freezeRoutes,
             GrantOfferRoutes(store: store, freeze: freeze),
             MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, restartGate: restartGate),
-            InboxRoutes(
-                inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: eventLoopGroup,
-                gateway: identifier),
+            InboxRoutes(inbox: inbox, gateway: identifier),
+            DecisionRoutes(inbox: inbox, enclave: enclave, audit: audit, loops: eventLoopGroup),
             ProposalRoutes(proposals: proposals, webhook: webhook),
             UploadRoutes(uploads: uploads, webhook: webhook),
             ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)),

@@ -33,13 +33,17 @@ extension StoredLines {
 /// sandbox forbids that. All pointers are valid for their counts during the calls.
 ///
 /// The sandbox also forbids renaming and cutting files, so they are written in place, one after the other, and filled
-/// with empty lines. A crash or a full disk tears at most one.
+/// with empty lines. A crash or a full disk tears at most one. Content that is read in sections can also be appended to.
 final class MirroredFile<Content: StoredLines>: StoreFile {
     private static var lineFeed: UInt8 { UInt8(ascii: "\n") }
+    /// Keeps a small file from being rewritten after every few changes.
+    private static var toleratedBytes: Int { 1 << 20 }
 
     /// In the order of writing. If only one is whole, it is last.
     private let descriptors: Mutex<[Int32]>
     private let written = Mutex<Content?>(nil)
+    /// Where the content ends now, and where it did after the last rewrite. nil while the copies may differ.
+    private let ends = Mutex<(current: Int, rewritten: Int)?>(nil)
     /// When the files were opened.
     let content: Content
     let kind: StoreKind
@@ -96,21 +100,69 @@ final class MirroredFile<Content: StoredLines>: StoreFile {
     /// Replaces the content unless it is the same, and flushes it; this blocks.
     func write(_ content: Content) throws {
         guard written.withLock({ $0 }) != content else { return }
-        let text = content.lines.flatMap { $0 + [Self.lineFeed] }
+        written.withLock { $0 = nil }
+        try rewrite([content])
+        written.withLock { $0 = content }
+    }
+
+    /// Whether both copies are as the last rewrite has left them.
+    var isCompact: Bool { ends.withLock { $0.map { $0.current == $0.rewritten } ?? false } }
+
+    /// Appends changes and flushes them; this blocks. It rewrites the file instead after a start or a failure, and
+    /// once about a third of it is obsolete.
+    ///
+    /// - Parameters:
+    ///   - changes: nil if there are none.
+    ///   - liveBytes: roughly the size of the whole content.
+    ///   - whole: its sections.
+    func append(_ changes: Content?, liveBytes: Int, orRewrite whole: () -> [Content]) throws {
+        guard let known = ends.withLock({ $0 }),
+            known.current <= max(liveBytes, known.rewritten) * 3 / 2 + Self.toleratedBytes
+        else { return try rewrite(whole()) }
+        guard let text = changes.map(Self.text) else { return }
+        try writeEachCopy { Self.write(text, to: $0, at: known.current) }
+        ends.withLock { $0 = (known.current + text.count, known.rewritten) }
+    }
+
+    /// Replaces the content with these sections, and flushes them; this blocks.
+    func rewrite(_ sections: [Content]) throws {
+        let earlierEnd = ends.withLock { $0?.current }
+        var end = 0
+        try writeEachCopy { descriptor in
+            let length = max(earlierEnd ?? Self.size(of: descriptor), Content.reservedBytes)
+            end = 0
+            for section in sections {
+                let text = Self.text(of: section)
+                guard Self.write(text, to: descriptor, at: end) else { return false }
+                end += text.count
+            }
+            let filling = [UInt8](repeating: Self.lineFeed, count: max(0, length - end))
+            return filling.isEmpty || Self.write(filling, to: descriptor, at: end)
+        }
+        ends.withLock { $0 = (end, end) }
+    }
+
+    private func writeEachCopy(_ write: (_ descriptor: Int32) -> Bool) throws {
         let error: Int32? = descriptors.withLock { descriptors in
             for (place, descriptor) in descriptors.enumerated() {
-                let length = max(Self.size(of: descriptor), Content.reservedBytes)
-                let bytes = text + repeatElement(Self.lineFeed, count: max(0, length - text.count))
-                errno = ENOSPC
-                guard unsafe pwrite(descriptor, bytes, bytes.count, 0) == bytes.count, fdatasync(descriptor) == 0 else {
+                guard write(descriptor), fdatasync(descriptor) == 0 else {
                     defer { descriptors.swapAt(0, place) }
                     return errno
                 }
             }
             return nil
         }
-        written.withLock { $0 = error == nil ? content : nil }
-        if let error { throw WriteFailure(number: error) }
+        guard let error else { return }
+        ends.withLock { $0 = nil }
+        throw WriteFailure(number: error)
+    }
+
+    private static func text(of content: Content) -> [UInt8] { content.lines.flatMap { $0 + [lineFeed] } }
+
+    private static func write(_ bytes: [UInt8], to descriptor: Int32, at offset: Int) -> Bool {
+        // A short write sets no error.
+        errno = ENOSPC
+        return unsafe pwrite(descriptor, bytes, bytes.count, offset) == bytes.count
     }
 }
 

@@ -48,9 +48,16 @@ final class Store: Sendable {
     func save<Content>(
         _ file: KeyPath<StoreFiles, MirroredFile<Content>>, _ content: @escaping @Sendable () -> Content
     ) async {
+        await update(file) { try $0.write(content()) }
+    }
+
+    /// The same for any way of writing.
+    func update<File: StoreFile>(
+        _ file: KeyPath<StoreFiles, File>, _ work: @escaping @Sendable (File) throws -> Void
+    ) async {
         guard let file = files?[keyPath: file] else { return }
         do {
-            try await disk.runIfActive { [self] in write(to: file) { try $0.write(content()) } }
+            try await disk.runIfActive { [self] in write(to: file, work) }
         } catch {
             // The task was cancelled before its turn.
             unsaved.withLock { _ = $0.insert(file.kind) }

@@ -11,8 +11,8 @@ final class EnclaveWatcher: EnclaveObserver {
     private struct Seen {
         /// The enclave that had the key; empty if only the audit log tells of it.
         var withKey: [UInt8]?
-        /// ``FreezeLog/words`` of the last freeze; empty while nothing is frozen.
-        var freeze = ""
+        /// The freeze that people were told of, until they are told of its end.
+        var freeze: FreezeLog?
     }
 
     static let identifier = "watcher"
@@ -56,14 +56,27 @@ final class EnclaveWatcher: EnclaveObserver {
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }
-        let run = info.run
-        if let log = info.freezes, seen.withLock({ exchange(&$0.freeze, with: log.words) }) != log.words, log.isFrozen {
-            let version = run?.rulesVersion ?? info.machineStatus?.stored?.rulesVersion ?? 0
-            webhook.send(.frozen(log, version: version, on: webhook.host))
-        }
-        for budget in run?.budgets ?? [] {
+        if let event = freezeEvent(info, on: webhook.host) { webhook.send(event) }
+        for budget in info.run?.budgets ?? [] {
             guard let left = budget.left, let share = budget.spentShare else { continue }
             webhook.note(budget: budget.name, left: left, share >= 1 ? .spent : share > 0.8 ? .low : .plenty)
+        }
+    }
+
+    private func freezeEvent(_ info: EnclaveInfo, on host: String) -> WebhookEvent? {
+        guard let log = info.freezes else { return nil }
+        return seen.withLock { seen in
+            if log.isFrozen {
+                guard exchange(&seen.freeze, with: log)?.words != log.words else { return nil }
+                let version = info.run?.rulesVersion ?? info.machineStatus?.stored?.rulesVersion ?? 0
+                return .frozen(log, version: version, on: host)
+            }
+            // A restarted enclave that hasn't learned of the freeze yet hasn't ended it.
+            guard let told = seen.freeze, told.open.allSatisfy(log.knows), info.rules?.signs == .byRules else {
+                return nil
+            }
+            seen.freeze = nil
+            return .unfrozen(on: host)
         }
     }
 

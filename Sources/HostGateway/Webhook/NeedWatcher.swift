@@ -77,6 +77,8 @@ struct NeedWatcher: EnclaveObserver {
             if need != memory.toldNeed { memory.toldNeed = nil }
             guard memory.toldNeed == nil, ContinuousClock.now - memory.since >= Self.settling else { return }
             memory.toldNeed = need
+            // A chat already has `enclave.frozen`. A program may page the members only on this event.
+            if need == .frozen, webhook.isForChat { return }
             webhook.send(.membersNeeded(need, on: webhook.host))
         }
     }

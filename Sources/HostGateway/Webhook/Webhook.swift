@@ -18,7 +18,7 @@ import WebhookSigning
 /// Posts events to `WEBHOOK_URL`, signed as Standard Webhooks describes. Nothing waits for it, and its queue is
 /// bounded.
 final class Webhook: ServiceLifecycle.Service {
-    /// A further event replaces the oldest one about approvals, of which a caller can cause many.
+    /// A further event replaces the oldest one about a request, or else a list, of which a caller can cause many.
     static let mostWaiting = 256
     /// The pauses double from a second to an hour, so the attempts span about three days.
     static let mostAttempts = 85
@@ -74,13 +74,19 @@ final class Webhook: ServiceLifecycle.Service {
         }
     }
 
+    /// Whether people read the events, rather than a program.
+    var isForChat: Bool { settings.format != .standard }
+
     var lastDelivery: InstallationReport.Delivery { delivery.withLock { $0 } }
 
     func send(_ event: WebhookEvent) {
         waiting.withLock { waiting in
             waiting.append(Waiting(event: event))
             guard waiting.count > Self.mostWaiting else { return }
-            waiting.remove(at: waiting.firstIndex { $0.event.type.hasPrefix("approval.") } ?? 0)
+            let spares = ["approval.", "list."].compactMap { kind in
+                waiting.firstIndex { $0.event.type.hasPrefix(kind) }
+            }
+            waiting.remove(at: spares.first ?? 0)
             lost.add(1, ordering: .relaxed)
         }
         wake.continuation.yield()

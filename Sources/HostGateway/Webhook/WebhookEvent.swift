@@ -12,11 +12,13 @@ struct WebhookEvent: Sendable {
     enum Subject: Sendable {
         case request([UInt8])
         case proposal([UInt8])
+        case list(String)
 
         var label: String {
             switch self {
             case .request: "Open the request"
             case .proposal: "Open the proposal"
+            case .list: "Open the list"
             }
         }
 
@@ -25,6 +27,7 @@ struct WebhookEvent: Sendable {
             switch self {
             case .request(let identifier): "request=\(Hex.encode(identifier))"
             case .proposal(let identifier): "proposal=\(Hex.encode(identifier))"
+            case .list(let identifier): "list=\(identifier)"
             }
         }
     }
@@ -33,14 +36,14 @@ struct WebhookEvent: Sendable {
 
     let type: String
     /// The same for each attempt.
-    private(set) var identifier: String
+    var identifier: String
     let time = Moment.now
     /// Each is inert.
     let lines: [String]
     let subject: Subject?
     private let data: JSONValue
 
-    private init(
+    init(
         _ type: String, about subject: Subject? = nil, lines: [String], data: KeyValuePairs<String, JSONValue?>
     ) {
         self.type = type
@@ -160,6 +163,13 @@ extension WebhookEvent {
                 "It won't sign anything until members run renclave unfreeze.",
             ],
             data: ["host": .string(host), "rules_version": .number(version), "freezes": .array(freezes)])
+    }
+
+    static func unfrozen(on host: String) -> WebhookEvent {
+        WebhookEvent(
+            "enclave.unfrozen",
+            lines: ["Members have ended the freeze of the enclave on \(host). Pending payments can resume."],
+            data: ["host": .string(host)])
     }
 
     static func lostKey(on host: String) -> WebhookEvent {

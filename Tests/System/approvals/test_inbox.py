@@ -157,17 +157,19 @@ def test_the_inbox_outlives_the_gateway_and_a_slow_caller_gets_its_signature(own
     slow.call("/sign", **request)
 
 
-def test_a_full_inbox_gives_the_answer_without_an_id_and_blocks_no_other_caller(own_office):
-    office = own_office
+def test_a_full_inbox_says_so_and_a_list_blocks_no_single_payment_and_no_other_caller(own_office):
+    office, listed = own_office, {"list": "March"}
     office.load(Office.RULE | {"callers": ["payouts", "slow"]})
-    waiting = [office.ask(office.payment()) for _ in range(128)]
-    request = office.payment()
-    answer = office.wallet.refuses("approval_required", "/sign", **request)
-    assert "request" not in answer and "approve-operation" in answer["hint"] and len(office.inbox.all()) == 128
-    office.ask(payment(), office.members.caller(office.instance, "slow"))
-    assert b"renclave_approvals_waiting 130" in ask(office.instance.port, "GET", "/metrics")[2]
+    for _ in range(22):
+        office.wallet.call("/sign/batch", requests=[office.payment() | listed for _ in range(128)])
+    request = office.payment() | listed
+    answer, waiting = office.wallet.refuses("approval_required", "/sign", **request), [*office.inbox.all()]
+    assert "request" not in answer and "inbox is full" in answer["error"] and len(waiting) == 2816
+    office.ask(payment() | listed, office.members.caller(office.instance, "slow"))
+    assert b"renclave_approvals_waiting 2818" in ask(office.instance.port, "GET", "/metrics")[2]
     office.inbox.reject(waiting[0], office.dora, "no")
     office.ask(request)
+    office.ask(office.payment())
 
 
 def refusal_of(document, office):

@@ -3,7 +3,7 @@
 """The inbox of a fleet whose peers are down, cut off or hanging."""
 
 import pytest
-from approvers import Inbox, Office
+from approvers import Inbox, Office, approval_of
 from calls import information
 from fleet_faults import stalled
 from instances import wait_until
@@ -64,10 +64,25 @@ def test_a_rejection_says_how_many_peers_stored_it_and_reaches_the_others_when_t
     wait_until("the peer has it", lambda: state_at_other(office, second) == "rejected", 0.1)
 
 
-def test_a_batch_of_waiting_requests_reaches_a_peer_in_one_call(office):
+def test_a_batch_of_requests_or_decisions_reaches_a_peer_in_one_call(office):
     office.wallet.call("/sign/batch", requests=[office.payment() for _ in range(20)])
     assert [each for each in office.proxy.paths if each != "/inbox"] == ["/inbox/copies"]
     assert len(Inbox(office.other, **PASSED).all()) == 20
+
+    texts = {name: entry["text"].encode() for name, entry in office.inbox.all().items()}
+    approved, rejected, forged, unknown = requests = [*[*texts][:3], "00" * 16]
+    approval = approval_of(texts[approved].decode())
+    answer = office.inbox.call("/inbox/decisions", {"decisions": [
+        *({"request": each} | office.dora.sign(approval) for each in (approved, forged, unknown)),
+        {"request": approved} | office.erik.sign(approval),
+        {"request": rejected, "reason": "no"} | office.dora.sign(b"renclave/rejection/v1\0%s\0no" % texts[rejected]),
+    ]})[1]
+    assert [each.get("state") or each["reason"] for each in answer["results"]] == [
+        "waiting", "bad_approval", "unknown_request", "approved", "rejected"]
+    assert (answer["stored_by_peers"], office.proxy.paths.count("/inbox/copies")) == (1, 2)
+    assert Inbox(office.other).call("/inbox/states", {"requests": requests})[1]["requests"] == [
+        {"request": approved, "state": "approved", "approvals": 2},
+        {"request": rejected, "state": "rejected", "approvals": 0}, {"request": unknown, "approvals": 0}]
 
 
 def test_a_peer_of_an_earlier_release_gets_each_entry_alone(office):

@@ -87,12 +87,32 @@ def test_new_rules_make_entries_stale_and_one_whose_text_stays_opens_again_with_
     office.inbox.approve(kept, office.dora, office.erik)
     office.load(Office.RULE, SMALL | {"callers": ["slow"]}, valid_until="2099-01-01")
     assert [office.inbox[each]["state"] for each in (old, kept)] == ["waiting", "approved"]
-    office.load(**RECEIVER)
+    office.load(**RECEIVER)  # it also removes a rule
     assert [office.inbox[each]["state"] for each in (old, kept)] == ["stale", "stale"]
     refused = office.trial.run(office.instance.url, f"renclave inbox approve {old} --as alice --yes", 1)
     assert "rules have changed" in refused.stderr
     assert office.ask(named) != old
     office.wallet.call("/sign", **other)
+
+
+def test_a_change_of_recipients_makes_only_their_own_payments_stale(own_office):
+    office = own_office
+    ann, bo, cy, di = ("0x" + digit * 40 for digit in "1234")
+
+    def load(**names):
+        office.load(Office.RULE | {"to": [*names]},
+                    addresses=[{"name": name, "chain": "ethereum", "address": each} for name, each in names.items()])
+        return [entry["state"] for entry in office.inbox.all().values()]
+
+    load(Ann=ann, Bo=bo, Cy=cy)
+    requests = [office.payment(to=each) for each in (ann, bo, cy)]
+    office.inbox.approve(office.ask(requests[0]), office.dora, office.erik)
+    for each in requests[1:]:
+        office.ask(each)
+    for _ in range(2):
+        assert load(Ann=ann, Bo=bo, Cy=cy, Di=di) == ["approved", "waiting", "waiting"]
+    assert load(Ann=ann, Bob=bo, Di=di) == ["approved", "stale", "stale"]
+    office.wallet.call("/sign", **requests[0])
 
 
 def test_an_owner_of_token_accounts_in_the_rule_of_another_caller_makes_entries_stale(own_office):
@@ -119,11 +139,10 @@ def test_an_entry_without_a_stamp_is_stale_until_its_caller_asks_again(own_offic
     assert office.inbox[office.ask(request)] == entry
 
 
-def test_the_entries_of_a_stolen_key_make_room_once_it_is_replaced(own_office):
+def test_the_entries_of_a_stolen_key_are_stale_once_it_is_replaced(own_office):
     office = own_office
     office.load()
-    office.wallet.ask("/sign/batch", {"requests": [office.payment() for _ in range(128)]})
-    assert len(office.inbox.all()) == 128
+    office.ask(office.payment())
     office.members.callers[0] = json.loads(office.trial.run("", "renclave caller create fresh").stdout)
     office.members.callers[0]["name"] = "payouts"
     office.trial.run("", "mv fresh.pem payouts.pem")
@@ -194,8 +213,8 @@ def test_a_damaged_file_is_logged_and_restored_from_its_copy(own_office):
     def without_last_line(content):
         return content.rstrip().rpartition(b"\n")[0] + b"\n"
 
-    damages = [(lambda content: content[:-100], "inbox"), (without_last_line, "inbox.copy"), (lambda _: b"", "inbox"),
-               (lambda content: content.replace(b"wrong", b"right"), "inbox")]
+    damages = [(lambda content: content.rstrip()[:-100], "inbox"), (without_last_line, "inbox.copy"),
+               (lambda _: b"", "inbox"), (lambda content: content.replace(b"wrong", b"right"), "inbox")]
     for damage, name in damages:
         assert start_after(damage, name) == before
     assert [*start_after(without_last_line, "inbox", "inbox.copy")] == [*before][:1]

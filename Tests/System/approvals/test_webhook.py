@@ -89,6 +89,14 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
     assert 'Rejected by dora: "ask ·here"' in receiver.take("approval.rejected")["text"]
 
 
+def test_a_list_is_told_once_with_its_total(office, receiver):
+    office.load(assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}])
+    office.wallet.call("/sign/batch", requests=[payment(10**18, nonce=each) | {"list": "March"} for each in range(3)])
+    event = receiver.take("list.waiting")
+    assert event["data"]["count"] == 3 and "Total: 3 ETH" in event["text"], event
+    assert event["text"].endswith(f"renclave inbox approve {event['data']['list_id']}")
+
+
 def test_budgets_a_freeze_and_a_lost_key_are_told(office, receiver):
     office.load_budget("10 ETH", later=[])
     office.wallet.call("/sign", **payment(str(9 * 10**18), gasPrice=0))
@@ -98,6 +106,8 @@ def test_budgets_a_freeze_and_a_lost_key_are_told(office, receiver):
     receiver.take("budget.spent")
     office.trial.run(office.instance.url, "renclave freeze --as carol --yes")
     assert receiver.take("enclave.frozen")["data"]["rules_version"] == 1
+    office.trial.run(office.instance.url, "for name in alice bob; do renclave unfreeze --as $name --yes; done")
+    receiver.take("enclave.unfrozen")
     office.instance.kill("enclave")
     receiver.take("enclave.lost_key")
     # After a restart of the whole machine, only the audit log tells that there was a key.
