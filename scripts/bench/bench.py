@@ -28,6 +28,7 @@ import bench_forwarding
 import bench_machine
 import bench_network
 import bench_nodes
+import bench_payday
 import bench_ratios
 import bench_sandbox
 import bench_signing
@@ -48,6 +49,7 @@ PARTS = {
     "signing": ("signatures under rules", bench_signing.measure),
     "calls": ("other calls, TLS and the signer", bench_calls.measure),
     "nodes": ("the calls that payments cost a node", bench_nodes.measure),
+    "payday": ("a list that waits for approvals", bench_payday.measure),
     "sandbox": ("a first payment in the sandbox", bench_sandbox.measure),
     "ceremony": ("ceremonies", bench_ceremony.measure),
     "forwarding": ("the start, and key forwarding", bench_forwarding.measure),
@@ -96,6 +98,10 @@ GOALS = (
     ("node calls a minute while payments wait through a freeze, EVM", "≤ 1", "node_frozen_payments_ethereum"),
     ("the same on Solana", "≤ 1", "node_frozen_payments_solana"),
     ("the same on Tron", "≤ 1", "node_frozen_payments_tron"),
+    ("1,000 rows from their last approval until sent, over no approvals", "≤ 1.5", "payday_sent_ratio"),
+    ("CPU for 1,000 waiting rows, over 100", "≤ 12", "payday_cpu_ratio"),
+    ("bytes written for them, over 100", "≤ 12", "payday_bytes_ratio"),
+    ("the gateway's extra memory for them, MB", "< 20", "payday_memory_mb"),
     ("signatures a second with two peers copying, over none", "≥ 0.85", "copying_ratio"),
     ("payments a second on PostgreSQL, over SQLite", "≥ 0.7", "postgres_ratio"),
     ("bytes written for 120 waiting requests, over the baseline's", "≤ 0.05", "baseline_inbox_ratio"),

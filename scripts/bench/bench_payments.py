@@ -109,9 +109,10 @@ def copy_payments(journal: sqlite3.Connection, size: int) -> None:
 
 
 @contextlib.contextmanager
-def sender(folder: pathlib.Path, journal: int = 0, database: str = "") -> Iterator[Sender]:
+def sender(folder: pathlib.Path, journal: int = 0, database: str = "",
+           chain: type[Payouts] = NodePayouts) -> Iterator[Sender]:
     """Its journal is on the disk or in this database, and begins with this many payments."""
-    with production(folder, chain=NodePayouts) as payouts, GethNode().running() as node, \
+    with production(folder, chain=chain) as payouts, GethNode().running() as node, \
             tempfile.TemporaryDirectory(dir=ROOT / ".build", prefix="bench-") as disk:
         own = Sender(payouts, node, database or pathlib.Path(disk))
         if journal:

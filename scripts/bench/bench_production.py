@@ -38,6 +38,7 @@ class Payouts:
     network = {"chain": "ethereum", "chain_ids": [1]}
     cost = decimal.Decimal("0.01063")  # a transfer with its fee
     mark = SIGNED
+    approvers: tuple[dict, ...] = ()
 
     def __init__(self, trial: Company, instance: Instance) -> None:
         self.trial, self.instance, self.members = trial, instance, Members(trial, instance)
@@ -57,7 +58,8 @@ class Payouts:
 
     def load_rules(self, rules: list[dict]) -> None:
         budget = {"name": "daily", "limit": f"{LIMIT} {self.coin['symbol']}", "window": "24h"}
-        self.members.load_with_grant(self.instance, *rules, assets=[self.coin], budgets=[budget])
+        people = {"approvers": self.approvers} if self.approvers else {}
+        self.members.load_with_grant(self.instance, *rules, assets=[self.coin], budgets=[budget], **people)
 
     def next_nonce(self) -> int:
         self.transfers += 1
