@@ -103,7 +103,7 @@ package struct Signer: Sendable {
         let service = ClosureService {
             logger.info("listening", metadata: ["url": "\(url)"])
             try announce(url)
-            try await signer.lookingAfterPayments { try await listener.run() }
+            try await signer.lookingAfterPayments(with: signer.newReporter()) { try await listener.run() }
         }
         try await ServiceGroup(services: [service], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
         logger.info("stopped")
@@ -115,7 +115,10 @@ package struct Signer: Sendable {
     package static func withRunning<Value>(
         _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (String) async throws -> Value
     ) async throws -> Value {
-        try await withSigner(options, client: client, logger: logger) { _, url in try await body(url) }
+        try await withSigner(options, client: client, logger: logger) { signer, url in
+            guard let reporter = signer.newReporter() else { return try await body(url) }
+            return try await reporter.reporting(after: options.sending.gate) { try await body(url) }
+        }
     }
 
     static func withSigner<Value>(
@@ -140,12 +143,18 @@ package struct Signer: Sendable {
         }
     }
 
-    private func lookingAfterPayments(while serve: () async throws -> Void) async throws {
+    private func newReporter() -> Reporter? {
+        paymentCalls.map { Reporter(terms: $0.terms, gateway: gateway, logger: monitor.logger) }
+    }
+
+    private func lookingAfterPayments(with reporter: Reporter? = nil, while serve: () async throws -> Void) async throws
+    {
         guard let calls = paymentCalls else { return try await serve() }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await calls.payments.run() }
             group.addTask { await BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).run() }
             group.addTask { await webhook?.run() }
+            group.addTask { await reporter?.run() }
             defer { group.cancelAll() }
             try await serve()
         }

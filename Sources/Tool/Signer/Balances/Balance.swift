@@ -24,7 +24,7 @@ package struct Balance: Sendable {
 
     var symbol: String { asset.symbol == ChainNames.unnamedCoin ? "coin" : asset.symbol }
 
-    private var json: JSONValue {
+    var json: JSONValue {
         func number(_ amount: Amount?) -> JSONValue? { amount.map { .string($0.text(decimals: asset.decimals)) } }
         var problem: SignerError?
         if case .failure(let error) = amount { problem = error }
@@ -40,6 +40,11 @@ package struct Balance: Sendable {
 
 /// The amounts of an address's payments that are not mined yet, by the bytes of their token. The coin has none.
 typealias AmountsInFlight = [[UInt8]?: Amount]
+
+extension ChainNames {
+    /// The coin and each token that the rules name on this chain.
+    var heldAssets: [Currency] { [coin] + currencies.filter { $0.contract != nil } }
+}
 
 extension Nodes {
     /// In the newest block; nil if the token's contract tells none.
@@ -62,13 +67,12 @@ extension Nodes {
         return amount
     }
 
-    /// The coin and each token that the rules name on this chain.
     func balances(
         of address: Address, named wallet: String?, _ names: ChainNames, inFlight: AmountsInFlight?,
         patience: NodePatience = .never, where isWanted: (Currency) -> Bool = { _ in true }
     ) async -> [Balance] {
         var balances: [Balance] = []
-        for asset in [names.coin] + names.currencies.filter({ $0.contract != nil }) where isWanted(asset) {
+        for asset in names.heldAssets where isWanted(asset) {
             let amount: Result<Amount, SignerError>
             do {
                 let found = try await patience.retrying { () throws(SignerError) in

@@ -7,6 +7,12 @@ import Networks
 package import Rules
 import Session
 
+extension Payer {
+    func walletName(in rules: SigningRules) -> String? {
+        wallet.name?.text ?? rules.namedWallets.first { $0.isSame(as: wallet) }?.name?.text
+    }
+}
+
 extension PaymentTerms {
     /// Those of the signer's own addresses.
     func balances(where isWanted: (Currency) -> Bool = { _ in true }) async throws -> [Balance] {
@@ -16,7 +22,7 @@ extension PaymentTerms {
             let nodes = chain.context.nodes
             let name = try await nodes.name()
             let inFlight = try await payments.journal.read { try $0.amountsInFlight(from: payer.address, on: name) }
-            let wallet = payer.wallet.name?.text ?? rules.namedWallets.first { $0.isSame(as: payer.wallet) }?.name?.text
+            let wallet = payer.walletName(in: rules)
             balances += await nodes.balances(
                 of: payer.address, named: wallet, self.rules.names(on: name, in: rules), inFlight: inFlight,
                 where: isWanted)

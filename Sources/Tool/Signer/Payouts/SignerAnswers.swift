@@ -33,6 +33,9 @@ package struct ReportedPayment: Sendable {
     /// Whether it is not yet signed, and a signer asks again by itself.
     package var goesOn: Bool { json.member("goes_on") == .bool(true) }
 
+    /// Whether a cancellation has begun, but may still come too late.
+    package var isCancelling: Bool { json.member("cancelling") == .bool(true) }
+
     /// Unlike a refusal by the rules, this doesn't end by itself. A sent payment's `reason` is about its fee bump.
     package var isRejectedByPerson: Bool {
         [.waiting, .rejected].contains(state) && !goesOn && json.text("reason") == Reason.rejected.rawValue

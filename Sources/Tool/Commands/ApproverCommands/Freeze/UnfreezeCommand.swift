@@ -16,9 +16,9 @@ struct UnfreezeCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "unfreeze", abstract: "End a freeze, together with other members.",
         discussion: """
-            Shows who froze signing, and signs your approval to resume under the active rules. The freeze ends once \
-            enough members have run this command. Talk to the person who froze signing first. If a key was stolen, \
-            change the rules before you resume.
+            Shows which payments will resume and who froze signing, and signs your approval to resume under the \
+            active rules. The freeze ends once enough members have run this command. Talk to the person who froze \
+            signing first. If a key was stolen, change the rules before you resume.
             If you can't reach the gateway, ask a member who can to run the command with --file and send you that \
             file. Run the command with the same option, and send the file back.
             """,
@@ -59,6 +59,9 @@ struct UnfreezeCommand: ToolCommand {
             }
             try session.output.lines(["Signing is not frozen."])
             return .done
+        }
+        if isOnline {
+            for line in await PendingWork.lines(at: address, in: session) { session.output.remark(line) }
         }
         try Confirmation.demandPossible(isGiven: yes, in: session)
         guard statuses.freezes.openVoidedVersion == nil else {

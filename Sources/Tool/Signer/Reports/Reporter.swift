@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import GatewayAPI
+import GatewayAccess
+import HTTPClient
+import Intent
+import Logging
+import Networks
+import Primitives
+import TextFormats
+
+/// Tells the gateway the signer's balances and the states of its recent payments. No payment waits for it, and none of
+/// its failures reaches a client.
+actor Reporter {
+    /// Payments wait for the journal's lock, so each read is short.
+    private static let paymentsPerRead = 20
+    /// For each of the two steps before a command exits.
+    private static let lastStepLimit = Duration.seconds(3)
+
+    private let terms: PaymentTerms
+    private let gateway: GatewayClient
+    private let logger: Logger
+    private let start = ContinuousClock.now
+    private var schedule = ReportSchedule()
+    private var recent = RecentPayments()
+    /// How far ``recent`` has followed the journal.
+    private var position: (term: Term, event: Int64)?
+    private var lastReview = Duration.zero
+    private var balances: (list: [WrittenJSON], time: Duration)?
+
+    init(terms: PaymentTerms, gateway: GatewayClient, logger: Logger) {
+        self.terms = terms
+        self.gateway = gateway
+        self.logger = logger
+    }
+
+    private var now: Duration { .now - start }
+    private var journal: Journal { terms.payments.journal }
+
+    /// Runs until its task is cancelled. Balances have their own loop, so that a node that hangs delays no report.
+    ///
+    /// - Parameter gate: of a signer inside a command.
+    nonisolated func run(after gate: SendingGate? = nil) async {
+        await withDiscardingTaskGroup { group in
+            group.addTask {
+                while (try? await Task.sleep(for: .seconds(1))) != nil { await self.readBalancesIfDue() }
+            }
+            while (try? await Task.sleep(for: .seconds(1))) != nil {
+                if gate?.isOpen ?? true { try? await reportIfDue() }
+            }
+        }
+    }
+
+    /// Reports during a command's work, and once more at its end, unless it has only read the journal.
+    nonisolated func reporting<Value>(
+        after gate: SendingGate?, during work: () async throws -> Value
+    ) async throws -> Value {
+        let before = await lastEvent()
+        let result: Result<Value, any Error> = await withTaskGroup(of: Void.self) { group in
+            group.addTask { await self.run(after: gate) }
+            defer { group.cancelAll() }
+            do { return .success(try await work()) } catch { return .failure(error) }
+        }
+        if await lastEvent() != before || gate?.isOpen == true {
+            try? await withTimeLimit(Self.lastStepLimit) {
+                try await self.catchUp()
+                try await self.readBalances(spacing: .zero)
+            }
+            try? await withTimeLimit(Self.lastStepLimit) { if try await self.catchUp() { await self.send() } }
+        }
+        return try result.get()
+    }
+
+    private func lastEvent() async -> Int64? { try? await journal.read { try $0.newestEventNumber() } }
+
+    private func reportIfDue() async throws {
+        guard schedule.mayReport(at: now), try await catchUp(), schedule.isReportDue(at: now) else { return }
+        await send()
+    }
+
+    /// Reads the payments that have changed.
+    ///
+    /// - Returns: false on a standby, which leaves reports to the signer that sends.
+    @discardableResult
+    private func catchUp() async throws -> Bool {
+        guard let term = journal.term else { return false }
+        let known = position?.term == term ? position?.event : nil
+        let (event, changed) = try await journal.read { records in
+            try (records.newestEventNumber(), records.paymentsToReport(afterEvent: known))
+        }
+        let isReviewDue = now >= lastReview + ReportSchedule.heartbeat
+        let items = try await read(changed.union(isReviewDue ? recent.unsettled : []).sorted())
+        if known == nil { recent = RecentPayments() }
+        if !items.isEmpty { recent.record(items) }
+        if items.contains(where: { changed.contains($0.number) }) { schedule.recordChange(at: now) }
+        if isReviewDue { lastReview = now }
+        position = (term, event)
+        return true
+    }
+
+    /// Signers that share a journal each report the payments of their own addresses.
+    private func read(_ numbers: [Int64]) async throws -> [RecentPayments.Item] {
+        let payments = terms.payments
+        var items: [RecentPayments.Item] = []
+        for first in stride(from: 0, to: numbers.count, by: Self.paymentsPerRead) {
+            try Task.checkCancellation()
+            let page = numbers[first...].prefix(Self.paymentsPerRead)
+            let reports = try await journal.read { records in
+                try page.flatMap { number -> [PaymentReport] in
+                    let found: [JournalEntry<UnreadChain>] = try records.entries("WHERE number = ?", number)
+                    return try found.map { try records.report(on: $0, caller: nil) }
+                }
+            }
+            for report in reports where payments.chains.contains(where: { $0.owns(report.account) }) {
+                items.append(RecentPayments.Item(try ReportedPayment(body: report.json.bytes)))
+            }
+        }
+        return items
+    }
+
+    /// The same after a restart, and for a standby that takes over.
+    private var name: String {
+        let accounts = terms.payments.accounts.map { chain, payer in
+            "\(chain.context.nodes.expectedChain?.word ?? "") \(payer.address)"
+        }
+        return Hex.encode(Array(SHA256.digest(Array(accounts.sorted().joined(separator: "\n").utf8)).prefix(6)))
+    }
+
+    private func send() async {
+        let time = now
+        let age = balances.map { WrittenJSON(.number(1000 * (time - $0.time).components.seconds)) }
+        let head: WrittenJSON.Members = [
+            ("signer", .text(name)), ("caller", .reported(terms.payments.caller)),
+            ("balances", .list(balances?.list ?? [])), ("balances_age_ms", age), ("open", recent.open),
+        ]
+        let room = schedule.mostBytes - WrittenJSON.object(head + [("payments", .list([]))]).bytes.count
+        let body = WrittenJSON.object(head + [("payments", recent.list(within: room))]).bytes
+        let status = try? await gateway.call(ReportCalls.add, body).status
+        schedule.recordReport(of: body.count, madeAt: time, status: status)
+        if let status, status != 200 { logger.debug("the gateway refused a report", metadata: ["status": "\(status)"]) }
+    }
+
+    private func readBalancesIfDue() async {
+        guard journal.term != nil, schedule.areBalancesDue(at: now, isWatching: recent.hasWatched) else { return }
+        schedule.postponeBalances(at: now)
+        try? await readBalances(spacing: .milliseconds(200))
+    }
+
+    /// A freeze costs no node calls.
+    private func readBalances(spacing: Duration) async throws {
+        guard try await !terms.rules.runs().contains(where: \.isFrozen) else { return }
+        let time = now
+        let list = try await terms.reportedBalances(beside: recent, spacing: spacing)
+        balances = (list, time)
+        schedule.recordBalances(count: list.count, from: time, to: now)
+    }
+}
+
+extension Records {
+    fileprivate func newestEventNumber() throws -> Int64 {
+        let last: Int64? = try database.run("SELECT max(number) AS last FROM events").first?["last"]
+        return last ?? 0
+    }
+
+    /// - Parameter event: nil for the newest payments and all open ones.
+    fileprivate func paymentsToReport(afterEvent event: Int64?) throws -> Set<Int64> {
+        if let event {
+            let rows = try database.run("SELECT payment FROM events WHERE number > ?", [event])
+            return Set(try rows.map { try $0["payment"] as Int64 })
+        }
+        let newest = "SELECT number FROM payments ORDER BY number DESC LIMIT \(ReportCalls.mostPayments)"
+        var rows = try database.run(newest)
+        for state in StateName.open { rows += try database.run("SELECT number FROM payments WHERE state = ?", [state]) }
+        return Set(try rows.map { try $0["number"] as Int64 })
+    }
+}
