@@ -182,7 +182,11 @@ enum SignerSchemas {
                 ("limit", .text, "A human-readable description of the limit."),
                 ("needed", .text, "How much of the budget the list needs."),
             ],
-            optional: [("left", .text, "How much of the budget is left. Absent if there is no grant.")])
+            optional: [
+                ("left", .text, "How much of the budget is left. Absent if there is no grant."),
+                ("retry_after_ms", .count, "If too little is left: the longest wait until the list fits."),
+                ("exceeds_limit", .truth, "True if the list needs more than the whole limit."),
+            ])
         return .object(
             required: chain + [
                 ("rules_version", .count, "The version of the rules used for the check."),

@@ -60,8 +60,8 @@ package struct SignerClient: Sendable {
     }
 
     /// Asks for a payment. A repeat gets what became of the first.
-    package func pay(_ row: PaymentList.Row, from sender: String) async throws -> ReportedPayment {
-        try ReportedPayment(body: await call("", Self.body(row, from: sender)))
+    package func pay(_ row: PaymentList.Row, from sender: String, list: String? = nil) async throws -> ReportedPayment {
+        try ReportedPayment(body: await call("", Self.body(row, from: sender, list: list)))
     }
 
     /// The same for a payment to one of the quorum's own wallets.
@@ -134,11 +134,11 @@ package struct SignerClient: Sendable {
         _ = try await call("/recover", .fields(["requests": .array(requests)]))
     }
 
-    private static func body(_ row: PaymentList.Row, from sender: String?) -> JSONValue {
+    private static func body(_ row: PaymentList.Row, from sender: String?, list: String? = nil) -> JSONValue {
         .fields([
             "id": .string(row.id), "to": .string(row.to), "amount": .string(row.amount),
             "note": row.note.map(JSONValue.string), "from": sender.map(JSONValue.string),
-            "chain": row.network.map(JSONValue.string),
+            "chain": row.network.map(JSONValue.string), "list": list.map(JSONValue.string),
         ])
     }
 

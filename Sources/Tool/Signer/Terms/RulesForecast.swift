@@ -19,6 +19,7 @@ struct RulesForecast {
     private let caller: String
     /// By the names of the budgets; empty if no run holds their grant.
     private let atStart: [String: WholeUnits]
+    private let statuses: [RunStatus.Budget]
     /// What the payments so far would take of each budget.
     private var taken: [String: WholeUnits] = [:]
     /// The same with the payments that it has too little for.
@@ -29,9 +30,8 @@ struct RulesForecast {
         self.rules = rules
         self.caller = caller
         var left: [String: WholeUnits] = [:]
-        for budget in holder?.budgets ?? [] {
-            left[budget.name] = budget.left.flatMap { WholeUnits(String($0.prefix { $0 != " " })) }
-        }
+        statuses = holder?.budgets ?? []
+        for budget in statuses { left[budget.name] = Self.units(in: budget.left) }
         atStart = left
     }
 
@@ -63,12 +63,28 @@ struct RulesForecast {
                 guard let needed = [wanted[budget.name], taken[budget.name]].compactMap(\.self).max() else {
                     return nil
                 }
+                let exceedsLimit = needed > budget.limit
+                let status = exceedsLimit ? nil : statuses.first { $0.name == budget.name }
+                let wait = status.flatMap { Self.wait(for: needed, in: $0) }
                 return .object([
                     ("name", .text(budget.name)), ("limit", .text(budget.plainWords)),
                     ("left", atStart[budget.name].map { .text(budget.identity.text($0)) }),
                     ("needed", .text(budget.identity.text(needed))),
+                    ("retry_after_ms", wait.map { WrittenJSON(.number($0)) }),
+                    ("exceeds_limit", exceedsLimit ? WrittenJSON(.bool(true)) : nil),
                 ])
             })
+    }
+
+    /// The most milliseconds until a budget has an amount; nil if it has it now. A status tells only the first and the
+    /// last return.
+    static func wait(for needed: WholeUnits, in status: RunStatus.Budget) -> Int64? {
+        guard let left = units(in: status.left), left < needed else { return nil }
+        return left + (units(in: status.returning) ?? .zero) < needed ? status.fullIn : status.returnsIn
+    }
+
+    private static func units(in amount: String?) -> WholeUnits? {
+        amount.flatMap { WholeUnits(String($0.prefix { $0 != " " })) }
     }
 
     private static func costs(of match: SigningRules.Match) -> [(budget: Budget, cost: WholeUnits)] {

@@ -30,6 +30,8 @@ struct Payout {
     private static let timeBetweenCounts = Duration.seconds(5)
     /// How many rows may wait for their turn at the signer. It pays these even after Ctrl-C.
     private static let mostQueued = 32
+    /// How many of the rows that wait for people one poll reads.
+    private static let sampleSize = 50
 
     private let plan: PayoutPlan
     private let client: SignerClient
@@ -41,8 +43,9 @@ struct Payout {
     /// The places of the open payments, and of those among them that only wait for their turn.
     private var open: Set<Int> = []
     private var queued: Set<Int> = []
-    /// The causes that hold up many rows alike, and were told once for all.
-    private var toldCauses: Set<String> = []
+    private var nextSample = 0
+    private var listName: String?
+    private var news: ListNews
     private var estimate = TimeEstimate()
 
     init(_ plan: PayoutPlan, client: SignerClient, access: SignerAccessOptions, output: CommandOutput) {
@@ -50,6 +53,8 @@ struct Payout {
         self.client = client
         self.access = access
         self.output = output
+        listName = plan.name
+        news = ListNews(expectedRequests: plan.requestCount)
         progress = plan.items.map { item in
             if item.staysRejected, item.entry.payment?.isRejectedByPerson != true { return .rejectedEarlier }
             guard !item.isDue, let payment = item.entry.payment else { return .notAsked }
@@ -72,7 +77,8 @@ struct Payout {
             }
             guard try await wait(while: { $0.queued.count >= Self.mostQueued }) else { return }
             do {
-                record(try await patiently { try await client.pay(item.request, from: item.entry.from) }, at: place)
+                let payment = try await request(item)
+                record(payment, at: place)
             } catch let refusal as SignerRefusal where refusal.isOfOnePayment {
                 progress[place] = .refused(refusal)
             }
@@ -80,7 +86,21 @@ struct Payout {
             try await refresh()
             showProgress()
         }
+        // Only now, so that approvers get the whole list.
+        tellApprovers()
         _ = try await wait { !$0.open.isEmpty }
+    }
+
+    private mutating func request(_ item: PayoutPlan.Item) async throws -> ReportedPayment {
+        do {
+            return try await patiently { try await client.pay(item.request, from: item.entry.from, list: listName) }
+        } catch let refusal as SignerRefusal where listName != nil && refusal.reason == Reason.unknownField.rawValue {
+            listName = nil
+            if plan.requestCount > 0 {
+                output.remark("Note: Approvers will see these payments one by one. To group them, upgrade the signer.")
+            }
+            return try await request(item)
+        }
     }
 
     /// - Returns: false if the time is over.
@@ -89,6 +109,7 @@ struct Payout {
         while isWaiting(self) {
             let timeLeft = client.patience.timeLeft
             guard timeLeft > .zero else {
+                if open.count > Self.sampleSize { try await read(Array(open)) }
                 output.remark("Timed out. To keep waiting, run the same command again.")
                 return false
             }
@@ -102,10 +123,21 @@ struct Payout {
         return true
     }
 
-    /// Reads the journal in pages that each begin at an open payment, until it has seen them all.
+    /// Rows can wait for people for hours. So they take turns, and all are read only if one of a turn has moved on.
     private mutating func refresh() async throws {
+        let parked = open.subtracting(queued).filter { progress[$0].payment?.state == .waiting }.sorted()
+        if nextSample >= parked.count { nextSample = 0 }
+        let sample = parked.dropFirst(nextSample).prefix(Self.sampleSize)
+        nextSample += Self.sampleSize
+        let others = Set(parked).subtracting(sample)
+        try await read(Array(open.subtracting(others)))
+        if sample.contains(where: { progress[$0].payment?.state != .waiting }) { try await read(Array(others)) }
+    }
+
+    /// Reads the journal in pages that each begin at one of these payments, until it has seen them all.
+    private mutating func read(_ places: [Int]) async throws {
         var open: [Int64: Int] = [:]
-        for place in self.open {
+        for place in places {
             if let payment = progress[place].payment { open[payment.number] = place }
         }
         while let newest = open.keys.max(), let oldest = open.keys.min() {
@@ -169,7 +201,6 @@ struct Payout {
         if payment.isQueued { queued.insert(place) } else { queued.remove(place) }
     }
 
-    /// A list gets one line for each row that needs a person, and one for each cause that holds up all rows.
     private mutating func tell(_ payment: ReportedPayment, of item: PayoutPlan.Item) {
         guard payment.isOpen else { return }
         guard plan.isList else {
@@ -177,11 +208,19 @@ struct Payout {
             if let advice = payment.advice(options: access.repeated) { output.remark("  \(advice)") }
             return
         }
-        guard payment.isQueued || payment.state == .sent else { return output.remark(line(for: payment, of: item)) }
-        guard let cause = payment.explanation, payment.json.text("reason") != "nonce_pending",
-            toldCauses.insert(cause).inserted
-        else { return }
-        output.remark("\(subject(item)) \(payment.words) Other rows may be delayed for the same reason.")
+        switch news.notice(of: payment, inRow: item.row.number) {
+        case .row: output.remark(line(for: payment, of: item))
+        case .cause: output.remark("\(subject(item)) \(payment.words) Other rows may be delayed for the same reason.")
+        case .fullInbox: output.remark(RowSummary.fullInbox(for: "some rows"))
+        case nil: break
+        }
+    }
+
+    private var waitingForApproval: [ReportedPayment] { progress.compactMap(\.payment).filter(\.needsApproval) }
+
+    private mutating func tellApprovers() {
+        let waiting = waitingForApproval
+        for line in news.commands(for: waiting) { output.remark(line) }
     }
 
     private func line(for payment: ReportedPayment, of item: PayoutPlan.Item) -> String {
@@ -199,6 +238,8 @@ struct Payout {
         let text = counts
         if text != lastCount.text {
             output.remark(text + (estimate.words(done: minedCount, left: moving).map { " \($0)" } ?? ""))
+        } else {
+            tellApprovers()
         }
         lastCount = (text, .now)
     }
@@ -246,30 +287,54 @@ struct Payout {
         }
     }
 
-    var lines: [String] {
-        var lines: [String] = []
-        for (item, each) in zip(plan.items, progress) {
+    private var listLines: [String] {
+        let isSummarized = waitingForApproval.count > RowSummary.mostSingleRequests
+        let rows = zip(plan.items, progress).compactMap { item, each -> RowSummary.Line? in
+            let row = item.row.number
             switch each {
-            case .notAsked: continue
-            case .rejectedEarlier: lines.append("\(subject(item)) was rejected. \(item.entry.explanation ?? "")")
+            case .notAsked: return nil
+            case .rejectedEarlier:
+                return RowSummary.Line(row: row, text: rejection(of: item), kind: item.entry.explanation)
             case .refused(let refusal):
-                let line = "\(subject(item)) was refused (\(refusal.reason)). \(refusal.sentence)"
-                switch refusal.hint {
-                case let hint? where plan.isList: lines.append("\(line) Hint: \(hint)")
-                case let hint?: lines += [line, "  hint: \(hint)"]
-                case nil: lines.append(line)
-                }
-            case .recorded(let payment) where plan.isList:
-                let arrivedShort = payment.state == .mined && payment.explanation != nil
-                if ![.mined, .sent].contains(payment.state) || arrivedShort, !payment.isQueued {
-                    lines.append(line(for: payment, of: item))
-                }
+                let text = line(for: refusal, of: item) + (refusal.hint.map { " Hint: \($0)" } ?? "")
+                return RowSummary.Line(row: row, text: text, kind: refusal.reason)
             case .recorded(let payment):
-                lines.append("\(subject(item)) \(payment.words)")
-                if let advice = payment.advice(options: access.repeated) { lines.append("  \(advice)") }
+                let arrivedShort = payment.state == .mined && payment.explanation != nil
+                let isCounted = payment.isQueued || payment.needsRoomInInbox || payment.needsApproval && isSummarized
+                guard ![.mined, .sent].contains(payment.state) || arrivedShort, !isCounted else { return nil }
+                return RowSummary.Line(row: row, text: line(for: payment, of: item), kind: payment.kind)
             }
         }
-        if plan.isList { lines.append(([counts] + rejections).joined(separator: " ")) }
+        var lines = RowSummary.folding(rows)
+        if isSummarized { lines += RowSummary.approvals(of: waitingForApproval).map(\.line) }
+        let outside = progress.count { $0.payment?.needsRoomInInbox == true }
+        if outside > 0 { lines.append(RowSummary.fullInbox(for: RowSummary.count(outside))) }
+        return lines + [([counts] + rejections).joined(separator: " ")]
+    }
+
+    private var singleLines: [String] {
+        let item = plan.items[0]
+        switch progress[0] {
+        case .notAsked: return []
+        case .rejectedEarlier: return [rejection(of: item)]
+        case .refused(let refusal):
+            return [line(for: refusal, of: item)] + (refusal.hint.map { ["  hint: \($0)"] } ?? [])
+        case .recorded(let payment):
+            let advice = payment.advice(options: access.repeated)
+            return ["\(subject(item)) \(payment.words)"] + (advice.map { ["  \($0)"] } ?? [])
+        }
+    }
+
+    private func rejection(of item: PayoutPlan.Item) -> String {
+        "\(subject(item)) was rejected. \(item.entry.explanation ?? "")"
+    }
+
+    private func line(for refusal: SignerRefusal, of item: PayoutPlan.Item) -> String {
+        "\(subject(item)) was refused (\(refusal.reason)). \(refusal.sentence)"
+    }
+
+    var lines: [String] {
+        let lines = plan.isList ? listLines : singleLines
         let wasOver = plan.items.allSatisfy { !$0.isDue && $0.entry.payment?.isOpen == false }
         guard wasOver else { return lines }
         return lines + [isComplete ? "Already paid. Nothing was paid this time." : "Nothing was paid this time."]
@@ -289,22 +354,5 @@ struct Payout {
             }
         }
         return plan.isList ? .fields(["payments": .array(payments)]) : payments[0]
-    }
-}
-
-/// Estimates the time that a list still takes, from the pace of this run.
-private struct TimeEstimate {
-    private var start = (time: ContinuousClock.now, done: 0)
-
-    mutating func begin(done: Int) { start = (.now, done) }
-
-    /// nil until a row is mined, and when only rows are left that wait for people.
-    func words(done: Int, left: Int) -> String? {
-        guard done > start.done, left > 0 else { return nil }
-        let seconds = max(1, Int(((.now - start.time) * left / (done - start.done)).components.seconds))
-        let (count, unit) =
-            seconds < 90
-            ? (seconds, "second") : seconds < 5400 ? ((seconds + 30) / 60, "minute") : ((seconds + 1800) / 3600, "hour")
-        return "About \(count) \(unit)\(count == 1 ? "" : "s") left."
     }
 }

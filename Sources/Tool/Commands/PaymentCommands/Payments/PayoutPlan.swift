@@ -42,12 +42,16 @@ struct PayoutPlan {
 
     let checked: CheckedList
     let isList: Bool
+    /// The name under which approvers see its payments together.
+    let name: String?
     private(set) var items: [Item] = []
     /// In the order of their rows.
     private(set) var faults: [PaymentList.Fault]
     private let otherColumns: [String]
 
-    init(_ list: PaymentList, _ checked: CheckedList, isList: Bool) {
+    /// - Parameter isToCancel: then a row that no rule permits isn't a fault.
+    init(_ list: PaymentList, _ checked: CheckedList, isList: Bool, name: String? = nil, isToCancel: Bool = false) {
+        self.name = name
         self.checked = checked
         self.isList = isList
         faults = list.faults
@@ -60,7 +64,7 @@ struct PayoutPlan {
                 let item = Item(row: row, entry: entry, isInList: isList)
                 if let contradiction = Self.contradiction(in: item) {
                     faults.append(PaymentList.Fault(row: row.number, contradiction))
-                } else if item.isDue, entry.forecast == Reason.notPermitted.rawValue {
+                } else if !isToCancel, item.isDue, entry.forecast == Reason.notPermitted.rawValue {
                     faults.append(PaymentList.Fault(row: row.number, entry.explanation ?? "No rule permits this."))
                 } else {
                     items.append(item)
@@ -114,6 +118,13 @@ struct PayoutPlan {
 
     var hasWork: Bool { items.contains(where: \.isDue) }
 
+    /// How many rows are in the inbox, or are expected there.
+    var requestCount: Int {
+        items.count {
+            $0.isDue ? $0.entry.forecast == Reason.approvalRequired.rawValue : $0.entry.payment?.isInInbox == true
+        }
+    }
+
     var question: String {
         let count = items.count(where: \.isDue)
         return count == 1 ? "Send this payment?" : "Send these \(count) payments?"
@@ -147,6 +158,7 @@ struct PayoutPlan {
     var lines: [String] {
         var page = LabelledLines()
         if isList { addList(to: &page) } else if let item = items.first { add(item, to: &page) }
+        if let name, !isList || requestCount > 0 { page.add("List", name.quoted) }
         for chain in chains { add(chain: chain, to: &page) }
         for budget in checked.json.list("budgets") {
             let left = budget.text("left").map { "\($0.withThousands) left of" } ?? "NO GRANT for"
@@ -155,6 +167,7 @@ struct PayoutPlan {
             page.add(
                 "Budget",
                 "\((budget.text("name") ?? "").quoted): \(left) \(limit); this needs \(needed)")
+            if let room = Self.room(in: budget) { page.add("", room) }
         }
         addForecasts(to: &page)
         for item in items where item.isDue {
@@ -163,6 +176,14 @@ struct PayoutPlan {
             }
         }
         return page.lines
+    }
+
+    private static func room(in budget: JSONValue) -> String? {
+        if budget.member("exceeds_limit") == .bool(true) { return "That is more than its whole limit." }
+        guard let wait = budget.integer("retry_after_ms").map({ min($0, 1 << 40) }) else { return nil }
+        // Rounded up to a second, so that a command that starts then isn't early.
+        let time = Moment(milliseconds: Moment.now.milliseconds + wait + 999)
+        return "It will have room by \(time.text), if nothing else is spent."
     }
 
     private func add(chain: JSONValue, to page: inout LabelledLines) {

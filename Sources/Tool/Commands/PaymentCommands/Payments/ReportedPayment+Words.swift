@@ -15,9 +15,19 @@ extension ReportedPayment {
     /// Whether it only waits for its turn, or for the end of an outage that holds up all payments.
     var isQueued: Bool {
         let ownReasons = [Reason.approvalRequired.rawValue, Reason.noGrant.rawValue, "insufficient_funds"]
-        return goesOn && inboxRequest == nil && !ownReasons.contains(json.text("reason") ?? "")
+        return goesOn && inboxRequest == nil && !needsRoomInInbox && !ownReasons.contains(reason ?? "")
     }
-    private var isCancelling: Bool { json.member("cancelling") == .bool(true) }
+    var list: String? { json.text("list") }
+    var reason: String? { json.text("reason") }
+    var isInInbox: Bool { state == .waiting && inboxRequest != nil && !isCancelling }
+    var needsApproval: Bool { isInInbox && reason == Reason.approvalRequired.rawValue }
+    var needsRoomInInbox: Bool { goesOn && reason == Reason.inboxFull.rawValue }
+
+    /// The same for unsigned payments that one line can stand for.
+    var kind: String? {
+        guard [.waiting, .rejected, .cancelled].contains(state) else { return nil }
+        return "\(state.rawValue) \((isRejectedByPerson ? explanation : reason) ?? "")"
+    }
 
     /// Its id, or the hash of one that has none.
     var handle: String? { json.text("id") ?? transaction }

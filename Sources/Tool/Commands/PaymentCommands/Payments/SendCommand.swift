@@ -29,6 +29,7 @@ struct SendCommand: ToolCommand {
             #"renclave send 0.5 ETH --to Northwind --id INV-0008 --note "May rent""#,
             "renclave send 500 USDT --to Acme --id INV-0009 --chain tron",
             "renclave send --file payouts.csv --dry-run",
+            "renclave send --file payouts.csv --cancel",
             "renclave send --file export.csv --column Payee=to --ignore Status",
         ])
 
@@ -52,6 +53,16 @@ struct SendCommand: ToolCommand {
     var file: String?
 
     @OptionGroup var table: TableOptions
+
+    @Option(
+        name: .customLong("list"),
+        help: ArgumentHelp(
+            "The name under which approvers see payments together. (default: from the file's name and IDs)",
+            valueName: "name"))
+    var listName: String?
+
+    @Flag(help: "Cancel the payments in --file that aren't signed yet.")
+    var cancel = false
 
     @Option(help: ArgumentHelp("The address to pay from. (default: the signer's first)", valueName: "address"))
     var from: String?
@@ -78,6 +89,12 @@ struct SendCommand: ToolCommand {
 
     func validate() throws {
         try table.validate(file: file)
+        guard listName.map(PaymentList.isName) ?? true else {
+            throw ValidationError("--list must be 1 to \(PaymentList.mostNameBytes) bytes of visible text.")
+        }
+        guard file != nil || !cancel else {
+            throw ValidationError("--cancel requires --file. For one payment, use renclave payments cancel.")
+        }
         guard file == nil else {
             guard amount.isEmpty, to == nil, id == nil, note == nil else {
                 throw ValidationError(
@@ -104,7 +121,7 @@ struct SendCommand: ToolCommand {
             return try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) {
                 try await send(list, through: $0, in: session)
             }
-        } catch  where !list.faults.isEmpty && !(error is BadRows) {
+        } catch  where !cancel && !list.faults.isEmpty && !(error is BadRows) {
             // Without a signer, names and symbols stay unchecked. The faults of the file are known all the same.
             if let failure = error as? CommandFailure { session.output.failure(failure) }
             throw try failure(of: list.faults, in: session)
@@ -123,7 +140,9 @@ struct SendCommand: ToolCommand {
         var list = list
         let checked = try await client.check(list.rows, from: from)
         list.refuseMarkedRows(given: checked)
-        let plan = PayoutPlan(list, checked, isList: file != nil)
+        let name = listName ?? file.map { list.defaultName(forFile: MemberFiles.isStandardInput($0) ? nil : $0) }
+        let plan = PayoutPlan(list, checked, isList: file != nil, name: name, isToCancel: cancel)
+        guard !cancel else { return try await cancelRest(of: plan, through: client, in: session) }
         guard plan.faults.isEmpty else { throw BadRows(faults: plan.faults) }
         guard !dryRun else {
             try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
@@ -159,6 +178,25 @@ struct SendCommand: ToolCommand {
         throw interruption
     }
 
+    private func cancelRest(
+        of plan: PayoutPlan, through client: SignerClient, in session: CommandSession
+    ) async throws -> CommandStatus {
+        var work = ListCancellation(plan)
+        var interruption: (any Error)?
+        if let question = work.question, !dryRun {
+            for line in work.lines(isPlan: true) { session.output.remark(line) }
+            try Confirmation.demandPossible(isGiven: yes, in: session)
+            try Confirmation.ask(question, isGiven: yes, in: session)
+            do { try await work.run(through: client) } catch { interruption = error }
+        }
+        try json ? session.output.json(work.json.line) : session.output.lines(work.lines(isPlan: dryRun))
+        if work.question == nil { session.output.remark("Nothing was cancelled this time.") }
+        for hint in work.inboxHints { session.output.remark(hint) }
+        guard let interruption else { return (dryRun ? plan.faults.isEmpty : work.isComplete) ? .done : .failed }
+        session.output.remark("Stopped before finishing. Run the command again to cancel the rest.")
+        throw interruption
+    }
+
     private func nameOtherPayments(
         beside plan: PayoutPlan, through client: SignerClient, on output: CommandOutput
     ) async throws {
@@ -187,8 +225,7 @@ struct SendCommand: ToolCommand {
     /// Names every bad row.
     private func failure(of faults: [PaymentList.Fault], in session: CommandSession) throws -> CommandFailure {
         if json {
-            let errors = faults.map { JSONValue.fields(["row": .number($0.row), "error": .string($0.sentence)]) }
-            try session.output.json(JSONValue.fields(["errors": .array(errors)]).line)
+            try session.output.json(JSONValue.fields(["errors": .array(faults.map(\.json))]).line)
         }
         guard file != nil else { return .failed("\(faults.map(\.sentence).joined(separator: " ")) Nothing was paid.") }
         for fault in faults { session.output.remark("Row \(fault.row): \(fault.sentence)") }

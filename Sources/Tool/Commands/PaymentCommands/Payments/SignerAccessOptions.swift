@@ -183,6 +183,17 @@ struct JournalSourceOptions: ParsableArguments {
         guard let location = try JournalOptions.location(named: state, in: session) else {
             throw CommandFailure.misuse("Specify a signer with --signer, or its journal with --state.")
         }
-        return try await orJournal(JournalReader(at: location))
+        let journal: JournalReader
+        do throws(CommandFailure) {
+            journal = try JournalReader(at: location)
+        } catch {
+            guard state == nil else { throw error }
+            throw CommandFailure.failed(
+                error.sentence,
+                hint: "Specify the signer's directory with --state, or a running signer with --signer. Members see "
+                    + "the signers' reports in renclave console, and renclave unfreeze shows what will resume before "
+                    + "it asks.")
+        }
+        return try await orJournal(journal)
     }
 }
