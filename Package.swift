@@ -452,7 +452,7 @@ let fuzzers: [Target] = [
     .fuzz("Keys/FuzzPhrase", ["EnclaveCore", "FuzzKit", "Primitives", "Protocol", "SecretMemory", "SeedWords"]),
     .fuzz("Keys/FuzzShares", ["FuzzKit", "Quorum", "SecretMemory"]),
     .fuzz("Signing/FuzzABI", ["ABI", "Chains", "FuzzKit", "Intent", "RuleAnalysis"]),
-    .fuzz("Signing/FuzzApprovals", ["Contract", "FuzzKit", "GatewayAPI", "Protocol", "Rules"]),
+    .fuzz("Signing/FuzzApprovals", ["Contract", "FuzzKit", "GatewayAPI", "InboxLists", "Protocol", "Rules"]),
     .fuzz("Signing/FuzzAptos", ["FuzzAccountKit", "FuzzKit"]),
     .fuzz("Signing/FuzzCosmos", ["FuzzAccountKit", "FuzzKit"]),
     .fuzz("Signing/FuzzEthereum", ["Chains", "Contract", "FuzzKit"]),

@@ -4,6 +4,7 @@
 import Contract
 import FuzzKit
 import GatewayAPI
+import InboxLists
 import Protocol
 import Rules
 
@@ -36,7 +37,13 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     precondition(!isAccepted("signed") || assertion.clientData.count == 143 && assertion.authenticatorData.count == 37)
     precondition(!isAccepted("not signed"))
     _ = try? Passkey(JSONNode(parsing: bytes))
-    if let text = try? ApprovalText(bytes) { precondition(text.bytes == bytes) }
+    if let text = try? ApprovalText(bytes) {
+        precondition(text.bytes == bytes)
+        if let payment = PlainPayment(text) {
+            precondition(PaymentHeadline(of: text)?.isPlain == true)
+            precondition(payment.money.amount + payment.fee.amount >= payment.money.amount)
+        }
+    }
     if var entry = try? InboxEntry(JSONBody(bytes, InboxEntry.fields)) {
         entry.isStale = entry.state == .stale
         precondition((try? InboxEntry(JSONBody(entry.json, InboxEntry.fields))) == entry)

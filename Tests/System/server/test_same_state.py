@@ -3,8 +3,10 @@
 """A member who has missed a change, or whose freeze has missed the gateway, can still stop all signing."""
 
 import json
+import re
 
 import pytest
+from approvers import PasskeyHolder
 
 DOWN = "--url", "http://127.0.0.1:1"
 
@@ -56,3 +58,11 @@ def test_status_fails_while_the_gateway_keeps_a_freeze_from_its_enclave(team):
     team.gateway.refusals["/machines/freeze"] = 503, "unavailable"
     team.run("carol", "freeze", "--yes", code=1)
     assert "Stop the enclave that missed a freeze" in team.run("carol", "status", code=1)
+
+
+def test_status_tells_a_member_of_a_passkey_that_waits_to_be_added(team):
+    team.run("alice", "rules", "new")
+    proposal = re.search(r"inbox approve (\w+)", team.run("alice", "rules", "propose", "--approve"))[1]
+    team.run("bob", "inbox", "approve", proposal, "--yes")
+    assert team.call("alice", "/passkeys", PasskeyHolder("fay").entry)[0] == 200
+    assert "renclave rules add approver fay --propose" in team.run("bob", "status", code=None)

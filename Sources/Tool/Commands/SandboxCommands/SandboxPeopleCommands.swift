@@ -14,7 +14,7 @@ import TextFormats
 /// `renclave sandbox approve`
 struct SandboxApproveCommand: SandboxOnlyCommand {
     static let configuration = CommandConfiguration(
-        commandName: "approve", abstract: "Approve a waiting payment as the sandbox's members.",
+        commandName: "approve", abstract: "Approve a waiting payment or list as the sandbox's members.",
         examples: ["renclave sandbox approve T-2"])
 
     @OptionGroup var payment: SandboxPaymentOptions
@@ -29,7 +29,7 @@ struct SandboxApproveCommand: SandboxOnlyCommand {
 /// `renclave sandbox reject`
 struct SandboxRejectCommand: SandboxOnlyCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reject", abstract: "Reject a waiting payment as one of the sandbox's members.",
+        commandName: "reject", abstract: "Reject a waiting payment or list as one of the sandbox's members.",
         examples: ["renclave sandbox reject T-2"])
 
     @OptionGroup var payment: SandboxPaymentOptions
@@ -70,33 +70,37 @@ struct SandboxFundCommand: SandboxOnlyCommand {
 
 /// The payment that the sandbox's members decide on.
 struct SandboxPaymentOptions: ParsableArguments {
-    @Argument(help: "The payment's ID, or its request ID in the inbox.")
+    @Argument(help: "The payment's ID, its request ID in the inbox, or the name of a list.")
     var id: String
 
     /// - Parameter reason: nil to approve.
     func decide(rejectingFor reason: String?, in session: CommandSession) async throws {
         guard let manifest = try QuorumOptions.parse([]).savedManifest(in: session) else { throw QuorumOptions.missing }
-        try await GatewayClient.withClient(of: GatewayOptions.parse([]).address(in: session), in: session) { gateway in
-            var entry = try await request(at: gateway)
-            for member in manifest.manifestSet.set.members where entry.state == .waiting {
+        let address = try GatewayOptions.parse([]).address(in: session)
+        try await GatewayClient.withClients(of: [address], in: session) { gateways in
+            var waiting = try await waitingRequests(
+                at: gateways[0], wanting: reason == nil ? [.approved, .signed] : [.rejected])
+            for member in manifest.manifestSet.set.members where !waiting.isEmpty {
                 let key = try SandboxCeremony.key(of: member.alias, under: manifest, in: session)
-                entry = try await gateway.decide(entry, as: key, rejectingFor: reason).entry
+                let outcome = try await gateways[0].decide(all: waiting, as: key, rejectingFor: reason)
+                if let refusal = outcome.refusals.first { throw CommandFailure.failed(refusal.message) }
+                waiting = zip(waiting, outcome.states).filter { $1 == .waiting }.map(\.0)
             }
-            let wanted: [InboxEntry.State] = reason == nil ? [.approved, .signed] : [.rejected]
-            guard wanted.contains(entry.state) else {
-                throw CommandFailure.failed(
-                    "The request for \(id.quoted) is \(entry.state.rawValue).", hint: "Make a payment with a new ID.")
+            guard waiting.isEmpty else {
+                throw CommandFailure.failed("The rules require an approval by someone who isn't a member.")
             }
         }
     }
 
-    private func request(at gateway: GatewayClient) async throws -> InboxEntry {
-        let entries = try await gateway.inbox().filter {
-            $0.state != .stale && ($0.text.paymentID == id || $0.name == id)
-        }
-        if let entry = entries.first(where: { $0.state == .waiting }) ?? entries.last { return entry }
+    /// Empty if an earlier command has already had the wanted effect.
+    private func waitingRequests(
+        at gateway: GatewayClient, wanting states: [InboxEntry.State]
+    ) async throws -> [InboxEntry] {
+        let entries = try await gateway.inbox().filter { [$0.text.paymentID, $0.name, $0.list].contains(id) }
+        let waiting = entries.filter { $0.state == .waiting }
+        guard waiting.isEmpty, !entries.contains(where: { states.contains($0.state) }) else { return waiting }
         throw CommandFailure.failed(
-            "No payment with the ID \(id.quoted) is waiting for approval in the sandbox.",
+            "No payment or list named \(id.quoted) is waiting for approval in the sandbox.",
             hint: "To see the payments, run: renclave payments")
     }
 }

@@ -37,6 +37,9 @@ struct SandboxStartCommand: SandboxStartingCommand {
     @Option(help: ArgumentHelp("Post each payment update to this URL.", valueName: "url"))
     var webhook: String?
 
+    @Option(help: ArgumentHelp("Ask your program at this URL before each payment.", valueName: "url"))
+    var screeningUrl: String?
+
     @Option(
         help: ArgumentHelp(
             "The file with the secret that signs webhook events. It is created if missing. (default: "
@@ -59,8 +62,11 @@ struct SandboxStartCommand: SandboxStartingCommand {
             throw ValidationError("--port and --console-port must differ.")
         }
         if let webhook, NodeAddress(webhook) == nil { throw ValidationError("--webhook \(NodeAddress.rule).") }
-        guard webhook != nil || webhookSecretFile == nil else {
-            throw ValidationError("--webhook-secret-file requires --webhook.")
+        if let screeningUrl, NodeAddress(screeningUrl) == nil {
+            throw ValidationError("--screening-url \(NodeAddress.rule).")
+        }
+        guard !signerOptions.isEmpty || webhookSecretFile == nil else {
+            throw ValidationError("--webhook-secret-file requires --webhook or --screening-url.")
         }
     }
 
@@ -89,8 +95,8 @@ struct SandboxStartCommand: SandboxStartingCommand {
     }
 
     private var signerOptions: [String] {
-        guard let webhook else { return [] }
-        return ["--webhook", webhook, "--webhook-secret-file", ownSecretFile ?? Self.standardSecretFile]
+        let urls = [webhook.map { "--webhook=\($0)" }, screeningUrl.map { "--screening-url=\($0)" }].compactMap(\.self)
+        return urls.isEmpty ? [] : urls + ["--webhook-secret-file", ownSecretFile ?? Self.standardSecretFile]
     }
 
     private func serve(_ sandbox: Sandbox, in session: CommandSession) async throws {
@@ -133,7 +139,7 @@ struct SandboxStartCommand: SandboxStartingCommand {
         facts.add("Recipients", SandboxRecipient.allCases.map(\.rawValue).joined(separator: ", ") + ", or any address")
         facts.add("Signer", sandbox.signerURL)
         facts.add("Console", sandbox.consoleURL)
-        if webhook != nil {
+        if !signerOptions.isEmpty {
             facts.add("Webhook secret", ownSecretFile ?? sandbox.workspace.folder.file(Self.standardSecretFile))
         }
         return ["The SANDBOX is running. Its chain is simulated, and its money isn't real.", ""] + facts.lines + [

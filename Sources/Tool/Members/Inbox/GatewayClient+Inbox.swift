@@ -17,6 +17,27 @@ package struct InboxDecision: Sendable {
     package let peers: (all: Int, stored: Int)?
 }
 
+/// One person's approval or rejection of one text.
+struct SignedDecision {
+    private let request: [UInt8]
+    private let reason: String?
+    private let signature: ApproverSignature
+
+    init(on entry: InboxEntry, by person: OwnKey, rejectingFor reason: String?) throws(CommandFailure) {
+        let text = entry.text.bytes
+        let message = reason.map { ApprovalText.rejection(of: text, reason: $0) } ?? ApprovalText.approval(of: text)
+        request = entry.identifier
+        self.reason = reason
+        signature = ApproverSignature(name: person.alias, signature: try person.approval(of: message).signature)
+    }
+
+    func write(to object: inout JSONObject) {
+        object.write(InboxCalls.request, request)
+        object.write(InboxCalls.reason.optional, reason)
+        signature.write(to: &object)
+    }
+}
+
 extension GatewayClient {
     /// The entries of the inbox, unchecked.
     package func inbox() async throws(CommandFailure) -> [InboxEntry] {
@@ -31,12 +52,8 @@ extension GatewayClient {
     package func decide(
         _ entry: InboxEntry, as person: OwnKey, rejectingFor reason: String?
     ) async throws(CommandFailure) -> InboxDecision {
-        let text = entry.text.bytes
-        let message = reason.map { ApprovalText.rejection(of: text, reason: $0) } ?? ApprovalText.approval(of: text)
         var object = JSONObject()
-        object.write(InboxCalls.request, entry.identifier)
-        object.write(InboxCalls.reason.optional, reason)
-        ApproverSignature(name: person.alias, signature: try person.approval(of: message).signature).write(to: &object)
+        try SignedDecision(on: entry, by: person, rejectingFor: reason).write(to: &object)
         let decision = reason == nil ? InboxCalls.approve : InboxCalls.reject
         let answer = try await call(decision, object.finished())
         if let refusal = GatewayRefusal(answer), let cause = Self.cause(of: refusal, for: person.alias) {
@@ -67,7 +84,7 @@ extension [InboxEntry] {
         let found = filter { $0.name.hasPrefix(digits) }
         guard let entry = found.first else {
             throw .failed(
-                "Request \(digits) is not in the inbox. It may have expired.",
+                "Request \(digits) is not in the inbox. It may have expired, or its list may have changed.",
                 hint: "To list all requests, run: renclave inbox --all")
         }
         guard found.count == 1 else { throw .severalIdentifiers(beginningWith: digits) }

@@ -10,7 +10,7 @@ package import Session
 package import TextFormats
 
 /// A passkey, and whose it is said to be.
-package struct NamedPasskey {
+package struct NamedPasskey: Sendable {
     private static let purpose = "renclave/passkey-words/v1"
 
     /// The person's name in the rules.
@@ -52,11 +52,16 @@ package struct NamedPasskey {
 }
 
 extension GatewayClient {
-    /// The passkeys that were left under a name. Anyone with a token can have left them.
+    /// The passkeys that were left under a name.
     package func passkeys(of name: String) async throws(CommandFailure) -> [NamedPasskey] {
+        try await passkeys().filter { $0.name.utf8.elementsEqual(name.utf8) }
+    }
+
+    /// The passkeys that were left at the gateway. Anyone with a token can have left them.
+    package func passkeys() async throws(CommandFailure) -> [NamedPasskey] {
         let offers = try await call(PasskeyCalls.offered).read(PasskeyCalls.offered, from: address) {
             body throws(RequestError) in try body[PasskeyCalls.offers].map(OfferedPasskey.init)
         }
-        return offers.filter { $0.name.utf8.elementsEqual(name.utf8) }.compactMap(NamedPasskey.init)
+        return offers.compactMap(NamedPasskey.init)
     }
 }

@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 import GatewayAccess
+import InboxLists
 import Intent
 import Members
 import Networks
@@ -22,7 +23,7 @@ extension Situation {
     func rulesTasks(under quorum: QuorumFile) -> [OpenTask] {
         let members = quorum.present.manifest.checked.memberNames
         let frozen = OpenTask(.people(members), "lift the freeze once its cause is fixed", "renclave unfreeze")
-        let urgent = (enclave.freeze == nil ? [] : [frozen]) + payments.filter { $0.state == .waiting }.map(deciding)
+        let urgent = (enclave.freeze == nil ? [] : [frozen]) + reviewTasks
         let waiting = proposals.filter { $0.state == .waiting }
         guard waiting.isEmpty else { return urgent + waiting.map { approving($0, by: members) } }
         // Whether to load, renew or propose rules depends on the damaged record.
@@ -61,10 +62,22 @@ extension Situation {
         return !rules.isComplete(under: present) || !rules.rules.departedApprovers(among: present.manifestSet).isEmpty
     }
 
-    private func deciding(_ entry: InboxEntry) -> OpenTask {
-        let names = entry.approvers.filter { name in !entry.signatures.contains { $0.name == name } }
-        let command = "renclave inbox approve \(entry.name)"
-        var task = OpenTask(.people(names), "review a request from \(entry.text.caller)", command)
+    private var reviewTasks: [OpenTask] {
+        let waiting = payments.filter { $0.state == .waiting }
+        let lists = InboxList.all(in: waiting).map {
+            deciding($0.entries, "the list \($0.name.quoted) from \($0.caller)", id: $0.identifier)
+        }
+        let single = waiting.filter { $0.list == nil }
+        return single.map { deciding([$0], "a request from \($0.text.caller)", id: $0.name) } + lists
+    }
+
+    private func deciding(_ entries: [InboxEntry], _ subject: String, id: String) -> OpenTask {
+        var seen: Set<String> = []
+        let names = entries.flatMap { entry in
+            entry.approvers.filter { name in !entry.signatures.contains { $0.name == name } }
+        }
+        let people = names.filter { seen.insert($0).inserted }
+        var task = OpenTask(.people(people), "review \(subject)", "renclave inbox approve \(id)")
         task.isInInbox = true
         return task
     }
@@ -126,6 +139,11 @@ extension Situation {
             RulesEnding(validUntil: rules.validUntil, now: now) == nil ? [] : [change("renew the rules", "renew")]
         if lacksGrant, enclave.freeze == nil {
             tasks.append(OpenTask(.people(members), "activate the budgets on an enclave", "renclave budget grant"))
+        }
+        let offered = passkeys.filter { offer in !rules.approvers.contains { $0.passkey == offer.passkey } }
+        // A name that begins with a dash would be taken for an option.
+        for name in Set(offered.map(\.name)).sorted() where !name.hasPrefix("-") {
+            tasks.append(change("add the passkey of \(name.quoted) to the rules", "add approver \(name.shellWord)"))
         }
         let lastChange = max(proposals.compactMap(\.loadedAt).max() ?? 0, now.milliseconds - Self.uploadPatience)
         for upload in uploads.all where upload.time > lastChange {

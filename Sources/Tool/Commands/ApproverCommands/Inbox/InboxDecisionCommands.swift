@@ -16,11 +16,13 @@ import TextFormats
 /// `renclave inbox approve`
 struct InboxApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "approve", abstract: "Review and approve a pending request or proposal.",
+        commandName: "approve", abstract: "Review and approve a pending request, list or proposal.",
         discussion: """
             You sign the text that you see, plus the hashes that --whole shows. The enclave rebuilds the same text \
             from the transaction, so an approval of a forged text is useless. Warnings and the list of who has \
             approved come from the gateway and aren't verified.
+            For a list, you approve its plain payments together, and the totals are computed from the texts that you \
+            sign. --whole shows every row.
             If you have already approved a request, the command says so and signs nothing.
             If you don't hold a share, pass your key from renclave key generate with --key FILE, or use --as NAME if \
             NAME.secret is in this directory.
@@ -29,6 +31,7 @@ struct InboxApproveCommand: ToolCommand {
             """,
         examples: [
             "renclave inbox approve 4b441203",
+            "renclave inbox approve --list payroll --reject INV-7 --reason duplicate",
             "renclave inbox approve 4b441203 --key dora.secret --quorum treasury.quorum",
         ])
 
@@ -39,10 +42,28 @@ struct InboxApproveCommand: ToolCommand {
     @Flag(help: "With --yes, approve even if the payment may already have been signed.")
     var despiteWarning = false
 
+    @Option(help: ArgumentHelp("In a list, reject the payment with this ID. Can be repeated.", valueName: "id"))
+    var reject: [String] = []
+
+    @Option(help: ArgumentHelp("With --reject, the reason.", valueName: "text"))
+    var reason: String?
+
+    func validate() throws {
+        guard reject.isEmpty == (reason == nil) else { throw ValidationError("Use --reject and --reason together.") }
+        if let reason { try InboxRejectCommand.validate(reason: reason) }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         var copy = await decision.own.synchronize(in: session)?.copy
         let manifests = try decision.manifests(in: session)
         switch try await decision.subject(in: session) {
+        case .list(let list, let group):
+            try await ListReview(
+                list: list, namedGroup: group, options: decision, manifest: manifests.present, session: session
+            )
+            .approve(rejecting: reject, for: reason, despiteWarning: despiteWarning, whole: reading.whole)
+        case _ where !reject.isEmpty:
+            throw CommandFailure.misuse("--reject applies only to a list. Nothing was approved or rejected.")
         case .request(let entry): try await approve(entry, under: manifests.present, in: session)
         case .proposal(let proposal):
             let exchange = GrantExchange(
@@ -152,7 +173,7 @@ struct InboxApproveCommand: ToolCommand {
 /// `renclave inbox reject`
 struct InboxRejectCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reject", abstract: "Review and reject a pending request or proposal.",
+        commandName: "reject", abstract: "Review and reject a pending request, list or proposal.",
         discussion: """
             Any member can reject a request, and so can any of the rule's approvers. The gateway then refuses the \
             caller's request. Rejecting doesn't revoke existing approvals, so if the gateway is compromised, use \
@@ -166,7 +187,9 @@ struct InboxRejectCommand: ToolCommand {
     @Option(help: ArgumentHelp("The reason, shown to the caller and the other approvers.", valueName: "text"))
     var reason: String
 
-    func validate() throws {
+    func validate() throws { try Self.validate(reason: reason) }
+
+    static func validate(reason: String) throws {
         var object = JSONObject()
         object.write(InboxCalls.reason, reason)
         guard (try? JSONBody(object.finished(), Fields([InboxCalls.reason]))[InboxCalls.reason]) != nil else {
@@ -179,6 +202,9 @@ struct InboxRejectCommand: ToolCommand {
         let manifest = try decision.manifests(in: session).present
         switch try await decision.subject(in: session) {
         case .request(let entry): try await reject(entry, under: manifest, in: session)
+        case .list(let list, let group):
+            try await ListReview(list: list, namedGroup: group, options: decision, manifest: manifest, session: session)
+                .reject(for: reason)
         case .proposal(let proposal): try await drop(proposal, under: manifest, in: session)
         }
         return .done
@@ -218,7 +244,12 @@ struct InboxRejectCommand: ToolCommand {
         try session.output.lines(["Rejected as \(person.alias.quoted). The caller sees your reason when it retries."]
         )
         if let warning = result.entry.warning { session.output.remark("Warning: \(warning)") }
-        guard let peers = result.peers else { return }
+        try Self.report(peers: result.peers, in: session)
+    }
+
+    /// - Throws: if no peer has stored the rejection.
+    static func report(peers: (all: Int, stored: Int)?, in session: CommandSession) throws {
+        guard let peers else { return }
         let count = "\(peers.stored) of \(peers.all) \(peers.all == 1 ? "peer" : "peers") stored the rejection."
         guard peers.stored < peers.all else { return session.output.remark(count) }
         let risk = """
@@ -232,81 +263,5 @@ struct InboxRejectCommand: ToolCommand {
                 Keep this gateway running until a peer is back online. To be certain that nothing is signed, run: \
                 renclave freeze
                 """)
-    }
-}
-
-/// Which entry is decided, and by whom.
-struct InboxDecisionOptions: ParsableArguments {
-    @Argument(help: "The request or proposal ID, or its first few digits.")
-    var id: String
-
-    @OptionGroup var member: OwnKeyOptions
-    @OptionGroup var own: QuorumOptions
-    @OptionGroup var gateway: GatewayOptions
-
-    @Flag(help: "Don't ask for confirmation. Requires the full ID, which identifies the exact text.")
-    var yes = false
-
-    func validate() throws {
-        try InboxIdentifier.requireDigits(id)
-        guard !yes || id.count == InboxIdentifier.digits else {
-            throw ValidationError("--yes requires the full ID. Otherwise the gateway could choose what you sign.")
-        }
-    }
-
-    /// Those that the members stand behind.
-    func manifests(in session: CommandSession) throws -> (present: CheckedManifest, all: [CheckedManifest]) {
-        try MemberFiles.demandOneStandardInput(member.files + [own.quorum])
-        let all = try own.savedManifests(in: session)
-        guard let present = all.last else {
-            throw CommandFailure.misuse(
-                QuorumOptions.missing.sentence,
-                hint: "If you have an invitation, renclave status shows how to get the file. If you don't hold a "
-                    + "share, ask a member for a copy. It contains no secrets.")
-        }
-        return (present, all)
-    }
-
-    /// Fetches what the id names, unchecked.
-    func subject(in session: CommandSession) async throws -> InboxSubject {
-        try Confirmation.demandPossible(isGiven: yes, in: session)
-        return try await InboxSubject.fetch(id, from: gateway.address(in: session), in: session)
-    }
-
-    /// Checks an entry, and shows it.
-    func show(_ entry: InboxEntry, whole: Bool, under manifest: CheckedManifest, in session: CommandSession) throws {
-        try entry.check(against: manifest, at: session.clock())
-        var page = InboxPage(for: session.output)
-        if whole { page.addWhole(entry) } else { page.addBrief(entry) }
-        for line in page.lines + [""] { session.output.remark(line) }
-        guard entry.state != .signed, entry.state != .rejected else {
-            throw CommandFailure.failed(
-                "This request has already been \(entry.state.rawValue), so it's too late to approve or reject it.")
-        }
-    }
-
-    /// The member who runs the command, if that is known without opening a secret key.
-    func knownMember(
-        under manifest: CheckedManifest, in session: CommandSession
-    ) -> (name: String, key: QuorumPublicKey)? {
-        let members = manifest.manifestSet
-        guard member.key == nil, let name = try? member.name(among: members, in: session),
-            let index = members.index(ofAlias: name)
-        else { return nil }
-        return (name, members.keys[index])
-    }
-
-    /// A member, or a person without a share.
-    func person(under manifest: CheckedManifest, in session: CommandSession) async throws -> OwnKey {
-        let held = await ApprovedRules.held(at: try gateway.address(in: session), in: session)
-        return try member.person(among: manifest.manifestSet, orIn: held?.rules, in: session)
-    }
-
-    func send(
-        _ entry: InboxEntry, as person: OwnKey, rejectingFor reason: String?, in session: CommandSession
-    ) async throws -> InboxDecision {
-        try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
-            try await $0.decide(entry, as: person, rejectingFor: reason)
-        }
     }
 }

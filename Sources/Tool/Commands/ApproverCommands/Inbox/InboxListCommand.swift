@@ -6,6 +6,7 @@ import CommandKit
 import Contract
 import GatewayAPI
 import GatewayAccess
+import InboxLists
 import Members
 import Operations
 import Session
@@ -29,8 +30,9 @@ struct InboxListCommand: ToolCommand {
     @OptionGroup var gateway: GatewayOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (entries, proposals) = try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
-            (try await $0.inbox(), try await $0.proposals())
+        let (entries, proposals) = try await GatewayClient.withClients(of: [gateway.address(in: session)], in: session)
+        {
+            (try await $0[0].inbox(), try await $0[0].proposals())
         }
         let shown = entries.filter { all || $0.state == .waiting || $0.state == .approved }
         let proposed = proposals.filter { all || $0.state == .waiting }
@@ -42,7 +44,10 @@ struct InboxListCommand: ToolCommand {
             return .done
         }
         var page = InboxPage(for: session.output)
-        for entry in shown { page.addOverview(of: entry) }
+        for list in InboxList.all(in: entries) where all || list.count(.waiting) + list.count(.approved) > 0 {
+            page.addOverview(of: list)
+        }
+        for entry in shown where entry.list == nil { page.addOverview(of: entry) }
         for proposal in proposed { page.addOverview(of: proposal) }
         let more =
             entries.count + proposals.count > shown.count + proposed.count ? " Add --all to list decided items." : ""

@@ -6,16 +6,18 @@ import CommandKit
 import Contract
 import GatewayAPI
 import GatewayAccess
+import InboxLists
 import MemberCommands
 import Members
 import Quorum
 import Rules
 import Session
+import TextFormats
 
 /// `renclave inbox show`
 struct InboxShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show a request or proposal in full, without deciding on it.",
+        commandName: "show", abstract: "Show a request, list or proposal in full, without deciding on it.",
         discussion: """
             Doesn't require a key, and also works for decided items. Checks that the ID is the hash of the text and, \
             if you have a quorum file, that the text refers to your quorum key. Showing a proposal requires a quorum \
@@ -23,27 +25,23 @@ struct InboxShowCommand: ToolCommand {
             """,
         examples: ["renclave inbox show 4b441203"])
 
-    @Argument(help: "The request or proposal ID, or its first few digits.")
-    var id: String
+    @OptionGroup var subject: InboxSubjectOptions
 
     @Flag(help: "For a proposal: show every condition of every rule, not only a summary or the changes.")
     var whole = false
 
-    @Flag(help: "Print one JSON object: the entry of GET /inbox or GET /proposals.")
+    @Flag(help: "Print one JSON object: the entry of GET /inbox or GET /proposals, or a list's summary.")
     var json = false
 
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
 
-    func validate() throws {
-        try InboxIdentifier.requireDigits(id)
-    }
-
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
         let manifest = try await own.manifest(in: session)
-        switch try await InboxSubject.fetch(id, from: address, in: session) {
+        switch try await subject.fetch(from: address, in: session) {
         case .request(let entry): try show(entry, under: manifest, in: session)
+        case .list(let list, _): try show(list, under: manifest, in: session)
         case .proposal(let proposal):
             guard let manifest else { throw QuorumOptions.missing }
             try await show(proposal, at: address, under: manifest, in: session)
@@ -51,7 +49,16 @@ struct InboxShowCommand: ToolCommand {
         return .done
     }
 
-    private func show(_ entry: InboxEntry, under manifest: CheckedManifest?, in session: CommandSession) throws {
+    private func show(_ list: InboxList, under manifest: CheckedManifest?, in session: CommandSession) throws {
+        for entry in list.entries { try check(entry, under: manifest) }
+        guard !json else { return try session.output.json(list.json.line) }
+        var page = InboxPage(for: session.output)
+        page.addOverview(of: list, withAllRows: true)
+        try session.output.lines(page.lines)
+        if let group = list.groups.first { InboxListCommand.remarkOnDeciding(group.identifier, to: session.output) }
+    }
+
+    private func check(_ entry: InboxEntry, under manifest: CheckedManifest?) throws {
         guard entry.isNamedByItsText else {
             throw CommandFailure.failed(
                 "The text that the gateway returned doesn't match the request ID \(entry.name).",
@@ -62,6 +69,10 @@ struct InboxShowCommand: ToolCommand {
                 "The request is for a different quorum key than the one in your quorum file.",
                 hint: "Check --url and --quorum.")
         }
+    }
+
+    private func show(_ entry: InboxEntry, under manifest: CheckedManifest?, in session: CommandSession) throws {
+        try check(entry, under: manifest)
         guard !json else { return try printObject(in: session) { entry.write(to: &$0) } }
         var page = InboxPage(for: session.output)
         page.addWhole(entry)
@@ -90,26 +101,5 @@ struct InboxShowCommand: ToolCommand {
         var object = JSONObject()
         fill(&object)
         try session.output.json(String(decoding: object.finished(), as: UTF8.self))
-    }
-}
-
-/// What an id of the inbox names.
-enum InboxSubject {
-    case request(InboxEntry)
-    case proposal(RulesProposal)
-
-    /// Fetches what an id or its first digits name, unchecked.
-    static func fetch(_ id: String, from address: GatewayAddress, in session: CommandSession) async throws -> Self {
-        let (entries, proposals) = try await GatewayClient.withClient(of: address, in: session) {
-            (try await $0.inbox(), try await $0.proposals())
-        }
-        let digits = id.lowercased()
-        guard let proposal = try proposals.proposal(beginningWith: digits) else {
-            return .request(try entries.entry(beginningWith: digits))
-        }
-        guard !entries.contains(where: { $0.name.hasPrefix(digits) }) else {
-            throw CommandFailure.severalIdentifiers(beginningWith: digits)
-        }
-        return .proposal(proposal)
     }
 }

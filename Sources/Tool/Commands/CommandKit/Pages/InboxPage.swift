@@ -40,7 +40,7 @@ package struct InboxPage {
         if !entry.isNamedByItsText {
             rows.append(("WARNING", "The ID doesn't match this text. Do not trust this gateway."))
         }
-        if !lines.isEmpty { lines.append("") }
+        addGap()
         add("\(entry.name)  \(entry.state.rawValue)", rows)
     }
 
@@ -97,7 +97,7 @@ package struct InboxPage {
         if !proposal.isNamedByItsDocument {
             rows.append(("WARNING", "The ID doesn't match this document. Do not trust this gateway."))
         }
-        if !lines.isEmpty { lines.append("") }
+        addGap()
         add("\(proposal.name)  \(proposal.state.rawValue)", rows)
     }
 
@@ -155,7 +155,12 @@ package struct InboxPage {
         return rows + [("Until", Moment(milliseconds: entry.text.validUntil).text)]
     }
 
-    private mutating func add(_ heading: String, _ rows: [Statement]) {
+    mutating func addGap() {
+        if !lines.isEmpty { lines.append("") }
+    }
+
+    /// - Parameter heading: isn't escaped, so it must be the tool's own text.
+    mutating func add(_ heading: String, _ rows: [Statement]) {
         lines.append(heading)
         let margin = Self.indent.count + Screen.labelColumns + 2
         for (label, text) in rows {

@@ -80,10 +80,12 @@ extension ParsableCommand {
         arguments.first == "sandbox" ? Array(arguments.prefix { $0 != "--" }) : arguments
     }
 
-    /// The arguments without the headings of a table's columns, of which there may be many.
+    /// The arguments without a table's name, headings and row IDs, of which there may be many.
     private static func withoutHeadings(_ arguments: [String]) -> [String] {
         zip([""] + arguments, arguments).filter { before, argument in
-            let isHeading = ["--ignore", "--column"].contains { before == $0 || argument.hasPrefix("\($0)=") }
+            let isHeading = ["--ignore", "--column", "--reject", "--list"].contains {
+                before == $0 || argument.hasPrefix("\($0)=")
+            }
             return !isHeading || argument.split(whereSeparator: \.isWhitespace).count >= 12
         }.map(\.1)
     }
@@ -105,7 +107,7 @@ extension ParsableCommand {
     /// The arguments without the reason of a rejection and a note, which are sentences.
     private static func withoutSentence(_ arguments: [String]) -> [String] {
         let hasNote = arguments.first == "send" || arguments.starts(with: ["rules", "propose"])
-        guard hasNote || arguments.starts(with: ["inbox", "reject"]) else { return arguments }
+        guard hasNote || arguments.first == "inbox" else { return arguments }
         let option = hasNote ? "--note" : "--reason"
         return zip([""] + arguments, arguments).filter { $0 != option && !$1.hasPrefix("\(option)=") }.map(\.1)
     }

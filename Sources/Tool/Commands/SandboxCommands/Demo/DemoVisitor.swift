@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
 import GatewayAPI
 import GatewayAccess
 import Glibc
@@ -21,7 +20,7 @@ struct DemoVisitor {
             "Open \(sandbox.consoleURL)",
             "Choose \"Set one up\", enter your name, and choose \"Create passkey\".",
             "No passkey, or no browser on this machine? Press Enter to continue without one.")
-        return try await waitUnlessSkipped { try await offeredPasskey() }
+        return try await waitUnlessSkipped { try await sandbox.gateway.passkeys().first }
     }
 
     /// Waits until the visitor has approved or rejected a request in the console.
@@ -40,16 +39,6 @@ struct DemoVisitor {
             let entry = try await sandbox.gateway.inbox().entry(beginningWith: request)
             return entry.state == .waiting ? nil : entry
         }
-    }
-
-    /// The first passkey that was created in the console, under any name.
-    private func offeredPasskey() async throws -> NamedPasskey? {
-        let gateway = sandbox.gateway
-        let offers = try await gateway.call(PasskeyCalls.offered).read(PasskeyCalls.offered, from: gateway.address) {
-            body throws(RequestError) in try body[PasskeyCalls.offers].map(OfferedPasskey.init)
-        }
-        guard let name = offers.first?.name else { return nil }
-        return try await gateway.passkeys(of: name).first
     }
 
     /// - Returns: nil after Enter, or at the end of the input.

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import CommandKit
+import Contract
+import GatewayAPI
+import GatewayAccess
+import InboxLists
+import Members
+import Session
+import TextFormats
+
+/// Something in the inbox, unchecked.
+enum InboxSubject {
+    case request(InboxEntry)
+    case proposal(RulesProposal)
+    /// With a group if the user has given that group's ID, which stands for its exact texts.
+    case list(InboxList, PaymentGroup?)
+}
+
+/// How a user names something in the inbox.
+struct InboxSubjectOptions: ParsableArguments {
+    @Argument(help: "The ID of a request, list or proposal, or its first few digits.")
+    var id: String?
+
+    @Option(help: ArgumentHelp("Instead of an ID, the name of a list of payments.", valueName: "name"))
+    var list: String?
+
+    func validate() throws {
+        guard (id == nil) != (list == nil) else {
+            throw ValidationError("Specify either an ID or --list. To list the IDs, run: renclave inbox")
+        }
+        if let id { try InboxIdentifier.requireDigits(id) }
+    }
+
+    func fetch(from address: GatewayAddress, in session: CommandSession) async throws -> InboxSubject {
+        let (entries, proposals) = try await GatewayClient.withClients(of: [address], in: session) {
+            (try await $0[0].inbox(), try await $0[0].proposals())
+        }
+        let lists = InboxList.all(in: entries)
+        guard let digits = id?.lowercased() else { return .list(try named(among: lists), nil) }
+        var found = [try proposals.proposal(beginningWith: digits)].compactMap { $0.map(InboxSubject.proposal) }
+        for list in lists {
+            if list.identifier.hasPrefix(digits) { found.append(.list(list, nil)) }
+            found += list.groups.filter { $0.identifier.hasPrefix(digits) }.map { .list(list, $0) }
+        }
+        guard let subject = found.first else { return .request(try entries.entry(beginningWith: digits)) }
+        guard found.count == 1, !entries.contains(where: { $0.name.hasPrefix(digits) }) else {
+            throw CommandFailure.severalIdentifiers(beginningWith: digits)
+        }
+        return subject
+    }
+
+    private func named(among lists: [InboxList]) throws(CommandFailure) -> InboxList {
+        let found = lists.filter { $0.name == list }
+        guard found.count == 1 else {
+            throw .failed(
+                found.isEmpty ? "The inbox has no list with this name." : "Several callers have a list with this name.",
+                hint: "To see the lists and their IDs, run: renclave inbox")
+        }
+        return found[0]
+    }
+}
+
+extension InboxList {
+    /// For `--json`. The tool computes all of it from the requests.
+    var json: JSONValue {
+        func names(_ entries: [InboxEntry]) -> JSONValue { .array(entries.map { .string($0.name) }) }
+        func json(_ group: PaymentGroup) -> JSONValue? {
+            guard !group.rows.isEmpty else { return nil }
+            let totals = group.totals.map {
+                JSONValue.fields([
+                    "chain": .string($0.asset.chain), "amount": .string("\($0.amount) \($0.asset.symbol)"),
+                ])
+            }
+            return .fields([
+                "id": .string(group.identifier), "totals": .array(totals), "requests": names(group.rows.map(\.entry)),
+            ])
+        }
+        return .fields([
+            "id": .string(identifier), "name": .string(name), "caller": .string(caller), "payments": json(ordinary),
+            "maybe_signed": json(warned), "exceptions": names(exceptions.map(\.entry)),
+        ])
+    }
+}
