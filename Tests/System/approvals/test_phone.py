@@ -217,7 +217,8 @@ def test_during_a_freeze_a_proposal_says_that_it_ends_it(browser, desk, gateway,
     assert words in browser.text("a[href^='#proposal']", "Ends the freeze")
     assert not browser.find("#freeze").is_displayed()
     browser.view("proposal", "ab" * 16)
-    assert browser.text(".proposal", "Ends the freeze") and browser.text("section h2") == words
+    assert browser.text(".proposal", "Ends the freeze")
+    assert browser.texts("section h2") == ["What resumes when the freeze ends", words]
 
 
 @pytest.mark.parametrize(("approvers", "words"), [
