@@ -98,8 +98,8 @@ extension KeptFreezes: StoredLines {
     }
 
     static let mostBytes = 4 * Limits.defaultBodyBytes
-    /// So that a freeze also fits on a disk that fills up later.
-    static let reservedBytes = 32 << 10
+    /// So that a freeze also fits on a disk that fills up later. Its status lists every budget.
+    static let reservedBytes = 64 << 10
 
     /// Damaged files are refused as a whole.
     init(salvaging lines: [[UInt8]]) {}

@@ -79,7 +79,10 @@ final class BudgetWorld {
 
     /// That document, with the approvals of two members.
     func rules(version: Int, window: String = "10s") throws -> RulesText {
-        let document = document(version: version, window: window)
+        try approved(document(version: version, window: window))
+    }
+
+    func approved(_ document: String) throws -> RulesText {
         let message = SigningRules.approvalMessage(forHash: SHA256.digest(Array(document.utf8)))
         let approvals = try quorum.approvers.prefix(2).map {
             OperationApproval(memberAlias: $0.alias, signature: try $0.key.sign(message)).json

@@ -123,6 +123,33 @@ struct GrantTests {
         #expect(message.count <= 4096 && pay(1, nonce: 100, at: second) == .overBudget)
     }
 
+    @Test("the most budgets, with long names and every slot in use, are handed over without returning anything early")
+    func mostBudgets() throws {
+        let names = (0..<Limits.budgets).map { String(repeating: "€", count: 60) + "\($0)" }
+        let entries = names.map { #"{"name":"\#($0)","limit":"0.000000000000001 ETH","window":"10s"}"# }
+        let document = world.document(version: 2, window: "10s")
+            .replacing(entries[0].replacing(names[0], with: "small"), with: entries.joined(separator: ","))
+            .replacing("small", with: names.joined(separator: #"",""#))
+        _ = try first.loadRules(world.approved(document))
+        let second = try world.clone(first)
+        _ = try first.perform(world.grant(to: first))
+        for nonce in 0..<50 {
+            #expect(pay(20, nonce: nonce) == nil)
+            world.pass(200)
+        }
+        let before = try world.status(first).budgets
+        let challenge = try second.perform(RunRequest(.challenge, json: [])).answer
+        let generous = Array(challenge.dropLast()) + Array(#","max_body_bytes":\#(Limits.largestBodyBytes)}"#.utf8)
+        let message = try first.perform(RunRequest(.give, json: generous)).answer
+        _ = try second.perform(RunRequest(.take, json: message))
+        let after = try world.status(second).budgets
+        #expect(message.count <= Limits.defaultBodyBytes)
+        #expect(after.map(\.left) == Array(repeating: "0 ETH", count: Limits.budgets))
+        #expect(after.map(\.fullIn) == before.map(\.fullIn))
+        let (early, late) = (try #require(before[0].returnsIn), try #require(after[0].returnsIn))
+        #expect(late > early)
+    }
+
     @Test("an amount returns after its window, and at most a fiftieth of it later")
     func returning() throws {
         _ = try first.perform(world.grant(to: first))
