@@ -61,6 +61,8 @@ package struct Exposure: Sendable {
     package let recipientSeedTypes: [String]
     /// Whether the rule has no allowlist.
     package let paysAnyone: Bool
+    /// Whether one touch of each passkey can approve many such requests.
+    package let acceptsPasskeyLists: Bool
     /// Whether the coin can be lost only as fees.
     package fileprivate(set) var isOnlyFee: Bool
 }
@@ -124,6 +126,7 @@ extension SigningRules {
                             payers: whole.namedPayers, request: request, uncounted: whole.uncounted,
                             budgets: whole.budgets(counting: stake), staysInOwnWallets: whole.paysOnlyOwnWallets,
                             recipientSeedTypes: whole.recipientSeedTypes, paysAnyone: rule.receivers.payees == nil,
+                            acceptsPasskeyLists: rule.approvalTerms.acceptsPasskeyLists,
                             isOnlyFee: stake == .coin && whole.coins == .zero))
                 }
             }

@@ -43,6 +43,7 @@ extension RuleShape {
         guard kind.approvals >= old.kind.approvals,
             rule.approvalTerms.mostPasskeys <= old.rule.approvalTerms.mostPasskeys
         else { return false }
+        if rule.approvalTerms.acceptsPasskeyLists, !old.rule.approvalTerms.acceptsPasskeyLists { return false }
         guard let before = old.rule.approvalTerms.names else {
             return outsiders.isDisjoint(with: rule.approvalTerms.names ?? [])
         }

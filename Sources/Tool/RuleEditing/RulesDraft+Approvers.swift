@@ -97,6 +97,38 @@ extension RulesDraft {
 
     private mutating func setPasskeys(_ count: Int, in places: [Int]) {
         for place in places { text.set("passkeys", to: .number(count), in: ["rules", .element(place)]) }
+        let unfit = places.filter {
+            before.rules[$0].approvalTerms.acceptsPasskeyLists && !before.rules[$0].canAcceptLists(passkeys: count)
+        }
+        guard !unfit.isEmpty else { return }
+        for place in unfit { text.remove(["rules", .element(place), "passkey_lists"]) }
+        remarks.append("Note: Passkeys no longer approve whole lists in \(names(of: unfit)). \(Self.listRequirement)")
+    }
+
+    private static let listRequirement =
+        "For lists, a rule must accept passkeys, and have a budget or require an approval by key."
+
+    /// Lets one touch of any passkey approve a whole list, or ends that, in rules under which a person approves.
+    package mutating func setPasskeyLists(_ accepts: Bool, of name: String, in choice: Choice) throws(CommandFailure) {
+        let now = try RulesMistakes.read(text.bytes, under: manifest) { _ in [] }
+        let isMember = !now.approvers.contains { $0.isNamed(name) && $0.member == nil }
+        let own = now.rules.filter { $0.approvals > 0 && $0.approvalTerms.names?.contains(name) ?? isMember }
+        let chosen = try places(choice) { rule in own.contains { $0.name == rule.name } }
+        guard accepts else {
+            for place in chosen { text.remove(["rules", .element(place), "passkey_lists"]) }
+            return
+        }
+        let fit = chosen.filter { now.rules[$0].canAcceptLists(passkeys: now.rules[$0].approvalTerms.mostPasskeys) }
+        let unfit = chosen.filter { !fit.contains($0) }
+        let scope = unfit.isEmpty ? "any rule of \(name.quoted)" : names(of: unfit)
+        let refusal = "Passkeys can't approve whole lists in \(scope). \(Self.listRequirement)"
+        guard !fit.isEmpty, unfit.isEmpty || choice == .fitting else {
+            throw .failed(
+                refusal, hint: "Add --passkeys NUMBER, with a number below the rule's approvals if it has no budget.")
+        }
+        for place in fit { text.set("passkey_lists", to: .bool(true), in: ["rules", .element(place)]) }
+        remarks.append("Note: In \(names(of: fit)), every approver's passkey can approve a whole list with one touch.")
+        if !unfit.isEmpty { remarks.append("Note: \(refusal)") }
     }
 
     /// A rule without a list counts all members. To count another person, it must list them all.
@@ -117,5 +149,11 @@ extension RulesDraft {
         remarks.append(
             "Note: The current members are now listed by name in \(names(of: ofMembers)). If a member joins "
                 + "later, add them with: renclave rules add approver NAME")
+    }
+}
+
+extension Rule {
+    fileprivate func canAcceptLists(passkeys: Int) -> Bool {
+        passkeys > 0 && (passkeys < approvals || !budgets.isEmpty)
     }
 }

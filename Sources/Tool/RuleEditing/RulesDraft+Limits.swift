@@ -49,8 +49,10 @@ extension RulesDraft {
         }
         let usual = UsualApprovers(
             in: before, of: caller, members: members, ceilings: daily.ceiling == nil ? [] : before.ceilings)
-        let limit = rule(name, daily.conditions + (approvals.map { fields(of: $0, usual: usual) } ?? []))
         let own = try places(.fitting) { $0.isFor(caller, daily.terms) }
+        let beside = own.map { before.rules[$0] }
+        let terms = approvals.map { fields(of: $0, usual: usual, beside: beside) } ?? []
+        let limit = rule(name, daily.conditions + terms)
         let paying = own.filter { before.rules[$0].approvals == 0 && before.rules[$0].mayPay(daily) }
         if approvals == nil, !paying.isEmpty {
             remarks.append(
@@ -104,12 +106,18 @@ extension RulesDraft {
     }
 
     /// People who are named for a limit may use their passkeys, because its budgets bound what those can approve.
-    private func fields(of approvals: LimitApprovals, usual: UsualApprovers) -> [JSONMember] {
+    private func fields(of approvals: LimitApprovals, usual: UsualApprovers, beside others: [Rule]) -> [JSONMember] {
         let named = approvals.approvers
         let withPasskey = before.approvers.count { $0.passkey != nil && named.contains($0.name) }
+        // It accepts lists only where a rule that follows it would otherwise be less strict.
+        var byKey = others.filter(\.approvalTerms.acceptsPasskeyLists).map {
+            $0.approvals - $0.approvalTerms.mostPasskeys
+        }
+        if usual.acceptsLists { byKey.append(usual.approvals - usual.passkeys) }
+        let lists = byKey.contains { $0 < approvals.count }
         return UsualApprovers.fields(
             approvals: approvals.count, names: named.isEmpty ? usual.names : named,
-            passkeys: min(approvals.count, named.isEmpty ? usual.passkeys : withPasskey))
+            passkeys: min(approvals.count, named.isEmpty ? usual.passkeys : withPasskey), lists: lists)
     }
 
     /// A number tells rules apart, and stays true when their callers and wallets change.

@@ -11,9 +11,10 @@ struct UsualApprovers {
     /// nil for the members.
     private(set) var names: [String]?
     private(set) var passkeys = 0
+    private(set) var acceptsLists = false
     /// People without a share who approve under only some of those rules.
     private(set) var leftOut: [String] = []
-    private var approvals: Int
+    private(set) var approvals: Int
 
     /// Rules with budgets are not comparable: their approvers are trusted only up to an amount.
     ///
@@ -36,17 +37,21 @@ struct UsualApprovers {
             approvals = needed
             names = models.allSatisfy { $0.approvalTerms.names == nil } ? nil : common.sorted()
             passkeys = models.map(\.approvalTerms.mostPasskeys).min() ?? 0
+            acceptsLists = models.allSatisfy(\.approvalTerms.acceptsPasskeyLists)
         }
         leftOut = listed.subtracting(memberNames).subtracting(names ?? []).sorted()
     }
 
     /// For the rule that follows a limit.
-    var fields: [JSONMember] { Self.fields(approvals: approvals, names: names, passkeys: passkeys) }
+    var fields: [JSONMember] {
+        Self.fields(approvals: approvals, names: names, passkeys: passkeys, lists: acceptsLists)
+    }
 
-    static func fields(approvals: Int, names: [String]?, passkeys: Int) -> [JSONMember] {
+    static func fields(approvals: Int, names: [String]?, passkeys: Int, lists: Bool = false) -> [JSONMember] {
         DailyRules.members([
             ("approvals", .number(approvals)), ("approvers", names.map { .array($0.map(JSONValue.string)) }),
             ("passkeys", passkeys == 0 ? nil : .number(passkeys)),
+            ("passkey_lists", lists && passkeys > 0 ? .bool(true) : nil),
         ])
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Intent
 import RuleAnalysis
 import Rules
@@ -21,6 +22,9 @@ struct StrictnessTests {
     }
 
     private static let byPhone = terms(1, "erik", passkeys: 1)
+    private static let lists = #","passkey_lists":true"#
+    private static let budget = #","budgets":["daily"]"#
+    private static let mixed = terms(2, passkeys: 1)
     private static let pairs: [(String, String, Bool)] = [
         (terms(2), terms(1), true), (terms(2), terms(2), false), (terms(1), terms(1, "dora"), true),
         (terms(1, "bob"), terms(1), true), (terms(1, "bob"), terms(2), false),
@@ -29,7 +33,31 @@ struct StrictnessTests {
         (terms(2), terms(2, passkeys: 1), true), (terms(1), terms(2, passkeys: 1), false),
         (terms(2, passkeys: 1), terms(2, "dora erik"), true), (byPhone, terms(1, "dora"), true),
         (byPhone + #","budgets":["daily"]"#, terms(1, "dora"), false),
+        (mixed, "\(mixed)\(lists)", true), ("\(mixed)\(lists)", mixed, false),
+        ("\(mixed)\(lists)", "\(mixed)\(lists)", false), (terms(1), "\(mixed)\(lists)", false),
     ]
+
+    private static func rules(_ terms: String) throws -> SigningRules {
+        try SigningRules.with(rules: [#""chain":"ethereum","chain_ids":[1],"# + terms], vocabulary)
+    }
+
+    @Test("passkey_lists requires passkeys, and a budget or an approval by key")
+    func validLists() throws {
+        for terms in [Self.mixed, Self.byPhone + Self.budget] {
+            #expect(try Self.rules(terms + Self.lists).rules[0].approvalTerms.acceptsPasskeyLists)
+        }
+        for terms in [Self.terms(2), Self.byPhone, Self.terms(1) + Self.budget, #""budgets":["daily"]"#] {
+            let refusal = #expect(throws: RequestError.self) { try Self.rules(terms + Self.lists) }
+            #expect(refusal?.message.contains("passkey_lists") == true)
+        }
+    }
+
+    @Test("switching passkey_lists on permits more, and switching it off does not")
+    func changedLists() throws {
+        let (off, on) = try (Self.rules(Self.mixed), Self.rules(Self.mixed + Self.lists))
+        #expect(on.changes(from: off, quote: ForeignText.quoted).map(\.permitsMore) == [true])
+        #expect(off.changes(from: on, quote: ForeignText.quoted).map(\.permitsMore) == [false])
+    }
 
     @Test("a later rule is barred and gets a warning exactly if its approvals are easier to get", arguments: pairs)
     func approvals(earlier: String, later: String, isWeaker: Bool) throws {

@@ -158,6 +158,7 @@ struct AnalysisTests {
             let (before, after) = (old.rule.approvalTerms, new.rule.approvalTerms)
             let members: Set = ["alice", "bob", "carol"]
             guard new.rule.approvals >= old.rule.approvals, after.mostPasskeys <= before.mostPasskeys,
+                before.acceptsPasskeyLists || !after.acceptsPasskeyLists,
                 (after.names ?? members).isSubset(of: before.names ?? members)
             else { return false }
         } else if new.rule.approvals > 0 {
@@ -203,7 +204,7 @@ struct AnalysisTests {
             }
             var revised = scene
             revised.revise()
-            for other in [plain, revised] {
+            for other in [plain, revised, scene.withPasskeyLists] {
                 guard let second = try? SigningRules(other.document) else { continue }
                 for (old, new) in [(rules, second), (second, rules)]
                 where scene.requests.contains(where: { Self.isEasier($0.use, under: new, than: old) }) {

@@ -166,6 +166,15 @@ struct Scene: CustomStringConvertible {
         }
     }
 
+    /// The same scene, with `passkey_lists` in each rule that has passkeys and budgets.
+    var withPasskeyLists: Scene {
+        var scene = self
+        for place in rules.indices where rules[place]["passkeys"] == .number(1) && rules[place]["budgets"] != nil {
+            scene.rules[place]["passkey_lists"] = .bool(true)
+        }
+        return scene
+    }
+
     /// Gives each rule with budgets a large one for the coin of another chain. Each symbol gets one more chain, so that
     /// its budgets stay valid if an entry changes.
     mutating func addLargeBudget() {

@@ -43,6 +43,9 @@ struct RulesAddApproverCommand: ToolCommand {
     )
     var passkeys: Int?
 
+    @Flag(inversion: .prefixedNo, help: "In this person's rules, let one touch of a passkey approve a whole list.")
+    var passkeyLists: Bool?
+
     @Flag(inversion: .prefixedNo, help: "Allow them to freeze all signing with their key or passkey.")
     var mayFreeze: Bool?
 
@@ -60,7 +63,10 @@ struct RulesAddApproverCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try await edit.draft(in: session)
         let credential = try await credential(under: draft.before, in: session)
-        try draft.addApprover(name, credential, passkeys: passkeys, to: rules.choice)
+        if joinsRules(with: credential) {
+            try draft.addApprover(name, credential, passkeys: passkeys, to: rules.choice)
+        }
+        if let passkeyLists { try draft.setPasskeyLists(passkeyLists, of: name, in: rules.choice) }
         if let mayFreeze { try draft.setMayFreeze(mayFreeze, of: name) }
         if case .passkey(let new) = credential {
             let origins = draft.before.approvers.compactMap(\.passkey?.origin)
@@ -74,6 +80,12 @@ struct RulesAddApproverCommand: ToolCommand {
             if words == nil { try compare(new, in: session) }
         }
         return try await edit.finish(draft, in: session)
+    }
+
+    /// Switching lists on or off must not add an existing approver to rules that the author hasn't named.
+    private func joinsRules(with credential: RulesDraft.Credential) -> Bool {
+        guard case .known = credential, let passkeyLists, passkeys == nil else { return true }
+        return passkeyLists && !rules.rule.isEmpty
     }
 
     private func credential(under rules: SigningRules, in session: CommandSession) async throws -> RulesDraft.Credential

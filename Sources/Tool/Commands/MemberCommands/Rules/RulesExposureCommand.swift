@@ -131,6 +131,9 @@ struct RulesExposureCommand: ToolCommand {
             let alike = ofRule.filter { $0.staysInOwnWallets == exposure.staysInOwnWallets }
             let request = alike.compactMap(\.request).first
             rows.append(("  Rule", exposure.rule.quoted))
+            if exposure.acceptsPasskeyLists {
+                rows.append(("    passkey lists", "ONE TOUCH of each passkey can approve this rule's whole total"))
+            }
             if !exposure.walletNames.isEmpty {
                 rows.append(("    named wallets", exposure.walletNames.joined(separator: ", ")))
             }
@@ -209,6 +212,7 @@ extension Exposure {
             "budgets": budgets.isEmpty ? nil : .array(budgets.map { .string($0.name) }),
             "to_own_wallets": staysInOwnWallets ? .bool(true) : nil,
             "to_seed_types": recipientSeedTypes.isEmpty ? nil : .array(recipientSeedTypes.map(JSONValue.string)),
+            "passkey_lists": acceptsPasskeyLists ? .bool(true) : nil,
             "not_counted": uncounted.map { .string($0.word) },
             "request": request,
         ])
