@@ -270,8 +270,8 @@ let tool: [Target] = [
         "Tool/Commands/MemberCommands",
         [
             "Attestation", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "KeyImport",
-            "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "RuleEditing", "Rules",
-            "SecretMemory", "SeedWords", "Session", "TextFormats", "Wallets", .argumentParser,
+            "Members", "Networks", "PaymentCommands", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "RuleEditing",
+            "Rules", "SecretMemory", "SeedWords", "Session", "Signer", "TextFormats", "Wallets", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/OperatorCommands",

@@ -27,7 +27,7 @@ package struct RuleChange: Sendable {
     /// The rule that this change adds. ``lines`` has all its conditions.
     package fileprivate(set) var newRule: Rule?
 
-    fileprivate init(_ text: String, _ lines: [Statement] = [], permitsMore: Bool) {
+    init(_ text: String, _ lines: [Statement] = [], permitsMore: Bool) {
         self.text = text
         self.lines = lines
         self.permitsMore = permitsMore
@@ -51,9 +51,11 @@ extension SigningRules {
                     "The rules expire at \(after) instead of \(before)", permitsMore: validUntil > old.validUntil)
             ]
         }
+        let recipients = RecipientChanges(from: old.names, to: names)
+        let ofNames = nameChanges(from: old, recipients, quote: quote) + recipients.changes(quote: quote)
         return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + walletChanges(from: old)
-            + nameChanges(from: old) + trustChanges(from: old) + budgetChanges(from: old, quote: quote)
-            + orderChanges(from: old, quote: quote) + ruleChanges(from: old, quote: quote)
+            + ofNames + trustChanges(from: old) + budgetChanges(from: old, quote: quote)
+            + orderChanges(from: old, quote: quote) + ruleChanges(from: old, recipients, quote: quote)
     }
 
     private func callerChanges(from old: SigningRules) -> [RuleChange] {
@@ -101,26 +103,20 @@ extension SigningRules {
     }
 
     /// The effect on a rule is that rule's change. But a name that moves also misleads those who approve payments.
-    private func nameChanges(from old: SigningRules) -> [RuleChange] {
-        let lines = Self.difference(old.vocabularyStatements, vocabularyStatements)
+    private func nameChanges(from old: SigningRules, _ recipients: RecipientChanges, quote: Quoting) -> [RuleChange] {
+        func statements(_ names: Names) -> [Statement] {
+            names.wallets.map(\.statement) + names.assets.map(\.statement)
+        }
+        let lines = Self.difference(statements(old.names), statements(names)) + recipients.redefinitions(quote: quote)
         guard !lines.isEmpty else { return [] }
         let movesAsset = names.assets.contains { new in
             old.names.assets.contains {
                 ($0.symbol, $0.network, $0.chainID) == (new.symbol, new.network, new.chainID) && $0 != new
             }
         }
-        let movesAddress = names.addresses.contains { new in
-            old.names.addresses.contains {
-                ($0.name, $0.network) == (new.name, new.network) && ($0.address, $0.memo) != (new.address, new.memo)
-            }
-        }
-        let moves = movesAsset || movesAddress
-        return [
-            RuleChange(
-                moves ? "A name or symbol now has a DIFFERENT MEANING" : "Names or symbols change", lines,
-                permitsMore: moves
-            )
-        ]
+        let moves = movesAsset || recipients.movesName
+        let text = moves ? "A name or symbol now has a DIFFERENT MEANING" : "Names or symbols change"
+        return [RuleChange(text, lines, permitsMore: moves)]
     }
 
     /// A rule for trust lines without approvals permits them for every token in `assets`.
@@ -197,7 +193,7 @@ extension SigningRules {
         ]
     }
 
-    private func ruleChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {
+    private func ruleChanges(from old: SigningRules, _ recipients: RecipientChanges, quote: Quoting) -> [RuleChange] {
         let gone = old.rules.filter { rule in !rules.contains { $0.name == rule.name } }
         var changes = gone.map { RuleChange("The rule \(quote($0.name)) is removed", permitsMore: false) }
         let (before, after) = (old.rules.map(RuleShape.init), rules.map(RuleShape.init))
@@ -209,12 +205,13 @@ extension SigningRules {
             let name = "The rule \(quote(rule.name))"
             guard let same = old.rules.first(where: { $0.name == rule.name }) else {
                 var change = RuleChange(
-                    "\(name) is new", Self.difference([], rule.statements), permitsMore: permitsMore)
+                    "\(name) is new", Self.difference([], rule.splittingAllowlist(in: rule.statements)),
+                    permitsMore: permitsMore)
                 change.newRule = rule
                 changes.append(change)
                 continue
             }
-            let lines = Self.difference(from: same, to: rule)
+            let lines = recipients.difference(from: same, to: rule)
             if !lines.isEmpty {
                 changes.append(RuleChange("\(name) changes", lines, permitsMore: permitsMore))
             } else if permitsMore {
@@ -254,24 +251,7 @@ extension SigningRules {
         }
     }
 
-    /// Of a long list of receivers, only those that go or come.
-    private static func difference(from old: Rule, to new: Rule) -> [Statement] {
-        let (before, after) = (old.receiversInWords, new.receiversInWords)
-        let kept = before.intersection(after)
-        guard kept.count > 3 else { return difference(old.statements, new.statements) }
-        func shortened(_ rule: Rule, _ all: Set<String>) -> [Statement] {
-            rule.statements.map { label, text in
-                guard text == all.sorted().joined(separator: ", ") else { return (label, text) }
-                return (
-                    label,
-                    (all.subtracting(kept).sorted() + ["\(kept.count) others (unchanged)"]).joined(separator: ", ")
-                )
-            }
-        }
-        return difference(shortened(old, before), shortened(new, after))
-    }
-
-    private static func difference(_ before: [Statement], _ after: [Statement]) -> [Statement] {
+    static func difference(_ before: [Statement], _ after: [Statement]) -> [Statement] {
         let (old, new) = (before.map { "\($0.label): \($0.text)" }, after.map { "\($0.label): \($0.text)" })
         let (inOld, inNew) = (Set(old), Set(new))
         return old.filter { !inNew.contains($0) }.map { (RuleChange.Phrase.removed.rawValue, $0) }

@@ -4,7 +4,7 @@
 import Primitives
 
 /// Finds names that people would take for one another.
-enum SimilarNames {
+package enum SimilarNames {
     /// Latin letters, and the Cyrillic capitals, Cyrillic small letters and Greek letters with their shapes.
     private static let twins: [(latin: String, others: [UInt32])] = [
         (
@@ -28,7 +28,7 @@ enum SimilarNames {
 
     /// For each name that looks like an earlier one, the places of both. Such names differ only in spaces, invisible
     /// characters, case, the encoding of accents, or letters of the same shape.
-    static func pairs(in names: [String]) -> [(Int, Int)] {
+    package static func pairs(in names: [String]) -> [(Int, Int)] {
         var byLetters: [String: Int] = [:]
         var byShapes: [String: Int] = [:]
         var pairs: [(Int, Int)] = []

@@ -118,7 +118,7 @@ def test_a_change_of_a_long_list_shows_only_the_receivers_that_go_or_come(own_of
     set_rules(office, COINS | {"to": many[:6]}, BY_KEY, budgets=[DAILY])
     shown = load(office.members, office.instance, BY_KEY | {"max_value": "1 ETH"}, COINS | {"to": many[1:]},
                  budgets=[DAILY], approvers=[each.entry for each in office.people])
-    assert f"- to: {many[0]}, 5 others (unchanged)" in shown and f"+ to: {many[6]}, 5 others (unchanged)" in shown
+    assert f"- to: {many[0]}" in shown and f"+ to: {many[6]}" in shown and f"+ to: {many[1]}" not in shown
     assert "The rules are in a DIFFERENT ORDER" in shown
 
 

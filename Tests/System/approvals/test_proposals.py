@@ -11,7 +11,7 @@ from http_double import JSONServer
 from instances import ROOT, wait_until
 from json_servers import HostileGateway
 from people import FILE, CompanyWithHomes, Person, has_key, restart
-from proposals import FIRST, NORTHWIND, SOUTH, Board
+from proposals import FIRST, NORTHWIND, SOUTH, Board, supplier_table
 
 CONFIRM = "Type yes to confirm: "
 SAMPLES = ROOT / "Tests/Vectors/files/15/proposals"
@@ -349,6 +349,15 @@ def test_a_change_starts_from_the_active_rules_and_an_undone_removal_is_marked(b
     with subtests.test("the same change with --propose has only the new recipient"):
         assert mark not in board.approve(bob, change(alice, "add", "receiver", "Northwind", NORTHWIND))
         assert (board.pay(NORTHWIND), board.pay(SOUTH)) == ("signed", "approval_required")
+
+    with subtests.test("a table is one proposal, with one line for each recipient"):
+        (alice.home / "table.csv").write_text(table := supplier_table(200))
+        proposal = change(alice, "add", "recipient", "--table", "table.csv")
+        changes, screen = board.listed()[proposal]["changes"], board.approve(bob, proposal).lower()
+        assert changes[0]["text"].startswith("200 recipients are added") and len(changes) < 12
+        addresses = [row.split(",")[1] for row in table.splitlines()[1:]]
+        assert all(screen.count(address) == 1 for address in addresses) and max(map(len, screen.splitlines())) < 300
+        assert "permits more" in screen and board.pay(addresses[-1]) == "signed"
 
 
 def test_the_files_of_version_15_open(company):

@@ -14,6 +14,11 @@ FIRST, NORTHWIND, SOUTH = "0x" + "11" * 20, "0x52908400098527886E0F7030069857D2E
 USDC = "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
 
 
+def supplier_table(count):
+    """A table of recipients, without look-alikes."""
+    return "name,address\n" + "".join(f"Supplier {n},0x{n:03x}{'5' * 34}{n:03x}\n" for n in range(count))
+
+
 class Board:
     """The members of a company, who use this gateway unless a method is given another one."""
 

@@ -3,9 +3,11 @@
 """The editing commands take chains, names and addresses as people type them, and keep a document consistent."""
 
 import json
+import re
 
 import pytest
 from approvers import KeyHolder, PasskeyHolder
+from proposals import supplier_table
 from terminal import run_at_terminal
 
 ANN, BEN, ZERO = ("0x" + digits * 20 for digits in ("11", "22", "00"))
@@ -190,3 +192,41 @@ def test_a_second_type_or_data_is_never_dropped(author):
         for options, repeated in ("--type a --data 43 --data 44", "--data"), ("--type a --type b --data 1", "--type"):
             assert f"{repeated} was passed more than once" in author.trial.run(
                 "", f"renclave {command} {options}", 2).stderr
+
+
+def test_a_table_with_bad_rows_names_them_all_and_adds_no_one(author):
+    other = [f"0x{digit * 40}" for digit in "3456789"]
+    bad = {f"Ben,{other[0]}": "in row 2", f"Copy,{BEN}": "also the address", f"north wind,{other[1]}": "in the rules",
+           f"Twin,{ANN[:9]}0{ANN[10:]}": "LOOK-ALIKE", "Short,0x12": "address", f"Token,{USDC}": "token contract",
+           f",{other[2]}": "name column is empty", f"#Old,{other[3]}": "commented out",
+           f"Far,{other[4]},Ethereum": "No rule applies", f"Tag,{other[5]},,1.2E+11": "shortened",
+           f"Northwind,{other[6]}": "already refers to"}
+    author.trial.write("table.csv", "\n".join(["name,address,chain,memo", f"Ben,{BEN}", f"Ben,{BEN}", *bad]))
+    faults = re.split(r"row \d+: ", author.refuses("add recipient --table table.csv"))[1:]
+    assert all(words in fault for words, fault in zip(bad.values(), faults, strict=True))
+    author.trial.write("table.csv", f"Supplier;Address;Status\nBen;{BEN};blocked\n")
+    assert "--ignore Status" in author.refuses("add recipient --table table.csv --column Supplier=name")
+
+
+def test_a_table_for_several_chains_joins_the_rules_of_each_and_can_be_repeated(author):
+    author.says("add limit --chain arbitrum --token USDC --daily 5 --to Northwind")
+    author.trial.write("table.csv", f"name,address,chain\nBen,{BEN},Base\nBen,{BEN},arbitrum\nCy,0x{'3' * 40},base\n")
+    author.says("add recipient --table table.csv")
+    assert author.lists("to") == [["Northwind", "Ben", "Cy"], None, ["Northwind", "Ben"], None]
+    assert author.read()["addresses"][1]["chain_ids"] == [8453, 42161]
+    assert "already contains this change" in author.refuses("add recipient --table table.csv", 0)
+    author.trial.write("table.csv", supplier_table(1022))
+    shown = author.refuses("add recipient --table table.csv --chain base")
+    assert "1,025 recipients" in shown and "--screening-url" in shown
+
+
+def test_passkey_lists_are_switched_on_and_off_and_survive_other_changes(author):
+    assert "--passkeys NUMBER" in author.refuses("add approver alice --passkey-lists")
+    author.says("add approver fay fay.json")
+    assert "PERMITS MORE" in author.says("add approver fay --passkey-lists")
+    author.says(f"add limit {ON_BASE} --approvals 2")
+    assert author.lists("passkey_lists") == [None, True, True]
+    assert "no longer approve whole lists" in author.says("add approver fay --passkeys 0")
+    author.says("add approver fay --passkeys 1 --passkey-lists")
+    author.says("add approver fay --no-passkey-lists")
+    assert author.lists("passkey_lists") == [None] * 3

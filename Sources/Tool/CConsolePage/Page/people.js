@@ -53,7 +53,7 @@ function showRecipients(answer) {
       open.map(({ name }, place) => [place > 0 && ", ", "“", foreign(name), "”"]), "."),
     all.length > MOST_UNSEARCHED_RECIPIENTS && searchField("Search recipients", "", (text) => draw(text.trim())),
     all.length ? results : empty("No recipients yet",
-      "Members add recipients to the rules. To learn how, run `renclave rules add receiver --help`.", "out"),
+      "Members add recipients to the rules. To learn how, run `renclave rules add recipient --help`.", "out"),
   ];
 }
 

@@ -22,7 +22,7 @@ struct RulesCommand: ParsableCommand {
         commandName: "rules", abstract: "Decide who may pay whom, and how much.",
         examples: [
             "renclave rules get",
-            "renclave rules add receiver Acme 0x52908400098527886E0F7030069857D2E4169EE7",
+            "renclave rules add recipient Acme 0x52908400098527886E0F7030069857D2E4169EE7",
             "renclave rules budget 30000 USDC",
             #"renclave rules propose --note "for the May invoices""#,
         ],

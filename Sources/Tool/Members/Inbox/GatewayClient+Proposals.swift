@@ -83,9 +83,17 @@ extension GatewayClient {
             return RulesProposal.Change(text + mark, permitsMore: permitsMore)
         }
         var all = warnings.map { line($0, permitsMore: true) }
-        all += changes.flatMap { change in
-            [line(change.text, permitsMore: change.permitsMore)]
-                + change.lines.map { line("\($0.label) \($0.text)", permitsMore: false) }
+        // A long list of recipients must not push the other changes out.
+        let fits = all.count + changes.map { 1 + $0.lines.count }.reduce(0, +) <= RulesProposal.mostChanges
+        for change in changes {
+            all.append(line(change.text, permitsMore: change.permitsMore))
+            for sign in [RuleChange.Phrase.removed, .added].map(\.rawValue) {
+                var texts = change.lines.filter { $0.label == sign }.map(\.text)
+                if !fits, texts.count > 4 {
+                    texts = texts.prefix(3) + ["\(texts.count - 3) \(RuleChange.Phrase.moreLines.rawValue)"]
+                }
+                all += texts.map { line("\(sign) \($0)", permitsMore: false) }
+            }
         }
         guard all.count > RulesProposal.mostChanges else { return all }
         let rest = all.dropFirst(RulesProposal.mostChanges - 1)

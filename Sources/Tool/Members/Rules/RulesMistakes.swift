@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Protocol
 package import Quorum
 import RuleAnalysis
 package import Rules
@@ -48,11 +49,29 @@ package struct RulesMistakes {
             return rules
         }
         if let copy = JSONDraft(bytes), copy.has(["format"]) || copy.has(["rules"]) {
+            try requireRoom(in: copy)
             var mistakes = RulesMistakes(copy: copy, manifest: manifest)
             let further = mistakes.repairAll().map(objections) ?? []
             try CommandFailure.requireNone(of: mistakes.found + further.filter { !mistakes.isFollowUp($0) })
         }
         return try CommandFailure.explaining { try SigningRules(bytes) }
+    }
+
+    /// The enclave's reader refuses these too, but doesn't know the way out.
+    private static func requireRoom(in document: JSONDraft) throws(CommandFailure) {
+        let hint =
+            "Remove recipients that you no longer pay. To pay more, use a rule with a budget and no allowlist, and "
+            + "check each recipient in your own program: renclave signer --screening-url URL"
+        let allowlists: [Path] = document.steps(in: ["rules"]).map { ["rules", $0, "to"] }
+        let count = allowlists.map { document.steps(in: $0).count }.reduce(document.steps(in: ["addresses"]).count, max)
+        let sizes = [
+            (count, SigningRules.mostEntries, "recipients"), (document.bytes.count, Limits.rulesBytes, "bytes"),
+        ]
+        for (size, most, unit) in sizes where size > most {
+            throw .failed(
+                "The rules have \(String(size).withThousands) \(unit), but the maximum is "
+                    + "\(String(most).withThousands).", hint: hint)
+        }
     }
 
     private init(copy: JSONDraft, manifest: CheckedManifest?) {
@@ -175,7 +194,8 @@ extension RulesMistakes {
     /// What a stand-in can make wrong.
     private static let dependents = [
         "max_value": ["budgets"], "max_amount": ["budgets", "arguments"], "max_fee": ["budgets"],
-        "approvals": ["approvers", "passkeys", "budgets"],
+        "approvals": ["approvers", "passkeys", "passkey_lists", "budgets"], "passkeys": ["passkey_lists"],
+        "budgets": ["passkey_lists"],
     ]
 
     /// The field that an unknown one is a misspelling of, if its object lacks that field.

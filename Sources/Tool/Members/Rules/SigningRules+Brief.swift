@@ -3,13 +3,14 @@
 
 package import Intent
 import Networks
+import RuleAnalysis
 package import Rules
 import TextFormats
 
 extension SigningRules {
     /// ``page`` without the document's hashes and number, and with each rule in brief.
     package var briefPage: [Statement] {
-        let names = Array(page.dropFirst(headWords.count).dropLast(ruleWords.count))
+        let names = annotated(Array(words.dropFirst(headWords.count).dropLast(ruleWords.count)))
         let rows = rules.enumerated().flatMap { index, rule -> [Statement] in
             [("\(RulePhrase.heading) \(index + 1)", "\(ForeignText.quoted(rule.name)): \(rule.sentence)")]
                 + rule.statementsBeyondSentence.map { ("  \($0.label)", $0.text) }
@@ -23,7 +24,9 @@ extension Rule {
     private static let mostNamesInSentence = 3
 
     /// The conditions that ``sentence`` doesn't state.
-    package var statementsBeyondSentence: [Statement] { lines.filter { !isInSentence($0.label) }.map(\.statement) }
+    package var statementsBeyondSentence: [Statement] {
+        splittingAllowlist(in: lines.filter { !isInSentence($0.label) }.map(\.statement))
+    }
 
     private func isInSentence(_ label: RuleLine.Label) -> Bool {
         switch label {

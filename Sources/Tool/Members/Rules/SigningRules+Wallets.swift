@@ -13,10 +13,12 @@ import Wallets
 
 extension SigningRules {
     /// What members must know before they approve, with a mark below each imported key, and each passkey's words.
-    package var page: [Statement] {
+    package var page: [Statement] { annotated(rules.reduce(words) { $1.splittingAllowlist(in: $0) }) }
+
+    func annotated(_ rows: [Statement]) -> [Statement] {
         let marks = importedKeys.map { (below: $0.wallet.statement, network: $0.network) }
         let passkeys = approvers.compactMap { person in NamedPasskey(of: person).map { (person.words, $0.words) } }
-        return words.flatMap { row -> [Statement] in
+        return rows.flatMap { row -> [Statement] in
             if let (_, spoken) = passkeys.first(where: { $0.0 == row }) { return [row, ("  words", spoken.text)] }
             guard let mark = marks.first(where: { $0.below == row }) else { return [row] }
             return [row, ("  IMPORTED", "for \(mark.network.name); \(Screen.importedKey.text)")]

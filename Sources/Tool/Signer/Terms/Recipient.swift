@@ -127,7 +127,8 @@ struct KnownRecipients: Sendable {
         let chains = (entry.chainIDs ?? []).map { ChainName("\($0)")?.description ?? "\($0)" }.sorted()
         return node.refusal(
             .outOfRange, "was added to the rules for \(chains.joined(separator: " and ")), not for \(chain)",
-            hint: "if the recipient confirms this address on \(chain), ask a member to run renclave rules add receiver "
+            hint:
+                "if the recipient confirms this address on \(chain), ask a member to run renclave rules add recipient "
                 + "\(entry.name.shellWord) \(entry.address) --chain \(chain.word) --propose")
     }
 }

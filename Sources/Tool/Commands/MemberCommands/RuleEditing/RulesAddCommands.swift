@@ -21,41 +21,9 @@ struct RulesAddCommand: ParsableCommand {
         discussion:
             "Each subcommand edits the rules file, or with --propose the active rules. Members then approve it.",
         subcommands: [
-            RulesAddReceiverCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
+            RulesAddRecipientCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
             RulesAddApproverCommand.self, RulesAddLimitCommand.self, RulesAddDepositsCommand.self,
         ])
-}
-
-/// `renclave rules add receiver`
-struct RulesAddReceiverCommand: ToolCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "receiver", abstract: "Name an address, and add it to the rules' recipient allowlists.",
-        examples: ["renclave rules add receiver Acme 0x52908400098527886E0F7030069857D2E4169EE7"])
-
-    @Argument(help: "The name to show on screens and to use with renclave send.")
-    var name: String
-
-    @Argument(help: "The address.")
-    var address: String
-
-    @Option(help: ArgumentHelp("The memo or tag that every payment to this address must include.", valueName: "text"))
-    var memo: String?
-
-    @Option(help: "The chain. ethereum means every EVM chain. (default: detected from the address)")
-    var chain: ChainWord?
-
-    @Flag(help: "Also add an allowlist to rules that currently pay anyone without approvals, or up to a ceiling.")
-    var only = false
-
-    @OptionGroup var rules: RuleChoiceOptions
-    @OptionGroup var edit: RulesEditOptions
-
-    func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try await edit.draft(in: session)
-        try draft.addReceiver(
-            name, address: address, memo: memo, on: chain, to: rules.choice, closesOpenRules: only)
-        return try await edit.finish(draft, in: session)
-    }
 }
 
 /// `renclave rules add caller`

@@ -13,14 +13,16 @@ import TextFormats
 /// `renclave rules remove`
 struct RulesRemoveCommand: ToolCommand {
     enum Kind: String, CaseIterable, ExpressibleByArgument {
-        case receiver, caller, wallet, approver, budget, rule
+        case recipient, caller, wallet, approver, budget, rule
+
+        init?(argument: String) { self.init(rawValue: argument == "receiver" ? "recipient" : argument) }
     }
 
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a recipient, caller, wallet, approver, budget or rule.",
         discussion: "Increments the version and shows the change. Members then approve it.",
-        examples: ["renclave rules remove receiver Acme --propose"])
+        examples: ["renclave rules remove recipient Acme --propose"])
 
     @Argument(help: "What to remove.")
     var kind: Kind
@@ -42,7 +44,7 @@ struct RulesRemoveCommand: ToolCommand {
     @OptionGroup var edit: RulesEditOptions
 
     func validate() throws {
-        guard chain == nil || kind == .receiver else {
+        guard chain == nil || kind == .recipient else {
             throw ValidationError("--chain only applies when removing a recipient.")
         }
         guard names.count == 1 || kind == .rule else {
@@ -56,7 +58,7 @@ struct RulesRemoveCommand: ToolCommand {
         let removal = RulesDraft.Removal(from: rule.isEmpty ? .fitting : .named(rule), removesRules: withRules)
         let name = names[0]
         switch kind {
-        case .receiver: try draft.removeReceiver(name, on: chain, removal)
+        case .recipient: try draft.removeReceiver(name, on: chain, removal)
         case .caller: try draft.removeCaller(name, removal)
         case .wallet: try draft.removeWallet(name, removal)
         case .approver: try draft.removeApprover(name, removal)

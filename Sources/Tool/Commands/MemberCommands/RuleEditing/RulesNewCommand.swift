@@ -86,7 +86,7 @@ struct RulesNewCommand: ToolCommand {
 
     private func nextSteps(paysAnyone: Bool) -> [String] {
         let option = file == RulesEditOptions.usualFile ? "" : " --file \(file.shellWord)"
-        let narrowing = "To pay only listed recipients: renclave rules add receiver NAME ADDRESS --only\(option)"
+        let narrowing = "To pay only listed recipients: renclave rules add recipient NAME ADDRESS --only\(option)"
         return (paysAnyone ? [narrowing] : []) + [
             "To ask the members for their approval: renclave rules propose \(file.shellWord)"
         ]

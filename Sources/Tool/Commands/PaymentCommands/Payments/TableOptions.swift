@@ -2,13 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import CommandKit
+package import CommandKit
 import Glibc
-import Session
-import Signer
+package import Session
+package import Signer
 
-/// How `send` and `sweep` read the table in their `--file`.
-struct TableOptions: ParsableArguments {
+/// How a command reads a CSV file.
+package struct TableOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Ignore a column of the file. Can be repeated.", valueName: "heading"))
     var ignore: [String] = []
 
@@ -16,16 +16,22 @@ struct TableOptions: ParsableArguments {
         help: ArgumentHelp("Say what a column of the file contains. Can be repeated.", valueName: "heading=meaning"))
     var column: [String] = []
 
-    func validate(file: String?) throws {
+    package init() {}
+
+    /// Refuses these options without the one that names the file.
+    package func validate(file: String?, option: String = "--file") throws {
         guard file != nil || ignore.isEmpty && column.isEmpty else {
-            throw ValidationError("--ignore and --column require --file.")
+            throw ValidationError("--ignore and --column require \(option).")
         }
     }
 
-    func choices() throws(CommandFailure) -> ColumnChoices { try ColumnChoices(ignoring: ignore, meanings: column) }
+    /// What the options say about the columns.
+    package func choices() throws(CommandFailure) -> ColumnChoices {
+        try ColumnChoices(ignoring: ignore, meanings: column)
+    }
 
     /// Unlike the tool's other files, a list may be in UTF-16, which spreadsheets call "Unicode text".
-    func contents(of file: String, in session: CommandSession) throws(CommandFailure) -> [UInt8] {
+    package func contents(of file: String, in session: CommandSession) throws(CommandFailure) -> [UInt8] {
         do throws(SecretInputError) {
             if MemberFiles.isStandardInput(file) { return try session.input.read(limit: MemberFiles.limit) }
             // The path is copied for the call.

@@ -38,7 +38,7 @@ struct DemoStory {
         try screen.command(["export", "\(SandboxFolder.variable)=\(sandbox.workspace.folder.path.shellWord)"])
         try await showBalance()
         try screen.heading("2. They add a supplier to the rules. Any change takes two of them.")
-        try await renclave("rules add receiver Northwind \(Self.supplier) --no-rule")
+        try await renclave("rules add recipient Northwind \(Self.supplier) --no-rule")
         try await approveRules()
         try screen.heading("3. The program pays an invoice. A retry with the same ID pays nothing more.")
         try await send(Self.invoice)
