@@ -142,6 +142,18 @@ def use_inbox(company: Watched, dora: KeyHolder) -> None:
     company.call("/uploads", {"kind": "caller_key", "name": "refunds", "content": caller})
     EXCHANGES.pop("GET /uploads", None)
     company.call("/uploads")
+    report_as_a_signer(company)
+
+
+def report_as_a_signer(company: Watched) -> None:
+    money = {"chain": "base", "amount": "2500 USDC"}
+    company.call("/reports", {
+        "signer": "3fa9c1d07b52", "caller": "payouts",
+        "balances": [{"chain": "base", "address": "0x" + "52" * 20, "asset": "USDC", "balance": "48000"}],
+        "payments": [{"id": "INV-0007", "state": "waiting", "final": False, **money, "open": True}],
+        "open": {"count": 1, "totals": [money]}})
+    EXCHANGES.pop("GET /reports", None)
+    company.call("/reports")
 
 
 def read_the_state(company: Watched) -> None:

@@ -92,7 +92,7 @@ fi
 for call in generate-seed validate-seed enclave/{genesis-boot,inject-shares,boot-standard,share-manifest} \
     enclave/{generate-attestation,export-challenge,export-key,inject-key,change-members} \
     inbox/{decisions,states} \
-    unfreeze passkeys/sign-in machines/{manifest,freeze,resume} proposals proposals/{approve,drop} uploads; do
+    unfreeze passkeys/sign-in machines/{manifest,freeze,resume} proposals proposals/{approve,drop} reports uploads; do
     post "/$call" '{"no_such_field":1}'
     refuse "$call: an unknown field" 400 unknown_field '.field == "no_such_field"'
 done

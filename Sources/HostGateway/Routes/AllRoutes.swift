@@ -27,6 +27,7 @@ extension GatewayParts {
             UploadRoutes(uploads: uploads, webhook: webhook),
             ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)),
             PasskeyOfferRoutes(store: store),
+            ReportRoutes(store: store),
             SignInRoutes(fleet: fleet, sessions: lock.sessions),
             AuditRoutes(file: file, history: history, peers: peers, gateway: identifier),
             PeriodRoutes(file: file, peers: peers, gateway: identifier),

@@ -21,6 +21,8 @@ enum StoreKind: CaseIterable, Sendable {
     case earlierRules
     /// ``OfferLimit``: by content. The oldest make room.
     case grantOffers, passkeyOffers, rulesOffers
+    /// ``KeptReports``: by sender and signer. The newest wins.
+    case reports
 
     /// How data gets from one gateway to another.
     enum Sharing: Equatable {
@@ -55,7 +57,7 @@ enum StoreKind: CaseIterable, Sendable {
         case .proposals: .onReading
         case .freezes: .continuously(every: .seconds(2))
         case .uploads, .peerUploads, .earlierRules: .continuously(every: .seconds(5))
-        case .grantOffers, .passkeyOffers: .onReading
+        case .grantOffers, .passkeyOffers, .reports: .onReading
         // They are for the members who unlock one instance.
         case .rulesOffers: .never
         }
@@ -89,7 +91,7 @@ enum StoreKind: CaseIterable, Sendable {
                 suffix: ".rules", noun: "earlier rules",
                 loss: .isReported(
                     .notice, "skipping a damaged line in AUDIT_FILE.rules; a version that a peer has is fetched again"))
-        case .grantOffers, .passkeyOffers, .rulesOffers: nil
+        case .grantOffers, .passkeyOffers, .rulesOffers, .reports: nil
         }
     }
 }

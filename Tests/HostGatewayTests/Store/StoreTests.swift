@@ -82,6 +82,9 @@ struct StoreTests {
         Row(kind: .rulesOffers, suffixes: [], reach: .never, list: "/rules/offers") { gateway in
             try await gateway.call("POST /rules/offers", rules(1))
         },
+        Row(kind: .reports, suffixes: [], reach: .whilePeerRuns, list: "/reports") { gateway in
+            try await gateway.call("POST /reports", KeptReportsTests.body(marker))
+        },
     ]
 
     static let savedRows = rows.filter { !$0.suffixes.isEmpty }
