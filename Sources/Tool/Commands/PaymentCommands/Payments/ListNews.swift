@@ -25,6 +25,7 @@ struct ListNews {
     /// - Parameter payment: an open one that has changed.
     mutating func notice(of payment: ReportedPayment, inRow row: Int) -> Notice? {
         if payment.needsRoomInInbox { return isNew(payment.reason) ? .fullInbox : nil }
+        if payment.awaitsScreening { return isNew(payment.reason) ? .cause : nil }
         let awaitsTurn = payment.reason == "nonce_pending"
         if payment.isInInbox {
             rowsInInbox.insert(row)

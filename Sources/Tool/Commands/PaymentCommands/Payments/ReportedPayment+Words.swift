@@ -15,13 +15,15 @@ extension ReportedPayment {
     /// Whether it only waits for its turn, or for the end of an outage that holds up all payments.
     var isQueued: Bool {
         let ownReasons = [Reason.approvalRequired.rawValue, Reason.noGrant.rawValue, "insufficient_funds"]
-        return goesOn && inboxRequest == nil && !needsRoomInInbox && !ownReasons.contains(reason ?? "")
+        return goesOn && inboxRequest == nil && !awaitsScreening && !ownReasons.contains(reason ?? "")
     }
     var list: String? { json.text("list") }
     var reason: String? { json.text("reason") }
     var isInInbox: Bool { state == .waiting && inboxRequest != nil && !isCancelling }
     var needsApproval: Bool { isInInbox && reason == Reason.approvalRequired.rawValue }
-    var needsRoomInInbox: Bool { goesOn && reason == Reason.inboxFull.rawValue }
+    var needsRoomInInbox: Bool { goesOn && inboxRequest == nil && reason == Reason.approvalRequired.rawValue }
+    /// A screening program can hold one payment for days, and allow the next.
+    var awaitsScreening: Bool { reason == "screening_pending" }
 
     /// The same for unsigned payments that one line can stand for.
     var kind: String? {
