@@ -63,11 +63,21 @@ struct InboxRoutes: RouteGroup {
     private static func answer(
         _ entries: [InboxEntry], run: [UInt8]?, revision: UInt64? = nil, capacity: Int = 0
     ) -> Answer {
-        .json(capacity: capacity + 4096) { object in
-            object.write(InboxCalls.entries, entries) { $1.write(to: &$0) }
-            if let run { object.write(InboxCalls.run, run) }
-            if let revision { object.write(AuditCalls.revision, revision.littleEndianBytes) }
+        var object = JSONObject()
+        object.write(InboxCalls.entries, [InboxEntry]()) { _, _ in }
+        if let run { object.write(InboxCalls.run, run) }
+        if let revision { object.write(AuditCalls.revision, revision.littleEndianBytes) }
+        // The entries go straight into the empty list, because a second copy of the body would take megabytes.
+        let frame = object.finished()
+        let start = frame.prefix { $0 != UInt8(ascii: "]") }
+        var body = ByteBufferAllocator().buffer(capacity: capacity + frame.count)
+        body.writeBytes(start)
+        for (place, entry) in entries.enumerated() {
+            if place > 0 { body.writeString(",") }
+            body.writeBytes(entry.json)
         }
+        body.writeBytes(frame.dropFirst(start.count))
+        return Answer(body: body)
     }
 
     private func states(_ received: Received, _ body: JSONBody) async throws -> Answer {

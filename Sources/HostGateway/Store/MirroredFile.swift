@@ -33,7 +33,7 @@ extension StoredLines {
 /// sandbox forbids that. All pointers are valid for their counts during the calls.
 ///
 /// The sandbox also forbids renaming and cutting files, so they are written in place, one after the other, and filled
-/// with empty lines. A crash or a full disk tears at most one. Content that is read in sections can also be appended to.
+/// with empty lines. A crash or a full disk tears at most one. Content in sections can also be appended to.
 final class MirroredFile<Content: StoredLines>: StoreFile {
     private static var lineFeed: UInt8 { UInt8(ascii: "\n") }
     /// Keeps a small file from being rewritten after every few changes.
@@ -63,7 +63,7 @@ final class MirroredFile<Content: StoredLines>: StoreFile {
                 if unsafe access(auditFile + suffix, F_OK) == 0 { hasUnreadCopy = true }
             }
         }
-        let copies = opened.map { Copy([UInt8](0..<Self.size(of: $0), ofFile: $0)) }
+        let copies = Self.copies(in: opened)
         let isTorn = copies.contains { !$0.isEmpty && $0.whole == nil }
         let intact = copies.compactMap(\.whole)
         if let first = intact.first {
@@ -91,6 +91,13 @@ final class MirroredFile<Content: StoredLines>: StoreFile {
             self.lines = lines
             whole = lines.first.flatMap { Content(head: $0, lines: Array(lines.dropFirst())) }
         }
+    }
+
+    /// They are usually equal, and then are parsed only once.
+    private static func copies(in descriptors: [Int32]) -> [Copy] {
+        let texts = descriptors.map { [UInt8](0..<size(of: $0), ofFile: $0) }
+        guard let first = texts.first, first == texts.last else { return texts.map { Copy($0) } }
+        return Array(repeating: Copy(first), count: texts.count)
     }
 
     private static func size(of descriptor: Int32) -> Int {
