@@ -62,7 +62,7 @@ struct PaydaySimulationTests {
         let list = try await waitingList(on: SimulatedEVM.self, rows: 200, people)
         people.rulesVersion += 1
         try await list.time(until: { people.openCount > 10 })
-        let urgent = list.invoices.add(amount: 5000, continues: true)
+        let urgent = list.invoices.add(amount: 500, continues: true)
         try await list.time(until: { !people.requests(for: urgent).isEmpty })
         people.decide(urgent, rejects: false)
         try await list.time(until: { list.gateway.hasSigned(urgent) })

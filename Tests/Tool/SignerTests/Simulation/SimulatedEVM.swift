@@ -18,7 +18,7 @@ enum SimulatedEVM: SimulatedWorld {
     private static let recipient = EthereumAddress(filledWith: 0xB2)
     private static let token = EthereumAddress(filledWith: 0x7C)
     /// Built once, because reading JSON would take most of a simulation's time.
-    private static let transfers = (1...UInt64(Invoices<Self>.usualCount)).compactMap { amount in
+    private static let transfers = (1...UInt64(1000)).compactMap { amount in
         try? EVMTransfer(chainID: Amount(1), paying: Amount(amount), of: isToken(amount) ? token : nil, to: recipient)
     }
     private static let effects = transfers.map(\.template.effect)
