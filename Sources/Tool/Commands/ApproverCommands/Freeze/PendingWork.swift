@@ -44,7 +44,7 @@ enum PendingWork {
         var lines = ["Signer \((caller ?? signer).quoted)\(token) reported \(words(count, "open payment")) \(age) ago."]
         for total in try open[ReportCalls.Open.totals] {
             let (amount, chain) = try (total[ReportCalls.Open.amount], total[ReportCalls.Open.chain])
-            lines.append("  Total: \(amount.withThousands) on \(chain)")
+            lines.append("  Total: \(amount.withThousands) on \(UInt64(chain) == nil ? "" : "chain ")\(chain)")
         }
         var shown = 0
         for payment in try report[keys.payments] where shown < mostShown {

@@ -224,8 +224,10 @@ struct Payout {
     }
 
     private func line(for payment: ReportedPayment, of item: PayoutPlan.Item) -> String {
-        ["\(subject(item)) \(payment.words)", payment.advice(options: access.repeated)].compactMap(\.self).joined(
-            separator: " ")
+        // A cancellation's explanation can end with a command for that one row.
+        let words = payment.state == .cancelled ? "was cancelled." : payment.words
+        return [subject(item), words, payment.advice(options: access.repeated)].compactMap(\.self)
+            .joined(separator: " ")
     }
 
     private var isTimeForProgress: Bool { plan.isList && .now > lastCount.time + Self.timeBetweenCounts }
