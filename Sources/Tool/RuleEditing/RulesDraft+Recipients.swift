@@ -198,7 +198,7 @@ extension RulesDraft {
         }
         throw .failed(
             "The address is valid on \(fitting.isEmpty ? "none" : "several") of the chains in these rules.",
-            hint: "Specify its chain with --chain.")
+            hint: "\(fitting.isEmpty ? "Check it for typos, or specify" : "Specify") its chain with --chain.")
     }
 }
 

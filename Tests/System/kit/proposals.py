@@ -16,7 +16,7 @@ USDC = "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
 
 def supplier_table(count):
     """A table of recipients, without look-alikes."""
-    return "name,address\n" + "".join(f"Supplier {n},0x{n:03x}{'5' * 34}{n:03x}\n" for n in range(count))
+    return "name,address\n" + "".join(f"Supplier {n},0x{n + 0xa00:03x}{'5' * 34}{n:03x}\n" for n in range(count))
 
 
 class Board:

@@ -199,7 +199,7 @@ def test_a_table_with_bad_rows_names_them_all_and_adds_no_one(author):
     bad = {f"Ben,{other[0]}": "in row 2", f"Copy,{BEN}": "also the address", f"north wind,{other[1]}": "in the rules",
            f"Twin,{ANN[:9]}0{ANN[10:]}": "LOOK-ALIKE", "Short,0x12": "address", f"Token,{USDC}": "token contract",
            f",{other[2]}": "name column is empty", f"#Old,{other[3]}": "commented out",
-           f"Far,{other[4]},Ethereum": "No rule applies", f"Tag,{other[5]},,1.2E+11": "shortened",
+           f"Far,{other[4]},Ethereum": "No rule applies", f"Tag,{other[5]},,104577.0": "reformatted",
            f"Northwind,{other[6]}": "already refers to"}
     author.trial.write("table.csv", "\n".join(["name,address,chain,memo", f"Ben,{BEN}", f"Ben,{BEN}", *bad]))
     faults = re.split(r"row \d+: ", author.refuses("add recipient --table table.csv"))[1:]
@@ -222,7 +222,7 @@ def test_a_table_for_several_chains_joins_the_rules_of_each_and_can_be_repeated(
 
 def test_passkey_lists_are_switched_on_and_off_and_survive_other_changes(author):
     assert "--passkeys NUMBER" in author.refuses("add approver alice --passkey-lists")
-    author.says("add approver fay fay.json")
+    author.says("add approver fay fay.json --passkeys 1")
     assert "PERMITS MORE" in author.says("add approver fay --passkey-lists")
     author.says(f"add limit {ON_BASE} --approvals 2")
     assert author.lists("passkey_lists") == [None, True, True]

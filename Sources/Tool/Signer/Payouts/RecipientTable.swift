@@ -126,6 +126,13 @@ package struct RecipientTable {
         cell.split { !$0.isLetter && !$0.isNumber }.contains { $0.count >= 25 && $0.contains(where: \.isNumber) }
     }
 
+    /// An exchange wouldn't credit `104,577` or `104577.0` to the customer `104577`.
+    private static func isFormattedNumber(_ memo: String) -> Bool {
+        if memo.isInScientificNotation { return true }
+        let isNumeric = memo.allSatisfy { $0.isNumber || $0.isWhitespace || ".,'’".contains($0) }
+        return isNumeric && !memo.allSatisfy { $0.isASCII && $0.isNumber }
+    }
+
     /// nil if it is empty.
     private func cell(_ column: Column, in row: SavedTable.Row) -> String? {
         guard let text = places[column].map({ row[$0].withoutTextFormula }), !text.isEmpty else { return nil }
@@ -143,8 +150,8 @@ package struct RecipientTable {
         guard let name = cell(.name, in: row) else { throw fault("The name column is empty.") }
         guard let address = cell(.address, in: row) else { throw fault("The address column is empty.") }
         let memo = cell(.memo, in: row)
-        if let memo, memo.isInScientificNotation {
-            throw fault("A spreadsheet has shortened the memo to \(memo.shown). Format the memo column as text.")
+        if let memo, Self.isFormattedNumber(memo) {
+            throw fault("A spreadsheet may have reformatted the memo \(memo.shown). Format the column as text.")
         }
         var chain = given
         if let word = cell(.chain, in: row) {
@@ -154,7 +161,9 @@ package struct RecipientTable {
             if let given, !given.agrees(with: own) { throw fault("This row is for \(own), but --chain is \(given).") }
             chain = own
         }
-        return Row(number: row.number, name: name, address: address, chain: chain, memo: memo)
+        // No one could type a name with a no-break space.
+        let spaced = name.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        return Row(number: row.number, name: spaced, address: address, chain: chain, memo: memo)
     }
 
     /// Beside other chains in a column, `Ethereum` means that one chain, and not every EVM chain.
