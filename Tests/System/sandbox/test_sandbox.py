@@ -27,7 +27,7 @@ def refusal(folder, *arguments, **settings):
 
 def test_printed_commands_pay_in_the_sandbox_and_never_reach_anything_else(folder):
     with Sandbox.running(folder) as sandbox:
-        curl, send = re.findall(r"^  (.*)", sandbox.page, re.MULTILINE)
+        curl, send, _ = re.findall(r"^  (.*)", sandbox.page, re.MULTILINE)
         assert json.loads(sandbox.paste(curl).stdout)["state"] in ("sent", "mined")
         assert sandbox.paste(send).stderr.startswith("SANDBOX")
         sandbox.paste(rf"printf 'id,to,amount\nL-1,{STRANGER},1 USDC\nL-2,Succeeds,2 ETH' | "
@@ -39,7 +39,7 @@ def test_printed_commands_pay_in_the_sandbox_and_never_reach_anything_else(folde
         assert sandbox.call("payments/T-3")["state"] == "cancelled"
 
         for words in ("balance --node base=http://127.0.0.1:1", "status --url=http://127.0.0.1:1",
-                      "payments --signer http://127.0.0.1:1/", "network status"):
+                      "payments --signer http://127.0.0.1:1/", "status http://127.0.0.1:1", "network status"):
             assert "sandbox" in sandbox.renclave(words, status=2).stderr
         sandbox.renclave("sandbox approve T-1", status=1)
         assert [str(each) for each in folder.iterdir()] == [sandbox.path]
@@ -70,7 +70,7 @@ def test_a_command_returns_its_status_and_loses_its_background_processes_while_a
 @pytest.mark.parametrize("send, number, status", [(os.kill, signal.SIGTERM, 143), (os.killpg, signal.SIGKILL, -9)],
                          ids=["SIGTERM", "SIGKILL"])
 def test_a_signal_ends_the_command_and_leaves_nothing_behind(folder, send, number, status):
-    with running_tool(folder, "sandbox", "--", "sh", "-c", "echo; exec tail -f /dev/null") as process:
+    with running_tool(folder, "sandbox", "--", "sh", "-c", "tail -f /dev/null & echo; wait") as process:
         assert process.stdout.readline() and processes_of(folder)
         send(process.pid, number)
         assert process.wait(PATIENCE) == status

@@ -146,6 +146,7 @@ struct SandboxStartCommand: SandboxStartingCommand {
             "", "In another terminal, make a payment with either command:", "",
             #"  curl \#(sandbox.signerURL)payments --json '{"id":"T-1","to":"Succeeds","amount":"25 USDC"}'"#,
             "  \(tool) send 25 USDC --to Succeeds --id T-2 --yes",
+            "", "If a payment waits for approval, play the members:", "", "  \(tool) sandbox approve PAYMENT_ID",
             "", "For your own program, put the signer's URL in RENCLAVE_SIGNER.",
             "Other commands work with the same prefix. See docs/start/sandbox.md. Press Ctrl-C to stop.",
         ]

@@ -14,10 +14,10 @@ extension CommandSession {
     private static let harmlessVariables: Set = [
         "PATH", "TERM", "NO_COLOR", "TMPDIR", "USER", "LOGNAME", "LOG_LEVEL", "LOG_FORMAT",
     ]
-    /// The options that could lead out of a sandbox, each with the variable that has the sandbox's own value.
-    private static let serverOptions = [
-        "--url": "RENCLAVE_URL", "--node": "RENCLAVE_NODE", "--signer": "RENCLAVE_SIGNER",
-    ]
+    /// The variables with the sandbox's own URLs.
+    private static let serverVariables = ["RENCLAVE_URL", "RENCLAVE_NODE", "RENCLAVE_SIGNER"]
+    /// The only options that may have another URL. They name the user's own backend, or are just text.
+    private static let openOptions = ["--webhook", "--screening-url", "--notify", "--note", "--reason", "--message"]
     /// These commands change the machine itself.
     private static let machineCommands = ["server", "network"]
 
@@ -49,15 +49,11 @@ extension CommandSession {
                 "The \(name) commands change this machine, so they don't run in a sandbox.",
                 hint: "If that is what you want, unset \(SandboxFolder.variable).")
         }
-        for (option, variable) in Self.serverOptions {
-            let own = session.environment(variable) ?? ""
-            // A node can have its chain in front.
-            let isOwn = { (value: String) in value == own || value.drop(while: \.isNumber) == "=\(own)" }
-            guard Self.values(of: option, in: arguments).allSatisfy(isOwn) else {
-                throw .misuse(
-                    "A sandbox uses only its own gateway, signer and simulated node. Nothing was done.",
-                    hint: "Omit \(option).")
-            }
+        let own = Self.serverVariables.compactMap(session.environment)
+        guard Self.urls(in: arguments).allSatisfy(own.contains) else {
+            throw .misuse(
+                "A sandbox uses only its own gateway, signer, journal and simulated node. Nothing was done.",
+                hint: "Omit the URL and its option.")
         }
         output.remark("SANDBOX: simulated chain, no real money.")
         return session
@@ -78,10 +74,13 @@ extension CommandSession {
         return only
     }
 
-    private static func values(of option: String, in arguments: [String]) -> [String] {
+    private static func urls(in arguments: [String]) -> [String] {
         zip([""] + arguments, arguments).compactMap { before, argument in
-            if before == option { return argument }
-            return argument.hasPrefix("\(option)=") ? String(argument.dropFirst(option.count + 1)) : nil
+            let isOpen = openOptions.contains { before == $0 || argument.hasPrefix("\($0)=") }
+            guard !isOpen, let scheme = argument.firstRange(of: "://") else { return nil }
+            // An option or a chain can be in front.
+            guard let equals = argument[..<scheme.lowerBound].lastIndex(of: "=") else { return argument }
+            return String(argument[equals...].dropFirst())
         }
     }
 }

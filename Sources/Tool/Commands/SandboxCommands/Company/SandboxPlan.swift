@@ -3,6 +3,7 @@
 
 import CommandKit
 import GatewayAccess
+import Glibc
 import SandboxChain
 import Session
 
@@ -18,6 +19,10 @@ struct SandboxPlan {
     private let libraryPath: String?
 
     init(_ choices: Sandbox.Choices, in session: CommandSession) throws(CommandFailure) {
+        // The kernel reports any unmapped user with this ID, so the enclave accepts no gateway that has it.
+        guard geteuid() != 65534 else {
+            throw .failed("The sandbox can't run with the user ID 65534.", hint: "Run it as another user.")
+        }
         let executables = try Executables(in: session)
         func find(_ name: String) throws(CommandFailure) -> String {
             if let path = executables.companion(name) { return path }

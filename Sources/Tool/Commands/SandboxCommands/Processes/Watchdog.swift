@@ -26,8 +26,10 @@ struct Watchdog {
     }
 
     /// Only for a process that lives as long as the sandbox, because the ID of any other could be reused.
-    func watch(_ child: ChildProcesses.Child) {
-        let line = "\(child.identifier)\n"
+    ///
+    /// - Parameter target: negative for a process group.
+    func watch(_ target: pid_t) {
+        let line = "\(target)\n"
         // The pointer to the text is valid during the call.
         _ = unsafe write(pipe, line, line.utf8.count)
     }

@@ -48,7 +48,7 @@ final class Workspace {
         }
         children.stopAll()
         try folder.remove()
-        if case .failure = result { renclave_release_stop_signals() }
+        if case .failure(is CancellationError) = result { renclave_release_stop_signals() }
         return try result.get()
     }
 
@@ -57,7 +57,7 @@ final class Workspace {
     func serve(_ name: String, _ words: [String], environment: [String: String]) throws(CommandFailure) -> Server {
         let log = try LogFile(folder.file("\(name).log"))
         let server = Server(name: name, log: log, child: try start(words, environment, log))
-        watchdog.watch(server.child)
+        watchdog.watch(server.child.identifier)
         servers.append(server)
         return server
     }
@@ -75,15 +75,18 @@ final class Workspace {
     /// Signals are forwarded, and the program decides whether they end it.
     func runInForeground(_ words: [String], environment: [String: String], meanwhile: () -> Void) async throws -> CInt {
         guard renclave_held_signal() == 0 else { throw CancellationError() }
+        // In its own process group, its children can be reached too. At a terminal, it couldn't read there.
+        let isDetached = !Self.hasTerminal
         let child = try children.start(
-            words, environment: environment, in: ".", renclave_child_setup(input: -1, output: -1, is_detached: false))
-        watchdog.watch(child)
+            words, environment: environment, in: ".", renclave_child_setup(input: -1, output: -1, is_detached: isDetached))
+        let target = isDetached ? -child.identifier : child.identifier
+        watchdog.watch(target)
         while true {
             try await Task.sleep(for: .milliseconds(50))
             if let status = children.status(of: child) { return status }
             try requireServers()
             let number = renclave_signal_to_forward()
-            if number != 0 { kill(child.identifier, number) }
+            if number != 0 { kill(target, number) }
             meanwhile()
         }
     }
@@ -96,7 +99,7 @@ final class Workspace {
             try await pause(.milliseconds(10))
             if let value = try await look() { return value }
         }
-        throw CommandFailure.failed("The sandbox timed out waiting for \(subject).")
+        throw failure("The sandbox timed out waiting for \(subject).", after: servers.flatMap { $0.log.newLines().suffix(10) })
     }
 
     /// - Throws: `CancellationError` after a signal, or a failure if a server has ended.
@@ -110,6 +113,12 @@ final class Workspace {
     func failure(_ sentence: String, after lines: [String]) -> CommandFailure {
         for line in lines.suffix(40) { output.remark("    " + line) }
         return .failed(sentence)
+    }
+
+    private static var hasTerminal: Bool {
+        // The pointer to the path is valid during the call.
+        let descriptor = unsafe open("/dev/tty", O_RDONLY | O_CLOEXEC)
+        return descriptor >= 0 && close(descriptor) == 0
     }
 
     private func requireServers() throws(CommandFailure) {
