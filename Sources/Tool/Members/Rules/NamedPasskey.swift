@@ -65,3 +65,18 @@ extension GatewayClient {
         return offers.compactMap(NamedPasskey.init)
     }
 }
+
+extension RulesMemory {
+    /// Parsing more would slow down every `status` while a passkey waits.
+    private static let versionsToSearch = 32
+
+    /// Those that none of the latest rules have had. A gateway still offers the passkey of a person who was removed.
+    package func unlisted(_ offers: [NamedPasskey]) throws(CommandFailure) -> [NamedPasskey] {
+        var offers = offers
+        for version in try versions().sorted(by: >).prefix(Self.versionsToSearch) where !offers.isEmpty {
+            let listed = try approved(version: version)?.rules.approvers.compactMap(\.passkey) ?? []
+            offers.removeAll { listed.contains($0.passkey) }
+        }
+        return offers
+    }
+}

@@ -51,7 +51,7 @@ package struct Situation: Sendable {
     let proposals: [RulesProposal]
     let payments: [InboxEntry]
     /// Those that were created in the console. Only a member's token may read them.
-    let passkeys: [NamedPasskey]
+    private(set) var passkeys: [NamedPasskey] = []
     /// Whether the rules have budgets that no enclave may spend.
     let lacksGrant: Bool
     /// Whether the current directory has a `rules.json`.
@@ -92,13 +92,14 @@ package struct Situation: Sendable {
             (try await $0.proposals(), try await $0.inbox())
         }
         (proposals, payments) = inbox ?? ([], [])
-        passkeys = (try? await GatewayClient.withClient(of: address, in: session) { try await $0.passkeys() }) ?? []
         lacksGrant = status.runs.contains { !$0.status.budgets.isEmpty } && status.runs.holder?.status.custody != .held
         hasDraft = MemberFiles.exists("rules.json")
-        if rules == nil, let key = own?.file.head.checked.quorumKey {
+        if let key = own?.file.head.checked.quorumKey {
             let memory = RulesMemory(quorumKey: key.fingerprint, in: session)
+            let offers = try? await GatewayClient.withClient(of: address, in: session) { try await $0.passkeys() }
             do {
-                rememberedRules = try memory.approved(version: memory.highestInForce)
+                if rules == nil { rememberedRules = try memory.approved(version: memory.highestInForce) }
+                if let offers, !offers.isEmpty { passkeys = try memory.unlisted(offers) }
             } catch {
                 rulesDamage = error
             }

@@ -78,7 +78,8 @@ final class Workspace {
         // In its own process group, its children can be reached too. At a terminal, it couldn't read there.
         let isDetached = !Self.hasTerminal
         let child = try children.start(
-            words, environment: environment, in: ".", renclave_child_setup(input: -1, output: -1, is_detached: isDetached))
+            words, environment: environment, in: ".",
+            renclave_child_setup(input: -1, output: -1, is_detached: isDetached))
         let target = isDetached ? -child.identifier : child.identifier
         watchdog.watch(target)
         while true {
@@ -99,7 +100,8 @@ final class Workspace {
             try await pause(.milliseconds(10))
             if let value = try await look() { return value }
         }
-        throw failure("The sandbox timed out waiting for \(subject).", after: servers.flatMap { $0.log.newLines().suffix(10) })
+        throw failure(
+            "The sandbox timed out waiting for \(subject).", after: servers.flatMap { $0.log.newLines().suffix(10) })
     }
 
     /// - Throws: `CancellationError` after a signal, or a failure if a server has ended.
