@@ -182,6 +182,12 @@ final class Inbox: Sendable {
             if new.warning == nil, new.payment.isFlexible {
                 new.warning = state.table.entries(with: .payment(new.payment)).warning(for: new, runs: runs)
             }
+            // Readers of a list see a rejected twin only until its entry makes room.
+            if new.warning == nil, new.list != nil, let payment = new.callersPayment,
+                !state.rejections.requests(for: payment, at: now()).isEmpty
+            {
+                new.warning = PaymentWarning.rejectedBefore
+            }
             return state.put(new, isNew: true) ? (new, true) : nil
         }
     }

@@ -182,6 +182,8 @@ enum PaymentWarning {
     static let silentRun =
         "This payment was already approved for an enclave run that isn't responding and may have signed it. \(risk)"
 
+    static let rejectedBefore = "An earlier request with this payment ID was rejected."
+
     static let signedWithSameID =
         "Another transaction with this payment ID was already signed. Rejecting this request can't stop that one."
 

@@ -107,7 +107,8 @@ extension InboxList.Exception {
         switch self {
         case .lookAlike: "pays a LOOK-ALIKE of a known address"
         case .notPlain: "isn't a plain payment"
-        case .repeatedID: "is in the list more than once"
+        case .repeatedID: "is in the inbox more than once"
+        case .rejectedBefore: "was rejected before"
         }
     }
 }

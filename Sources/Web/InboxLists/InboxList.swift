@@ -15,9 +15,15 @@ package struct InboxList: Sendable {
     package enum Exception: Sendable {
         case lookAlike
         case notPlain
-        /// Another waiting request in the list has its payment ID.
+        /// Another request of this caller has its payment ID, and could be paid too.
         case repeatedID
+        /// A person has rejected its payment ID, which must not come back unnoticed.
+        case rejectedBefore
     }
+
+    private typealias Hashed = (entry: InboxEntry, hash: [UInt8])
+    /// Of all requests with a caller and a payment ID, in any list or in none.
+    private typealias States = [[String]: [InboxEntry.State]]
 
     package let caller: String
     /// The caller's own words.
@@ -33,15 +39,21 @@ package struct InboxList: Sendable {
 
     /// The lists among these entries, in the order of their first requests.
     package static func all(in entries: [InboxEntry]) -> [InboxList] {
-        var (places, lists) = ([[UInt8]: Int](), [(name: String, entries: [InboxEntry])]())
+        var (places, lists) = ([[UInt8]: Int](), [(name: String, texts: [Hashed])]())
+        var (seen, states) = (Set<[UInt8]>(), States())
         for entry in entries {
+            let hash = sha256(entry.text.bytes)
+            guard seen.insert(hash).inserted else { continue }
+            if let payment = entry.text.paymentID {
+                states[[entry.text.caller, payment], default: []].append(entry.state)
+            }
             guard let name = entry.list else { continue }
             let key = Array("\(entry.text.caller)\0\(name)".utf8)
             let place = places[key] ?? lists.count
             if places.updateValue(place, forKey: key) == nil { lists.append((name, [])) }
-            lists[place].entries.append(entry)
+            lists[place].texts.append((entry, hash))
         }
-        return lists.map { InboxList(named: $0.name, $0.entries) }
+        return lists.map { InboxList(named: $0.name, $0.texts, states) }
     }
 
     /// 32 hexadecimal digits, which stay the same while the list's rows change.
@@ -49,22 +61,21 @@ package struct InboxList: Sendable {
         Hex.encode(Array(sha256(Array("renclave/list-name/v1\0\(caller)\0\(name)".utf8)).prefix(16)))
     }
 
-    private init(named name: String, _ given: [InboxEntry]) {
-        caller = given[0].text.caller
+    private init(named name: String, _ texts: [Hashed], _ states: States) {
+        caller = texts[0].entry.text.caller
         self.name = name
-        var seen: Set<[UInt8]> = []
-        let unique = given.map { (entry: $0, hash: sha256($0.text.bytes)) }.filter { seen.insert($0.hash).inserted }
-        entries = unique.map(\.entry)
-
-        let waiting = unique.filter { $0.entry.state == .waiting }
-        let uses = Dictionary(waiting.compactMap(\.entry.text.paymentID).map { ($0, 1) }, uniquingKeysWith: +)
+        entries = texts.map(\.entry)
         var (rows, exceptions) = ([PaymentGroup.Row](), [(entry: InboxEntry, cause: Exception)]())
-        for (entry, hash) in waiting {
+        for (entry, hash) in texts where entry.state == .waiting {
             guard let payment = PlainPayment(entry.text) else {
                 exceptions.append((entry, entry.text.texts(.lookAlike).isEmpty ? .notPlain : .lookAlike))
                 continue
             }
-            if let identifier = entry.text.paymentID, uses[identifier] != 1 {
+            let ofPayment = entry.text.paymentID.flatMap { states[[entry.text.caller, $0]] } ?? []
+            let mayBePaid = ofPayment.contains(.approved) || ofPayment.contains(.signed)
+            if ofPayment.contains(.rejected) {
+                exceptions.append((entry, .rejectedBefore))
+            } else if ofPayment.count(where: { $0 == .waiting }) > 1 || mayBePaid && entry.warning == nil {
                 exceptions.append((entry, .repeatedID))
             } else {
                 rows.append(PaymentGroup.Row(entry: entry, payment: payment, textHash: hash))

@@ -43,11 +43,13 @@ package struct ListVerdict: Sendable {
 extension [InboxEntry] {
     /// The open requests, and the stale ones of payments that have no other, because their caller will ask again.
     package var toReject: [InboxEntry] {
-        let present = Set(filter { $0.state != .stale }.map(\.text.paymentID))
+        let present = Set<String?>(filter { ![.stale, .rejected].contains($0.state) }.map(\.text.paymentID))
+            .subtracting([nil])
+        let rejectedKeys = Set(filter { $0.state == .rejected }.map(\.key))
         return filter { entry in
             switch entry.state {
             case .waiting, .approved: true
-            case .stale: !present.contains(entry.text.paymentID)
+            case .stale: !present.contains(entry.text.paymentID) && !rejectedKeys.contains(entry.key)
             case .signed, .rejected: false
             }
         }

@@ -45,7 +45,7 @@ package struct PaymentGroup: Sendable {
     /// The number of different recipients.
     package var recipientCount: Int { Set(rows.map(\.payment.recipient)).count }
 
-    /// Who gets the most of each asset. A recipient's rows are added up, so that many small ones can't hide a large sum.
+    /// Who gets the most of each asset. A recipient's rows are added up, so that small ones can't hide a large sum.
     package func largest(_ count: Int) -> [(recipient: String, total: Total)] {
         let all = Dictionary(grouping: rows.map(\.payment), by: \.recipient).flatMap { recipient, payments in
             Self.totals(of: payments.map(\.money)).map { (recipient: recipient, total: $0) }

@@ -13,10 +13,12 @@ import VectorKit
 struct SharedListTests {
     private struct Row: Decodable {
         let text: String
-        let id: String?
-        let replace: [String]?
-        let warning: String?
-        let reads: String?
+        var id: String?
+        var replace: [String]?
+        var warning: String?
+        var reads: String?
+        var state: String?
+        var list: String?
     }
 
     private struct Cases: Decodable {
@@ -58,10 +60,14 @@ struct SharedListTests {
         var written = String(decoding: text.bytes, as: UTF8.self)
         if let change = row.replace { written = written.replacing(change[0], with: change[1]) }
         let request = InboxRequest(
-            identifier: Array(zeros.prefix(16)), key: zeros, text: Array(written.utf8), approvers: [], inBody: [],
+            identifier: Array(zeros.prefix(16)), key: Array(row.text.utf8), text: Array(written.utf8), approvers: [],
+            inBody: [],
             fromInbox: [], wasUsed: false)
         var entry = try InboxEntry(request, at: 0)
-        entry.list = "May"
+        entry.list = row.list ?? "May"
+        entry.isStale = row.state == "stale"
+        if row.state == "signed" { entry.signedAt = 0 }
+        if row.state == "rejected" { entry.rejection = InboxEntry.Rejection(name: "alice", reason: "no", at: 0) }
         entry.warning = row.warning
         return entry
     }
@@ -76,6 +82,22 @@ struct SharedListTests {
             }
             #expect(reading == row.reads, "\(row.text) \(row.replace ?? [])")
         }
+    }
+
+    @Test("a rejection reaches a stale request that could open again, and its row leaves the totals")
+    func verdict() throws {
+        let entries = try [
+            Row(text: "TRX", id: "a", state: "rejected"), Row(text: "USDT", id: "a", state: "stale"),
+            Row(text: "token", id: "b"), Row(text: "SOL", id: "c"), Row(text: "SOL", id: "d", state: "signed"),
+        ].map(entry)
+        let list = try #require(InboxList.all(in: entries).first)
+        func verdict(_ rejected: String...) throws -> ListVerdict {
+            try ListVerdict(approving: list.ordinary, of: list, rejecting: rejected) { _ in false }
+        }
+        #expect(try verdict("a", "b").rejected == Array(entries[1...2]))
+        #expect(try verdict("a", "b").approved.totals.map(\.words) == ["1.5 SOL on solana"])
+        #expect(throws: ListVerdict.Objection.alreadySigned(paymentID: "d")) { try verdict("d") }
+        #expect(throws: ListVerdict.Objection.notInList(paymentID: "B")) { try verdict("B") }
     }
 
     @Test("a list has the same groups and exact totals")

@@ -5,7 +5,10 @@
 
 const INBOX_COLUMNS = ["", "Request", "Caller’s reference", "Caller", "Status", "Received"];
 const INBOX_ROWS = 128;
-const EXCEPTION_BADGES = { lookAlike: "Look-alike", notPlain: "Not a plain payment", repeatedID: "Repeated ID" };
+const EXCEPTION_BADGES = {
+  lookAlike: "Look-alike", notPlain: "Not a plain payment", repeatedID: "Repeated ID",
+  rejectedBefore: "Rejected before",
+};
 
 /**
  * @typedef {{href: string, lead: Element, title: unknown, reference?: string, marks: unknown, entry: InboxEntry}} Cells

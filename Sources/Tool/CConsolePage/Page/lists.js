@@ -9,7 +9,7 @@
 /**
  * @typedef {ReturnType<typeof readProgress> & {approval: any, payment: PlainPayment | null}} InboxEntry
  * @typedef {InboxEntry & {payment: PlainPayment}} ListRow
- * @typedef {InboxEntry & {exception: "lookAlike" | "notPlain" | "repeatedID"}} ListException
+ * @typedef {InboxEntry & {exception: "lookAlike" | "notPlain" | "repeatedID" | "rejectedBefore"}} ListException
  * @typedef {Awaited<ReturnType<typeof readList>>} InboxList
  */
 
@@ -36,18 +36,27 @@ async function groupID(rows) {
   return hex(await hashOfBytes(utf8("renclave/list-rows/v1\0"), ...hashes.sort(compareHashes))).slice(0, 32);
 }
 
-/** @param {InboxEntry[]} entries one caller's, with one list name, and each text once */
-async function readList(entries) {
+/** @param {InboxEntry} entry */
+const callersPaymentID = ({ approval }) => approval.payment_id && `${approval.caller}\0${approval.payment_id}`;
+
+/**
+ * @param {InboxEntry[]} entries one caller's, with one list name, and each text once
+ * @param {Map<string, InboxEntry[]>} byID all requests, in any list or in none
+ */
+async function readList(entries, byID) {
   const [{ list: name, approval: { caller } }] = entries;
   const waiting = entries.filter(({ state }) => state === "waiting");
-  const byID = groupsBy(waiting, ({ approval }) => approval.payment_id);
   /** @type {[ListRow[], ListException[]]} */
   const [rows, exceptions] = [[], []];
   for (const entry of waiting) {
     const { approval, payment } = entry;
+    const states = (byID.get(callersPaymentID(entry)) ?? []).map(({ state }) => state);
+    const mayBePaid = states.includes("approved") || states.includes("signed");
     if (!payment) {
       exceptions.push({ ...entry, exception: textOf(approval.summary, SUMMARY.lookAlike) ? "lookAlike" : "notPlain" });
-    } else if (byID.get(approval.payment_id)?.[1]) {
+    } else if (states.includes("rejected")) {
+      exceptions.push({ ...entry, exception: "rejectedBefore" });
+    } else if (states.filter((state) => state === "waiting").length > 1 || (mayBePaid && !entry.warning)) {
       exceptions.push({ ...entry, exception: "repeatedID" });
     } else {
       rows.push({ ...entry, payment });
@@ -63,7 +72,8 @@ async function readList(entries) {
 /** @param {InboxEntry[]} entries */
 function listsIn(entries) {
   const lists = groupsBy(entries, ({ list, approval }) => list && JSON.stringify([approval.caller, list]));
-  return Promise.all([...lists.values()].map(readList));
+  const byID = groupsBy(entries, callersPaymentID);
+  return Promise.all([...lists.values()].map((own) => readList(own, byID)));
 }
 
 /** @param {Money} money */

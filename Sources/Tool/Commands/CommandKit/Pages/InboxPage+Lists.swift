@@ -71,6 +71,7 @@ extension InboxPage {
                 case .lookAlike: "LOOK-ALIKE recipient"
                 case .notPlain: "not a plain payment"
                 case .repeatedID: "its payment ID appears TWICE"
+                case .rejectedBefore: "REJECTED before"
                 }
             return "\(entry.name)  \(words): \(ForeignText.quoted(entry.text.paymentID ?? ""))"
         }
