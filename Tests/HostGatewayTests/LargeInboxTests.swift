@@ -46,6 +46,20 @@ struct LargeInboxTests {
         #expect(inbox.size.fits(in: InboxRoom.forRequests))
     }
 
+    @Test("a request that may have been signed doesn't make room once its successor is rejected")
+    func rejectedSuccessor() throws {
+        let inbox = try Inbox([Self.row(0, isApproved: true)])
+        let second = try #require(inbox.enter(Self.row(0, run: 2), runs: Self.runs(2))).entry
+        _ = inbox.change(second.identifier) { $0.rejection = InboxEntry.Rejection(name: "a", reason: "no", at: 1) }
+        for run in UInt8(2)...4 {
+            inbox.note(runs: Self.runs(run))
+            for number in 1..<170 {
+                _ = try inbox.enter(Self.row(number, run: run, padding: 30_000), runs: Self.runs(run))
+            }
+        }
+        #expect(try inbox.enter(Self.row(0, run: 4), runs: Self.runs(4))?.entry.warning == PaymentWarning.silentRun)
+    }
+
     @Test("a caller fills only its own share, which is free again once its key is replaced")
     func share() throws {
         let inbox = Inbox()

@@ -114,7 +114,7 @@ struct InboxRoom: Sendable {
         let hasEnded = entry.hasLostGrant || hasEnded(entry.text.flexible?.run)
         guard hasEnded || rules.outdate(entry) else { return nil }
         let mayBeSigned = hasEnded && entry.count() >= entry.text.needed
-        if let successor = newest(entry.payment), entry.precedes(successor) {
+        if let successor = newest(entry.payment), entry.precedes(successor), successor.rejection == nil {
             let needsWarning = mayBeSigned || entry.warning != nil
             if successor.warning != nil || !needsWarning { return .replaced }
         }
