@@ -35,6 +35,8 @@ package struct Transfer: Sendable {
     package let remark: Wording
     /// Set if the receiver is the token account of an address that the rules name.
     package private(set) var owner: Address?
+    /// Whose token account the same transaction creates for it. Only the search for look-alikes uses it.
+    package var statedOwner: Address?
     /// Whether it stakes all that an account holds. Only the network knows how much, and ``money`` is zero.
     package private(set) var isWholeBalance = false
     /// Set if the receiver is on another chain.

@@ -16,7 +16,9 @@ extension Screen {
         let recipients = intent.transfers.filter { !$0.receiver.isOwn && !$0.isFee }
             .map { $0.owner ?? $0.receiver.address }
             .filter { $0 != intent.payer && $0 != own?.address && seen.insert($0).inserted }
-        let lookAlikes = recipients.lazy.compactMap {
+        let owners = intent.transfers.compactMap(\.statedOwner)
+            .filter { $0 != intent.payer && $0 != own?.address && seen.insert($0).inserted }
+        let lookAlikes = (recipients + owners).lazy.compactMap {
             lookAlike($0, isNamed: speller.name(of: $0) != nil, on: intent.network, names)
         }
         let count = recipients.count { speller.name(of: $0) == nil }

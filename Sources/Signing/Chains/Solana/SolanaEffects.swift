@@ -102,8 +102,14 @@ struct SolanaEffects {
         let receiver = Receiver(
             transfer.destination.neutral, among: transfer.mint.map { Self.accounts(of: $0, program) })
         let remark: Wording = " \(ScreenPhrase.tokenAccount) \(transfer.source)"
-        actions.append(
-            .pay(Transfer(Money(Amount(transfer.amount), asset), to: receiver, place: place.place, remark: remark)))
+        var payment = Transfer(Money(Amount(transfer.amount), asset), to: receiver, place: place.place, remark: remark)
+        for step in steps {
+            guard case .createTokenAccount(let new) = step.meaning, new.address == transfer.destination else {
+                continue
+            }
+            payment.statedOwner = new.owner.neutral
+        }
+        actions.append(.pay(payment))
     }
 
     /// SOL that is wrapped in the payer's associated account stays the payer's.
