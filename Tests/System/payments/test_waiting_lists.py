@@ -58,3 +58,11 @@ def test_send_with_its_own_signer_reports_before_it_exits_but_a_dry_run_does_not
     found = report(payer)
     assert [(each["id"], each["list"], each["state"]) for each in found["payments"]] == [("one", "rent", "mined")]
     assert found["balances"][0]["balance"].startswith("0.49")
+
+
+def test_a_list_is_not_called_cancelled_while_the_gateway_can_still_broadcast_a_row(office, payer):
+    payer.start().gateway.on_signature = lambda _: (403, "not_permitted")
+    payer.order("kept")
+    office.trial.write("kept.csv", "id,to,amount\nkept,Ann,0.5 ETH\n")
+    assert run(payer, f"send --file kept.csv --cancel --yes --signer {payer.signer.url}", 1).stdout.startswith(
+        "Cancelling")

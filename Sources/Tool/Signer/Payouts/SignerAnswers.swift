@@ -49,7 +49,7 @@ package struct ReportedPayment: Sendable {
     }
 
     /// Whether its state can no longer change.
-    var isFinal: Bool { json.member("final") == .bool(true) }
+    package var isFinal: Bool { json.member("final") == .bool(true) }
 
     /// Whether its end is still to come.
     package var isOpen: Bool { goesOn || StateName.open.contains(state) && !hasExpiredTooOften }

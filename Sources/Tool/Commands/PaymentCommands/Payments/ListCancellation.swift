@@ -19,7 +19,12 @@ struct ListCancellation {
             switch self {
             case .unsigned: ("Not cancelled", "")
             case .cancelled: ("Cancelled", "")
-            case .cancelling: ("Cancelling", "Not final yet: run this again before you pay them under other IDs.")
+            case .cancelling:
+                (
+                    "Cancelling",
+                    "Not final until they expire, or another payment uses their nonce. "
+                        + "Run this again before you pay them another way."
+                )
             case .mined: ("Too late", "Already paid.")
             case .signed: ("Too late", "Already signed. To try to stop one, use renclave payments cancel.")
             case .unknown: ("Too late", "The outcome is unknown, so they may have been paid.")
@@ -41,7 +46,8 @@ struct ListCancellation {
             switch payment.state {
             case .rejected where payment.isRejectedByPerson: return .rejected
             case .waiting, .rejected: return .unsigned
-            case .cancelled: return .cancelled
+            // A gateway may have kept a signature, which is dead only once its nonce is used.
+            case .cancelled: return payment.isFinal ? .cancelled : .cancelling
             case .mined: return .mined
             case .sent, .stuck: return .signed
             case .outcomeUnknown: return .unknown

@@ -77,8 +77,14 @@ struct Payout {
             }
             guard try await wait(while: { $0.queued.count >= Self.mostQueued }) else { return }
             do {
+                let start = ContinuousClock.now
                 let payment = try await request(item)
                 record(payment, at: place)
+                // A screening program that hangs costs seconds for each row.
+                if payment.awaitsScreening {
+                    client.patience.recordWait(since: start)
+                    guard client.patience.timeLeft > .zero else { break }
+                }
             } catch let refusal as SignerRefusal where refusal.isOfOnePayment {
                 progress[place] = .refused(refusal)
             }
