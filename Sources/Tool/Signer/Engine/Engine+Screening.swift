@@ -81,12 +81,16 @@ extension Engine {
 
     mutating func screeningEnded(ofJob number: Int, with verdict: ScreeningVerdict) {
         guard var job = jobsInScreening.removeValue(forKey: number) else { return }
+        if case .deny = job.screening?.verdict { return jobs.append(job) }
         job.screening = (verdict, now)
         if verdict == .allow, let key = job.key { schedule.recordConsent(for: key) }
         if case .deny = verdict {
             // A concurrent repeat must not be signed on an older verdict.
             for place in jobs.indices where jobs[place].paymentID == job.paymentID {
                 jobs[place].screening = job.screening
+            }
+            for (number, other) in jobsInScreening where other.paymentID == job.paymentID {
+                jobsInScreening[number]?.screening = job.screening
             }
         }
         jobs.append(job)

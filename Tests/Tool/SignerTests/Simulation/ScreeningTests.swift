@@ -34,6 +34,24 @@ struct ScreeningSimulationTests {
         #expect(list.gateway.log.count == 40)
     }
 
+    @Test("a denial also ends a repeat that the program is still deciding on", arguments: [ScreeningVerdict.allow, nil])
+    func overlapping(second: ScreeningVerdict?) async throws {
+        let (list, people) = (try Simulation<SimulatedEVM>(seed: 0), SimulatedPeople())
+        people.hasBudget = true
+        list.screening = SimulatedScreening { _ in .allow }
+        try await list.beginPayday(rows: 1, with: people)
+        var verdicts = [.deny(reason: "listed"), second]
+        list.screening?.decide = { _ in verdicts.isEmpty ? .allow : verdicts.removeFirst() }
+        let id = list.invoices.add(amount: 100, continues: true)
+        for _ in 0..<2 {
+            list.inFlight.remove(id)
+            try list.request(.pay(#require(list.invoices.orders[id]), earlier: nil, .init()), for: id)
+        }
+        list.requestedCount = 2
+        try await list.cost(ofSeconds: 20)
+        #expect(verdicts.isEmpty && !list.gateway.hasSigned(id))
+    }
+
     @Test("payments from before the option are screened once approved, and no signer without it continues them")
     func mark() async throws {
         let (list, people) = (try Simulation<SimulatedSolana>(seed: 0), SimulatedPeople())

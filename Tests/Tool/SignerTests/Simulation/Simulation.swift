@@ -79,7 +79,7 @@ final class Simulation<World: SimulatedWorld> {
     /// The ids whose request got a rejection. After a dry run, the journal has no row for that.
     private(set) var refusedIDs: Set<String> = []
     /// The ids whose request has no reply yet.
-    private(set) var inFlight: Set<String> = []
+    var inFlight: Set<String> = []
     /// How often each fault and each state has occurred.
     var seen: [String: Int] = [:]
     /// Sums up all that has happened, in its order.
