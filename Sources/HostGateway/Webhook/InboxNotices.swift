@@ -17,7 +17,11 @@ final class InboxNotices: Sendable {
     init(_ webhook: Webhook) { self.webhook = webhook }
 
     func announce(_ step: ApprovalStep, _ entry: InboxEntry) {
-        guard entry.list == nil else { return lists.withLock { $0.add(step, entry, at: .now) } }
+        if entry.list != nil {
+            lists.withLock { $0.add(step, entry, at: .now) }
+            // A program may approve or follow single requests.
+            if webhook.isForChat { return }
+        }
         switch step {
         case .waiting: webhook.send(.waiting(entry))
         case .approved: webhook.send(.approved(entry))

@@ -89,9 +89,10 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
     assert 'Rejected by dora: "ask ·here"' in receiver.take("approval.rejected")["text"]
 
 
-def test_a_list_is_told_once_with_its_total(office, receiver):
+def test_a_program_hears_of_each_row_of_a_list_and_once_of_its_total(office, receiver):
     office.load(assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}])
     office.wallet.call("/sign/batch", requests=[payment(10**18, nonce=each) | {"list": "March"} for each in range(3)])
+    assert len({receiver.take("approval.waiting")["data"]["request"] for _ in range(3)}) == 3
     event = receiver.take("list.waiting")
     assert event["data"]["count"] == 3 and "Total: 3 ETH" in event["text"], event
     assert event["text"].endswith(f"renclave inbox approve {event['data']['list_id']}")
