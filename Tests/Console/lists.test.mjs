@@ -68,11 +68,13 @@ test("two callers with one list name have two lists", async () => {
 test("a payment that has waited through two restarts is listed once", async () => {
   const shown = async (...states) => {
     const { waiting, decided } = await inboxOf(
-      states.map((state, run) => ({ state, list: "", fields: { flexible: { id: "a", run: `${run}` } } })));
+      states.map((state, run) =>
+        ({ state, list: "", transaction_id: "0x1", fields: { flexible: { id: "a", run: `${run}` } } })));
     return [...waiting, ...decided].map(({ approval }) => approval.flexible.run);
   };
   assert.deepEqual(await shown("stale", "stale", "waiting"), ["2"]);
   assert.deepEqual(await shown("stale", "stale"), ["1"]);
+  assert.deepEqual(await shown("signed", "signed", "signed"), ["2"]);
   assert.deepEqual(await shown("signed", "stale", "waiting"), ["2", "0"]);
 });
 

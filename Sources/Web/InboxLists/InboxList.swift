@@ -92,8 +92,13 @@ package struct InboxList: Sendable {
     /// The groups that have rows, the ordinary one first.
     package var groups: [PaymentGroup] { [ordinary, warned].filter { !$0.rows.isEmpty } }
 
-    /// How many of its requests have this state.
-    package func count(_ state: InboxEntry.State) -> Int { entries.count { $0.state == state } }
+    /// How many of its payments have a request in this state. After a restart, one payment has several requests, and
+    /// counts as stale only if all of them are.
+    package func count(_ state: InboxEntry.State) -> Int {
+        Dictionary(grouping: entries) { $0.text.paymentID ?? Hex.encode($0.key) }.values.count { requests in
+            state == .stale ? requests.allSatisfy { $0.state == .stale } : requests.contains { $0.state == state }
+        }
+    }
 }
 
 /// The gateway links no `Primitives`.

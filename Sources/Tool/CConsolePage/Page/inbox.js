@@ -65,13 +65,17 @@ async function loadRequests(comingOverview) {
 
 /**
  * Each restart leaves a stale request behind. One is shown only while its payment has nothing newer.
+ * A signature closes them all, so only the last request for one transaction is shown.
  * @param {InboxEntry[]} entries the oldest first
  */
 function withoutSuperseded(entries) {
   const isStale = ({ state }) => state === "stale";
   const byPayment = groupsBy(entries, ({ approval }) => paymentKey(approval));
   const lastStale = new Set([...byPayment.values()].filter((all) => all.every(isStale)).map((all) => all.at(-1)));
-  return entries.filter((entry) => !isStale(entry) || lastStale.has(entry));
+  const bySignature = groupsBy(entries, ({ state, approval, transaction }) =>
+    state === "signed" && transaction && `${paymentKey(approval)} ${transaction}`);
+  const closed = new Set([...bySignature.values()].flatMap((all) => all.slice(0, -1)));
+  return entries.filter((entry) => (!isStale(entry) || lastStale.has(entry)) && !closed.has(entry));
 }
 
 // Requests can be approved also if the proposals cannot be read.

@@ -45,10 +45,7 @@ extension InboxPage {
     }
 
     private mutating func addHead(of list: InboxList) {
-        // A restart leaves a stale request beside each new one.
-        let present = Set(list.entries.filter { $0.state != .stale }.map(\.text.paymentID))
-        let lost = Set(list.entries.map(\.text.paymentID)).subtracting(present).count
-        let counts = InboxEntry.State.allCases.map { (state: $0, count: $0 == .stale ? lost : list.count($0)) }
+        let counts = InboxEntry.State.allCases.map { (state: $0, count: list.count($0)) }
         let states = counts.filter { $0.count > 0 }.map { "\($0.count) \($0.state.rawValue)".withThousands }
         add(
             "\(list.identifier)  list",
