@@ -49,8 +49,8 @@ class Payday:
         for row, symbol in self.rows.items():
             assert self.payer.order(f"P-{row}", f"{row} {symbol}", list="May")["state"] == "waiting"
         self.wait_for(ROWS)
-        for mining in self.payer.node.mining(0.25), self.payer.solana.node.mining(0.1), self.payer.tron.node.mining(0.5):
-            stack.enter_context(mining)
+        for chain, seconds in (self.payer, 0.25), (self.payer.solana, 0.1), (self.payer.tron, 0.5):
+            stack.enter_context(chain.node.mining(seconds))
 
     def wait_for(self, count):
         wait_until(f"{count} rows wait", lambda: len(self.office.waiting()) == count, ROWS / 300, 3 * LONG_PATIENCE)

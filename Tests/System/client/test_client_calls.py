@@ -9,7 +9,7 @@ import renclave_client as client
 from instances import ROOT
 from payer import ANN
 
-TERMS = {"id": "a", "to": "Acme", "amount": "1 USDC", "note": "März", "chain": "base"}
+TERMS = {"id": "a", "to": "Acme", "amount": "1 USDC", "note": "März", "chain": "base", "list": "May"}
 MINED = {"state": "mined", "final": True, "chain_id": "1", "from": "A", "confirmations": 2}
 ANY_RESPONSE = MINED | {
     "address": "A", "jsonrpc": "2.0", "result": ["A"], "payments": [MINED | TERMS], "totals": [], "budgets": [],

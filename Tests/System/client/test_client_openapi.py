@@ -13,7 +13,7 @@ from payer import ANN, Payer
 from renclave_client.errors import KINDS
 from renclave_client.results import State
 
-TERMS = {"id": "a", "to": ANN, "amount": "1 USDC", "note": "March", "chain": "base"}
+TERMS = {"id": "a", "to": ANN, "amount": "1 USDC", "note": "March", "chain": "base", "list": "May"}
 
 
 @pytest.fixture(scope="module")
