@@ -34,7 +34,7 @@ struct ScreeningSimulationTests {
         #expect(list.gateway.log.count == 40)
     }
 
-    @Test("a denial also ends a repeat that the program is still deciding on", arguments: [ScreeningVerdict.allow, nil])
+    @Test("a denial also ends a repeat that is still being screened", arguments: [ScreeningVerdict.allow, nil])
     func overlapping(second: ScreeningVerdict?) async throws {
         let (list, people) = (try Simulation<SimulatedEVM>(seed: 0), SimulatedPeople())
         people.hasBudget = true
