@@ -29,46 +29,33 @@ struct LoggedSpending: Sendable {
         let charges = try CommandFailure.explaining {
             try JSONNode(signed: charged.compact()).elements(atMost: 256).map(Charge.init)
         }
-        for charge in charges { add(charge, signedAt: entry.event.time) }
-    }
-
-    mutating func add(_ charge: Charge, signedAt time: Int64) {
-        // The entry is not verified yet, so its time could overflow.
-        let end = charge.budget.endOfSlot(at: min(time, 1 << 52))
-        guard counts(slotEndingAt: end, of: charge.budget) else { return }
-        slots[charge.budget, default: [:]].merge([end: charge.amount], uniquingKeysWith: +)
+        for charge in charges {
+            // The entry is not verified yet, so its time could overflow.
+            let end = charge.budget.endOfSlot(at: min(entry.event.time, 1 << 52))
+            guard counts(slotEndingAt: end, of: charge.budget) else { continue }
+            slots[charge.budget, default: [:]].merge([end: charge.amount], uniquingKeysWith: +)
+        }
     }
 
     /// Whether this has at least those of the earlier figures that still count.
     func includes(_ earlier: [SignedCharge]) -> Bool {
-        let width = Self.slotsPerCharge(budgetCount: Set(earlier.map(\.charge.budget)).count)
-        return earlier.allSatisfy { spent in
+        earlier.allSatisfy { spent in
             let (budget, end) = (spent.charge.budget, spent.signedAt.milliseconds)
-            let start = end - end % (width * budget.slot)
-            guard counts(slotEndingAt: budget.endOfSlot(at: start), of: budget) else { return true }
-            let logged = slots[budget, default: [:]].filter { $0.key >= start && $0.key <= end }
-            return logged.values.reduce(WholeUnits.zero, +) >= spent.charge.amount
+            guard counts(slotEndingAt: end, of: budget) else { return true }
+            guard let logged = slots[budget]?[end] else { return false }
+            return logged >= spent.charge.amount
         }
     }
-
-    /// All members' figures must fit into one request, so they never grow beyond those of 32 budgets.
-    private static func slotsPerCharge(budgetCount: Int) -> Int64 { Int64(max(1, (budgetCount + 31) / 32)) }
 
     /// It allows one slot more, in case this machine's clock is ahead.
     private func counts(slotEndingAt end: Int64, of budget: Budget.Identity) -> Bool {
         end > now - budget.window - budget.slot
     }
 
-    /// Merged slots count as signed in the last of them. The groups don't depend on the present time, so members who
-    /// approve at different times name the same slots.
     var charges: [SignedCharge] {
-        let width = Self.slotsPerCharge(budgetCount: slots.count)
-        return slots.sorted { $0.key.name < $1.key.name }.flatMap { budget, slots -> [SignedCharge] in
-            let groups = Dictionary(grouping: slots) { $0.key / (width * budget.slot) }
-            return groups.sorted { $0.key < $1.key }.map { _, group in
-                let sum = group.map(\.value).reduce(WholeUnits.zero, +)
-                let last = group.map(\.key).reduce(0, max)
-                return SignedCharge(Charge(sum, to: budget), signedAt: Moment(milliseconds: last))
+        slots.sorted { $0.key.name < $1.key.name }.flatMap { budget, slots in
+            slots.sorted { $0.key < $1.key }.map { time, amount in
+                SignedCharge(Charge(amount, to: budget), signedAt: Moment(milliseconds: time))
             }
         }
     }
