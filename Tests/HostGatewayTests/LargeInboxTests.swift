@@ -60,6 +60,15 @@ struct LargeInboxTests {
         #expect(try inbox.enter(Self.row(0, run: 4), runs: Self.runs(4))?.entry.warning == PaymentWarning.silentRun)
     }
 
+    @Test("a rejected request passes on the warning of one that has already made room")
+    func rejectedHeir() throws {
+        var second = try Self.row(0, run: 2)
+        second.warning = PaymentWarning.silentRun
+        second.rejection = InboxEntry.Rejection(name: "a", reason: "no", at: 1)
+        let third = try Inbox([second]).enter(Self.row(0, run: 3), runs: Self.runs(3))
+        #expect(third?.entry.warning == PaymentWarning.silentRun)
+    }
+
     @Test("a caller fills only its own share, which is free again once its key is replaced")
     func share() throws {
         let inbox = Inbox()

@@ -183,10 +183,11 @@ final class Inbox: Sendable {
                 new.warning = state.table.entries(with: .payment(new.payment)).warning(for: new, runs: runs)
             }
             // Readers of a list see a rejected twin only until its entry makes room.
-            if new.warning == nil, new.list != nil, let payment = new.callersPayment,
+            if new.list != nil, let payment = new.callersPayment,
                 !state.rejections.requests(for: payment, at: now()).isEmpty
             {
-                new.warning = PaymentWarning.rejectedBefore
+                new.list = nil
+                new.warning = new.warning ?? PaymentWarning.rejectedBefore
             }
             return state.put(new, isNew: true) ? (new, true) : nil
         }

@@ -20,6 +20,9 @@ struct Payment: Hashable, Sendable {
 extension InboxEntry {
     var payment: Payment { Payment(caller: text.caller, hash: text.hash, identifier: text.flexible?.identifier) }
 
+    /// The request that may have been signed can have made room since, so this entry may be the only trace of it.
+    var warnsOfSilentRun: Bool { signedAt == nil && warning == PaymentWarning.silentRun }
+
     /// Whether it can still lead to its first signature.
     var isOpen: Bool { state == .waiting || state == .approved }
 
@@ -60,7 +63,8 @@ extension InboxEntry {
     mutating func refresh(from request: InboxRequest) {
         guard key == request.key else { return }
         approvers = request.approvers
-        list = list ?? request.list
+        // A request with a warning may have been taken out of its list.
+        if warning == nil { list = list ?? request.list }
         guard acceptsPasskeyLists != (request.acceptsPasskeyLists == true) else { return }
         acceptsPasskeyLists.toggle()
         // Between copies, the newer stamp decides.
@@ -163,8 +167,8 @@ extension [InboxEntry] {
         // The entry that caused a predecessor's warning may have expired or made room since.
         let predecessor = twins.last { twin in
             let hasEnded = twin.text.flexible.map { !runs.contains($0.run) } ?? false
-            return twin.isUndecided && twin.warning != nil && twin.precedes(entry)
-                && (twin.key == entry.key || hasEnded)
+            return twin.warning != nil && twin.precedes(entry)
+                && (twin.isUndecided ? twin.key == entry.key || hasEnded : twin.warnsOfSilentRun)
         }
         if let predecessor { return predecessor.warning }
         // A stale entry can open again, but never beside another one of the same request.

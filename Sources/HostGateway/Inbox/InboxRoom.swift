@@ -110,7 +110,7 @@ struct InboxRoom: Sendable {
 
     /// nil if the entry must stay.
     private func loss(of entry: InboxEntry, newest: (Payment) -> InboxEntry?) -> Loss? {
-        guard entry.isUndecided else { return .decided }
+        guard entry.isUndecided else { return entry.warnsOfSilentRun ? .staleWithApprovalsOrWarning : .decided }
         let hasEnded = entry.hasLostGrant || hasEnded(entry.text.flexible?.run)
         guard hasEnded || rules.outdate(entry) else { return nil }
         let mayBeSigned = hasEnded && entry.count() >= entry.text.needed

@@ -49,6 +49,8 @@ def test_one_touch_covers_exactly_its_decisions_and_only_while_the_rule_opts_in(
         inbox.approve(request, office.dora)
     assert office.wallet.call("/sign", **rows[0][0])["signed_transaction"]
     office.wallet.refuses("rejected", "/sign", **rows[3][0])
+    again = inbox[office.ask(rows[3][0] | {"note": "Please"})]
+    assert "list" not in again and "rejected" in again["warning"]
 
     office.load()
     assert [office.ask(rows[row][0]) for row in (1, 2)] == ids[1:3]
