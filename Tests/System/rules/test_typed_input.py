@@ -199,11 +199,13 @@ def test_a_table_with_bad_rows_names_them_all_and_adds_no_one(author):
     bad = {f"Ben,{other[0]}": "in row 2", f"Copy,{BEN}": "also the address", f"north wind,{other[1]}": "in the rules",
            f"Twin,{ANN[:9]}0{ANN[10:]}": "LOOK-ALIKE", "Short,0x12": "address", f"Token,{USDC}": "token contract",
            f",{other[2]}": "name column is empty", f"#Old,{other[3]}": "commented out",
-           f"Far,{other[4]},Ethereum": "No rule applies", f"Tag,{other[5]},,104577.0": "reformatted",
+           f"Tag,{other[5]},,104577.0": "reformatted",
            f"Northwind,{other[6]}": "already refers to"}
     author.trial.write("table.csv", "\n".join(["name,address,chain,memo", f"Ben,{BEN}", f"Ben,{BEN}", *bad]))
     faults = re.split(r"row \d+: ", author.refuses("add recipient --table table.csv"))[1:]
     assert all(words in fault for words, fault in zip(bad.values(), faults, strict=True))
+    author.trial.write("table.csv", f"name,address,chain\nBen,{BEN},\nFar,{other[4]},Ethereum\n")
+    assert re.search("(?s)chain column is empty.*No rule applies", author.refuses("add recipient --table table.csv"))
     author.trial.write("table.csv", f"Supplier;Address;Status\nBen;{BEN};blocked\n")
     assert "--ignore Status" in author.refuses("add recipient --table table.csv --column Supplier=name")
 

@@ -54,9 +54,17 @@ package struct RecipientTable {
         faults += doubts.map { .init(row: $0.row, "\($0.finding) \(Self.advice(for: $0))") }
         // Until the columns are clear, each row could repeat the same fault.
         guard doubts.isEmpty else { return }
+        let namesChains = written.contains {
+            cell(.chain, in: $0) != nil && cell(.address, in: $0)?.hasPrefix("0x") == true
+        }
         for row in written {
             do throws(PaymentList.Fault) {
-                rows.append(try read(row, on: chain))
+                let recipient = try read(row, on: chain)
+                if namesChains, recipient.chain == nil, recipient.address.hasPrefix("0x") {
+                    throw PaymentList.Fault(
+                        row: row.number, "The chain column is empty, unlike in other rows. Fill it in.")
+                }
+                rows.append(recipient)
             } catch {
                 faults.append(error)
             }
