@@ -103,7 +103,8 @@ const reportedRows = (payments) => paged(payments, REPORTED_ROWS, (some) => list
   second: [payment.source.caller, payment.id, payment.list, titleOfChainWord(payment.chain),
     payment.fee && `fee ${payment.fee}`, payment.reason.replaceAll("_", " ")]
     .filter(Boolean).map((text, place) => [place > 0 && " · ", foreign(text)]),
-  end: badge(...stateOf(payment)),
+  // No signature in the audit log backs these.
+  end: payment.state === "mined" ? badge("plain", "Reported as mined") : badge(...stateOf(payment)),
 }))));
 
 /** @type {(payments: any[], reports: SignerReport[]) => any} Such as those that are waiting or were refused. */

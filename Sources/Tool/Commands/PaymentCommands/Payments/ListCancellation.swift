@@ -44,14 +44,16 @@ struct ListCancellation {
             guard let payment else { return item.entry.wasRejected ? .rejected : .unsubmitted }
             if payment.isCancelling { return .cancelling }
             switch payment.state {
-            case .rejected where payment.isRejectedByPerson: return .rejected
+            case .rejected where payment.isRejectedByPerson:
+                // Only a row whose signature was requested has a nonce.
+                return payment.json.member("nonce") == nil ? .rejected : .unsigned
             case .waiting, .rejected: return .unsigned
             // A gateway may have kept a signature, which is dead only once its nonce is used.
             case .cancelled: return payment.isFinal ? .cancelled : .cancelling
             case .mined: return .mined
             case .sent, .stuck: return .signed
             case .outcomeUnknown: return .unknown
-            case .failed, .replaced: return .endedUnpaid
+            case .failed, .replaced: return payment.isFinal ? .endedUnpaid : .unknown
             }
         }
     }
