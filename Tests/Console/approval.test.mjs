@@ -62,7 +62,7 @@ test("an own wallet doesn't give its name to another address", () => {
 
 test("only look-alikes and unread content raise an alarm", () => {
   const alarming = Object.keys(approvals).filter((name) => page.hasAlarm(approvals[name]));
-  assert.deepEqual(alarming, ["look-alike", "unknown call", "typed data"]);
+  assert.deepEqual(alarming, ["look-alike", "unknown call", "typed data", "owner like Contoso"]);
 });
 
 test("a transaction's routine details are folded, but its memo isn't", () => {

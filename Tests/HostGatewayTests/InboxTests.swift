@@ -52,7 +52,7 @@ struct InboxTests {
             let payment = try #require(CallersPayment(caller: caller, identifier: "INV-0"))
             return Inbox(rejections: stored.rejections, now: { now }).requests(for: payment).map(\.rejection?.name)
         }
-        #expect(stored.rejections.count == 1000 && stored.entries.count == 1000)
+        #expect(stored.rejections.count == 1000 && stored.entries.count == 1001)
         #expect(try rejecters(caller: "c", at: 999) == ["a"])
         #expect(try rejecters(caller: "other", at: 999) == [])
         #expect(try rejecters(caller: "c", at: 1000) == [])

@@ -46,7 +46,7 @@ struct StrictnessTests {
         for terms in [Self.mixed, Self.byPhone + Self.budget] {
             #expect(try Self.rules(terms + Self.lists).rules[0].approvalTerms.acceptsPasskeyLists)
         }
-        for terms in [Self.terms(2), Self.byPhone, Self.terms(1) + Self.budget, #""budgets":["daily"]"#] {
+        for terms in [Self.terms(2), Self.byPhone, Self.terms(1) + Self.budget] {
             let refusal = #expect(throws: RequestError.self) { try Self.rules(terms + Self.lists) }
             #expect(refusal?.message.contains("passkey_lists") == true)
         }

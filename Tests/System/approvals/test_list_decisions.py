@@ -7,6 +7,7 @@ import json
 
 import pytest
 from approvers import Office, approval_of
+from instances import ROOT
 from json_servers import HostileGateway
 
 
@@ -83,3 +84,8 @@ def test_a_gateway_that_adds_changes_or_repeats_a_row_gets_no_other_approval(own
     del gateway.changes["/inbox"]
     own_office.trial.run(gateway.url, "renclave inbox reject --list May --as bob --yes --reason 'Wrong month'")
     assert {entry["state"] for entry in own_office.inbox.all().values()} == {"rejected"}
+
+
+def test_rules_of_version_25_open(trial):
+    shown = trial.run("", f"env -u RENCLAVE_QUORUM renclave rules check {ROOT}/Tests/Vectors/files/25/rules.json")
+    assert "WHOLE LIST" in shown.stdout and "team 30" in shown.stdout
