@@ -18,7 +18,7 @@ package final class NSMCharacterDevice: NSMDevice {
     /// - Throws: `absent` if the device does not exist or is not a character device.
     package init(opening path: String) throws(SecurityModuleError) {
         // The path is copied for the call.
-        descriptor = unsafe open(path, O_RDWR | O_CLOEXEC)
+        let descriptor = unsafe open(path, O_RDWR | O_CLOEXEC)
         guard descriptor >= 0 else { throw .absent }
         var status = stat()
         // The structure belongs to this function.
@@ -26,6 +26,8 @@ package final class NSMCharacterDevice: NSMDevice {
             close(descriptor)
             throw .absent
         }
+        // Only now, because `deinit` also runs if a fully initialized object throws.
+        self.descriptor = descriptor
     }
 
     deinit {
