@@ -129,7 +129,7 @@ function balancesSection(reports) {
   const cards = reports.filter(({ balances }) => balances.length > 0)
     .map(({ balances, balancesSource }) => [list(balances.map(balanceRow)), sourceNote(balancesSource)]);
   return el("section.balances", el("h2", "Balances"), cards.length > 0 ? cards
-    : el("p.muted", prose("No balances are available. They appear while `renclave signer` runs with a node.")));
+    : el("p.muted", "No balances are available. They appear while a signer runs with a node."));
 }
 
 /** @param {SignerReport[] | null} reports null unless signing is frozen */
