@@ -104,9 +104,11 @@ def test_after_new_rules_and_a_restart_the_list_is_still_one_thing_to_approve(pa
     assert payday.group() == before
     office.load(name="renamed")
     payday.wait_for(ROWS - len(REJECTED))
-    payday.approve("alice")
+    # The stale requests could open again, so the new ones warn of them.
+    approve = f"approve {payday.group('maybe_signed')} --yes --despite-warning"
+    payday.inbox(f"{approve} --as alice")
     payer.kill()
-    payday.approve("bob")
+    payday.inbox(f"{approve} --as bob")
     office.instance.restart("gateway")
     restart(office.instance)
     office.trial.unlock(office.instance)

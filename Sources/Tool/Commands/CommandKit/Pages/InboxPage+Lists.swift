@@ -97,7 +97,7 @@ extension InboxPage {
         rows += Self.rows("Total", group.totals.map { "\($0.words), in \($0.count.payments)" }, atMost: .max)
         let warnings = entries.compactMap(\.warning)
         if !warnings.isEmpty {
-            rows.append(("WARNING", "These payments may already have been signed. The gateway says:"))
+            rows.append(("WARNING", "These payments could be made twice. The gateway says:"))
             rows += Self.rows("", Self.tally(warnings), atMost: 2)
         }
         add(heading, rows)
