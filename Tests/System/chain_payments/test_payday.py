@@ -43,14 +43,14 @@ class Payday:
         self.payer.mint()
         self.payer.solana.fund()
         self.payer.tron.fund(coins=10**6)
+        for chain, seconds in (self.payer, 0.25), (self.payer.solana, 0.1), (self.payer.tron, 0.5):
+            stack.enter_context(chain.node.mining(seconds))
         self.rows = {row: SYMBOLS[row % 3] for row in range(1, ROWS + 1)}
         office.trial.write("pay.csv", "id,to,amount\n" + "".join(
             f"P-{row},Ann,{row} {symbol}\n" for row, symbol in self.rows.items()))
         for row, symbol in self.rows.items():
             assert self.payer.order(f"P-{row}", f"{row} {symbol}", list="May")["state"] == "waiting"
         self.wait_for(ROWS)
-        for chain, seconds in (self.payer, 0.25), (self.payer.solana, 0.1), (self.payer.tron, 0.5):
-            stack.enter_context(chain.node.mining(seconds))
 
     def wait_for(self, count):
         wait_until(f"{count} rows wait", lambda: len(self.office.waiting()) == count, ROWS / 300, 3 * LONG_PATIENCE)
