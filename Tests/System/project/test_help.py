@@ -56,14 +56,15 @@ def has_room(commands, words):
 def test_the_help_begins_with_payments_and_every_command_is_in_a_group():
     page = run("--help").stdout
     assert page.startswith("OVERVIEW: Make payments within limits") and "Examples:\n  renclave send " in page
-    assert re.findall(r"(?m)^(\w*) ?SUBCOMMANDS:", page) == ["PAYMENT", "APPROVER", "MEMBER", "OPERATOR", "EXPERT"]
+    assert re.findall(r"(?m)^(\w*) ?SUBCOMMANDS:", page) == [
+        "PAYMENT", "SANDBOX", "APPROVER", "MEMBER", "OPERATOR", "EXPERT"]
 
 
 def test_the_parser_accepts_every_example(commands, subtests):
     """The parser reports an unknown option last, after it has read and validated the rest. So nothing runs."""
     for line in sorted({line for command in commands.values() for line in examples(command)}):
         with subtests.test(line):
-            words = shlex.split(line.partition("renclave ")[2])
+            words = shlex.split(line.partition("renclave ")[2].partition(" -- ")[0])
             assert run(*words, LAST, code=2).stderr.startswith(f"Error: Unknown option '{LAST}'")
             assert has_room(commands, words) and len(line) < 80
 

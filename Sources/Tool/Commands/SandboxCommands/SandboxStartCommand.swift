@@ -22,8 +22,8 @@ struct SandboxStartCommand: SandboxStartingCommand {
             With a command after --, it runs that command with RENCLAVE_SIGNER set, and exits with its status.
             """,
         examples: [
-            "renclave sandbox", "renclave sandbox -- bash",
-            "renclave sandbox --webhook http://127.0.0.1:8080/webhook -- npm test",
+            "renclave sandbox start -- bash",
+            "renclave sandbox start --webhook http://127.0.0.1:8080/webhook -- npm test",
         ])
 
     private static let standardSecretFile = "webhook.secret"
