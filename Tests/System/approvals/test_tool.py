@@ -162,13 +162,22 @@ def test_a_rejection_ends_the_wait_with_who_and_why(desk):
     desk.run(f"inbox reject {request} --as bob --reason $'a\\nb' --yes", 2)
 
 
+def test_the_inbox_and_a_rejection_show_a_plain_payment_in_ten_lines(desk):
+    request = desk.ask(desk.payment())
+    listed, = (block for block in desk.run("inbox").stdout.split("\n\n") if block.startswith(request))
+    rejected = desk.run(f"inbox reject {request} --as alice --reason unknown --yes").stderr
+    for screen in listed, rejected:
+        labels = [line.split()[0] for line in screen.splitlines()]
+        assert len(labels) <= 10 and {"Pay", "To", "From", "Caller"} <= set(labels), screen
+
+
 def test_a_request_is_shown_whole_without_a_decision_also_after_it_is_decided(desk):
     with desk.waiting(desk.signing()) as (_, request, _):
         shown = desk.run(f"inbox show {request[:12].upper()}")
     assert shown.stdout.startswith(f"Request {request}\n") and shown.stdout.split()[-1] == "waiting"
     assert named_in(shown.stderr) == request and not desk.has_sent_a_decision()
     assert json.loads(desk.run(f"inbox show {request} --json").stdout) == desk.inbox[request]
-    decided = desk.run(f"inbox reject {request} --as alice --reason unknown --yes").stderr
+    decided = desk.run(f"inbox reject {request} --as alice --reason unknown --yes --whole").stderr
     assert shown.stdout.partition("State, ")[0] in decided
     shown = desk.run(f"inbox show {request}")
     assert 'by alice: "unknown"' in shown.stdout and shown.stdout.split()[-1] == "rejected" and not shown.stderr

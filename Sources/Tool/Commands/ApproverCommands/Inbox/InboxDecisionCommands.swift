@@ -189,6 +189,9 @@ struct InboxRejectCommand: ToolCommand {
     @Option(help: ArgumentHelp("The reason, shown to the caller and the other approvers.", valueName: "text"))
     var reason: String
 
+    @Flag(help: "For a request: show all of its text, including hashes and other technical details.")
+    var whole = false
+
     func validate() throws { try Self.validate(reason: reason) }
 
     static func validate(reason: String) throws {
@@ -233,7 +236,7 @@ struct InboxRejectCommand: ToolCommand {
     }
 
     private func reject(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws {
-        try decision.show(entry, whole: true, under: manifest, in: session)
+        try decision.show(entry, whole: whole, under: manifest, in: session)
         let person = try await decision.person(under: manifest, in: session)
         session.output.remark(
             entry.text.paymentID == nil

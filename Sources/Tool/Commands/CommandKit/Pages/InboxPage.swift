@@ -3,6 +3,7 @@
 
 package import Contract
 package import GatewayAPI
+import InboxLists
 import Intent
 import Members
 import Networks
@@ -27,12 +28,9 @@ package struct InboxPage {
     /// Adds an entry as the list shows it.
     package mutating func addOverview(of entry: InboxEntry) {
         let text = entry.text
-        var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
-        // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
-        rows += text.details.prefix { DetailLabel(rawValue: $0.label)?.role == .walletName }.map { ($0.label, $0.text) }
-        rows += text.forDisplay.summary.map { ($0.label, $0.text) }
-        if !text.details.isEmpty { rows.append(("Details", "not shown here; see renclave inbox show ID")) }
-        if let identifier = text.paymentID { rows.append(("Payment id", ForeignText.quoted(identifier))) }
+        var rows = PaymentBrief(entry).map(Self.overview) ?? Self.overview(of: text)
+        let identifier = text.paymentID.map { ", with the ID \(ForeignText.quoted($0))" } ?? ""
+        rows.append(("Caller", "\(text.caller), under the rule \"\(text.rule)\"\(identifier)"))
         if let note = text.note { rows.append(("Caller's note", note.readableQuote)) }
         if let cause = entry.because { rows.append(("Held because", cause.text)) }
         rows += Self.progress(of: entry)
@@ -42,6 +40,17 @@ package struct InboxPage {
         }
         addGap()
         add("\(entry.name)  \(entry.state.rawValue)", rows)
+    }
+
+    private static func overview(of brief: PaymentBrief) -> [Statement] {
+        [("Pay", "\(brief.amount), plus a fee of \(brief.fee)"), ("To", brief.recipient), ("From", brief.sender)]
+    }
+
+    private static func overview(of text: ApprovalText) -> [Statement] {
+        // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
+        let wallet = text.details.prefix { DetailLabel(rawValue: $0.label)?.role == .walletName }
+        let rows: [Statement] = (wallet + text.forDisplay.summary).map { ($0.label, $0.text) }
+        return text.details.isEmpty ? rows : rows + [("Details", "not shown here; see renclave inbox show ID")]
     }
 
     /// Adds all of an entry's text. A terminal shows the end of a long screen, so receivers and amounts come last.
