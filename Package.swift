@@ -253,8 +253,8 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/PaymentCommands",
         [
-            "AuditLog", "AuditReader", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "Intent",
-            "KeyImport", "Members",
+            "AuditLog", "AuditReader", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
+            "Intent", "KeyImport", "Members",
             "Networks", "Operations", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory",
             "SeedWords",
             "Session", "Settings", "Signer", "StructuredLog", "TextFormats", "Wallets",

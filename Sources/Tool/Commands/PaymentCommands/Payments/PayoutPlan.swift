@@ -3,6 +3,7 @@
 
 import CommandKit
 import Contract
+import InboxLists
 import Networks
 import Session
 import Signer
@@ -99,7 +100,7 @@ struct PayoutPlan {
     private static func sentence(_ refusal: SignerRefusal, about row: PaymentList.Row) -> String {
         var sentence = refusal.sentence
         for (field, noun, value) in [
-            ("id", "id", row.id), ("to", "receiver", row.to), ("amount", "amount", row.amount),
+            ("id", "id", row.id), ("to", "recipient", row.to), ("amount", "amount", row.amount),
             ("chain", "chain", row.network ?? ""),
         ] {
             sentence = FieldFault.message(sentence, about: field, subject: "The \(noun) \(value.shown)")
@@ -226,9 +227,26 @@ struct PayoutPlan {
         return "up to about \(amount.asMoney)\(warning)"
     }
 
+    /// The rows that need no approval and fit the budgets, with their totals.
+    private var permittedShare: String {
+        let permitted = items.filter { $0.isDue && $0.entry.forecast == "permitted" }
+        guard !permitted.isEmpty else { return "nothing right away" }
+        var sums: [String: DecimalAmount] = [:]
+        let count = "\(RowSummary.count(permitted.count)) right away"
+        for entry in permitted.map(\.entry) {
+            let number = entry.amount.prefix { $0 != " " }
+            guard let amount = DecimalAmount(number) else { return count }
+            let unit = entry.amount[number.endIndex...] + (chains.count > 1 ? " on \(entry.chain)" : "")
+            sums[String(unit)] = sums[String(unit), default: DecimalAmount()] + amount
+        }
+        let totals = sums.sorted { $0.key < $1.key }.map { "\($0.value)\($0.key)".asMoney }
+        return "\(count), for \(totals.joined(separator: " and "))"
+    }
+
     /// The rows that will not be signed at once, by their cause.
     private func addForecasts(to page: inout LabelledLines) {
         let held = items.filter { $0.isDue && $0.entry.explanation != nil }
+        if isList, !held.isEmpty { page.add("Will be paid", permittedShare) }
         let groups = Dictionary(grouping: held) { $0.entry.explanation ?? "" }
         for (explanation, group) in groups.sorted(by: { $0.key < $1.key }) {
             let numbers = group.prefix(Self.mostRowsNamed).map { "\($0.row.number)" }.joined(separator: ", ")
