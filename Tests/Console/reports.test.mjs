@@ -36,12 +36,17 @@ for (const [circumstance, word, reports, signed] of [
 
 test("a report's age is by the gateway's clock, and its balances can be older", async () => {
   page.call = async () => ({ now_ms: 120_000, reports: [report({}, { balances_age_ms: 1_800_000 }), null] });
-  const [{ source, balancesSource }, junk] = await page.loadReports();
+  const [{ source, balancesSource }, junk] = (await page.loadReports()).reports;
   assert.deepEqual([source, balancesSource, junk.source].map(({ age, isOld }) => [age, isOld]),
     [["2 minutes ago", false], ["32 minutes ago", true], ["at an unknown time", true]]);
 });
 
 test("a gateway without reports breaks no view", async () => {
   page.call = () => Promise.reject(new page.Failure("Not found.", 404));
-  assert.deepEqual(await page.loadReports(), []);
+  assert.deepEqual(await page.loadReports(), { reports: [], failure: "" });
+});
+
+test("reports that can't be loaded are a failure, not an empty list", async () => {
+  page.call = () => Promise.reject(new page.Failure("The gateway is busy.", 503));
+  assert.equal((await page.loadReports()).failure, "The gateway is busy.");
 });

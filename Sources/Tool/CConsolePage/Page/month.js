@@ -225,5 +225,6 @@ async function loadMonth(name, isAsked) {
 }
 
 // Entries of the logs never change, so their number tells whether a month has.
-const monthContent = ({ month, payments, gaps, own, reports }) => JSON.stringify([month.name, gaps, own?.size, reports,
+const monthContent = ({ month, payments, gaps, own, reports, failure }) => JSON.stringify([
+  month.name, gaps, own?.size, reports, failure,
   payments.map((payment) => payment.signatures.length + payment.warning.length)]);

@@ -10,9 +10,9 @@ const monthTitle = (month) =>
 
 // `own` has the named wallets' names by address. It is null if the gateway doesn't give them.
 async function loadPayments(_, name, cause) {
-  const [month, reports] = await Promise.all([loadMonth(name, cause !== "timer"), loadReports()]);
+  const [month, loaded] = await Promise.all([loadMonth(name, cause !== "timer"), loadReports()]);
   if (month.payments.length) month.own ??= await ownAddresses().catch(() => null);
-  return { ...month, reports };
+  return { ...month, ...loaded };
 }
 
 // The enclave has derived both kinds of address. A name or a payer's address proves nothing: a caller can choose it.
@@ -95,7 +95,7 @@ function filterBar(lines, changed) {
   return [toggle, bar];
 }
 
-function showPayments({ month, payments: signed, gaps, begins, own, reports }) {
+function showPayments({ month, payments: signed, gaps, begins, own, reports, failure }) {
   const payments = withReports(signed, reports);
   const all = paymentLines(payments).map((line) => withOwnWallet(line, own));
   const [results, status] = [el("div.stack.payments"), el("p.spoken", { role: "status" })];
@@ -124,6 +124,7 @@ function showPayments({ month, payments: signed, gaps, begins, own, reports }) {
       prose(" For the full list, run `renclave audit show --payments`.")),
     own === null && el("p.notice.wait",
       "The gateway didn’t return your wallets’ addresses, so internal transfers may be counted as payments."),
+    failure && reportsFailure(failure),
     reports.length > 0 && el("div.reported", el("p.source", "States and fees paid come from your signers."),
       reports.map(({ source }) => sourceNote(source)), month.until > Date.now() && unloggedPayments(payments, reports)),
     results, status,

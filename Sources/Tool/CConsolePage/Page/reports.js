@@ -16,6 +16,7 @@ const REPORTED_ROWS = 25;
  * @typedef {ReturnType<typeof readReport>} SignerReport
  * @typedef {{caller: string, sender: string, age: string, isOld: boolean}} ReportSource
  * @typedef {ReturnType<typeof readReportedPayment>} ReportedPayment
+ * @typedef {{reports: SignerReport[], failure: string}} LoadedReports
  */
 
 /** @type {<K extends string>(object: any, ...names: K[]) => Record<K, string>} */
@@ -55,11 +56,25 @@ function readReport(report, now) {
   };
 }
 
-/** The newest first. A gateway of an earlier release has none. */
+/**
+ * The newest first. A gateway of an earlier release has none. A failure is returned, so that the rest of a view, such
+ * as the freeze, still works.
+ * @returns {Promise<LoadedReports>}
+ */
 async function loadReports() {
-  const answer = await call("/reports").catch(() => ({}));
-  return asObjects(answer.reports, 256).map((report) => readReport(report, asNumber(answer.now_ms) ?? Date.now()));
+  try {
+    const answer = await call("/reports");
+    const now = asNumber(answer.now_ms) ?? Date.now();
+    return { reports: asObjects(answer.reports, 256).map((report) => readReport(report, now)), failure: "" };
+  } catch (caught) {
+    const error = /** @type {Failure} */ (caught);
+    return { reports: [], failure: error.status === 404 ? "" : error.message };
+  }
 }
+
+/** @param {string} failure */
+const reportsFailure = (failure) =>
+  el("p.notice.wait", "The signers’ reports couldn’t be loaded. ", foreign(failure));
 
 /**
  * Gives each payment from the audit log what its own caller has reported, if anything. An ID can be used again, so a
@@ -124,16 +139,19 @@ const balanceRow = ({ wallet, chain, address, asset, balance, in_flight: leaving
     /[1-9]/.test(leaving) && el("p.muted", foreign(grouped(leaving)), " in flight")] : badge("wait", "Unavailable"),
 });
 
-/** @param {SignerReport[]} reports */
-function balancesSection(reports) {
+/** @param {LoadedReports} loaded */
+function balancesSection({ reports, failure }) {
+  if (failure) return el("section.balances", el("h2", "Balances"), reportsFailure(failure));
   const cards = reports.filter(({ balances }) => balances.length > 0)
     .map(({ balances, balancesSource }) => [list(balances.map(balanceRow)), sourceNote(balancesSource)]);
   return el("section.balances", el("h2", "Balances"), cards.length > 0 ? cards
     : el("p.muted", "No balances are available. They appear while a signer runs with a node."));
 }
 
-/** @param {SignerReport[] | null} reports null unless signing is frozen */
-function resumingSection(reports) {
+/** @param {LoadedReports | null} loaded null unless signing is frozen */
+function resumingSection(loaded) {
+  if (!loaded) return null;
+  const { reports, failure } = loaded;
   /** @param {SignerReport} report */
   const card = ({ source, openCount, openTotals, payments }) => {
     const open = payments.filter(({ resumes }) => resumes);
@@ -145,7 +163,8 @@ function resumingSection(reports) {
         reportedRows(open)),
       sourceNote(source));
   };
-  return reports && el("section.resuming", el("h2", "What resumes when the freeze ends"), reports.map(card),
+  return el("section.resuming", el("h2", "What resumes when the freeze ends"), reports.map(card),
+    failure !== "" && reportsFailure(failure),
     el("p.muted", reports.length ? "The rules still apply. Callers that don’t report can also retry their requests."
       : prose("No signer’s report is available. Check with `renclave payments` on each signer’s machine.")));
 }
