@@ -181,8 +181,8 @@ extension WebhookEvent {
         return WebhookEvent(
             "enclave.frozen",
             lines: [
-                "The enclave on \(host) is frozen \(log.words).",
-                "It won't sign anything until members run renclave unfreeze.",
+                "Signing on \(host) is frozen \(log.words).",
+                "It signs no payments until members run renclave unfreeze.",
             ],
             data: ["host": .string(host), "rules_version": .number(version), "freezes": .array(freezes)])
     }
@@ -247,7 +247,8 @@ extension WebhookEvent {
 
     static func approved(_ proposal: RulesProposal, by member: String) -> WebhookEvent {
         let count = proposal.approvals.count
-        let head = "\(member) has approved the rules proposed by \(proposal.proposer)."
+        let rules = member == proposal.proposer ? "their own proposal" : "the rules proposed by \(proposal.proposer)"
+        let head = "\(member) has approved \(rules)."
         let next = count < proposal.needed ? [howToApprove(proposal)] : []
         return WebhookEvent(
             "proposal.approved", proposal, [head, "The proposal has \(count) of \(proposal.needed) approvals."] + next)

@@ -14,7 +14,7 @@ STEPS = [
     ['"INV-1" was mined', "--id INV-1", "Already paid", "998,800 USDC"],
     ['"daily USDC"', '"X-1" is on hold', 'Rejected as "alice"'],
     ['"INV-2" is on hold', 'Approved as "alice"', '"INV-2" was mined'],
-    ["$ renclave freeze --as carol", "Payments are frozen.", "9000 USDC", "The enclave is frozen"],
+    ["$ renclave freeze --as carol", "Payments are frozen.", "9000 USDC", "Signing is frozen"],
     ["$ renclave audit verify ", "form an unbroken sequence", "Signatures      2", "removed its sandbox"],
 ]
 

@@ -75,7 +75,7 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         notice = chat.told("carol has proposed new rules")
         assert notice["click"] == f"https://console.example/#proposal={proposal}"
         assert "·channel· http···a·b" in notice["message"] and f"inbox approve {proposal}" in notice["message"]
-        chat.told("carol has approved the rules proposed by carol")
+        chat.told("carol has approved their own proposal")
         assert f"{proposal}  waiting" in bob.run(board.gateway, "inbox").stdout
 
     with subtests.test("the change can be read without a decision"):

@@ -53,7 +53,7 @@ function progressOf(entry, isFrozen) {
       el("p.source", "Reported by the gateway")),
     state === "waiting" && el("p.because", causeOf(entry)),
     state === "approved" && el("p", isFrozen ? "The caller won't get a signature while signing is frozen."
-      : "The caller gets its signature when it retries, unless that exceeds a budget or signing is frozen."),
+      : "The caller can now go ahead, unless a budget has run out or signing is frozen."),
     state === "stale" && el("p", "The caller must send this request again. You can then approve the new request."),
     rejection && el("p", foreign(rejection.name), " rejected it: “", foreign(rejection.reason), "”"),
     transaction && el("p", "Transaction ", el("code", transaction)),

@@ -107,7 +107,7 @@ function detailsOf(approval, routine) {
   return el("div.card.about",
     el("dl.facts", row("Caller", foreign(approval.caller)), row("Rule", foreign(approval.rule)),
       row(end, moment(approval.valid_until_ms)),
-      approval.flexible && row("Pays", "at most once. Only the fee and the nonce or blockhash can change.")),
+      approval.flexible && row("Pays", "at most once. The fee can change, but the amount and recipient can’t.")),
     el("details.details", el("summary", "Details"), rawLines(summary), routine.length > 0 && rawLines(routine),
       rawLines(identity)));
 }

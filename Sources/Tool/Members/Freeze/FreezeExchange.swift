@@ -177,8 +177,8 @@ package struct FreezeExchange: Sendable {
         switch result {
         case .resumed: "The freeze has ended."
         case .waiting(let count):
-            "Signing is still frozen: \(count) of \(manifest.manifestSet.threshold) required members have "
-                + "agreed to resume under the loaded rules. To agree, members run: renclave unfreeze"
+            "Signing is still frozen. So far, \(count) of \(manifest.manifestSet.threshold) required members have "
+                + "agreed to resume. Ask the other members to run: renclave unfreeze"
         }
     }
 

@@ -50,6 +50,14 @@ package struct FreezeOutcome: Sendable {
             behind: runs.filter { !change.isActive(in: $0.status) }.map(\.words) + listed.behind)
     }
 
+    /// Who has confirmed it, and what each confirmation means.
+    package var confirmations: [String] {
+        let machines = proof.manifest.machines.isEmpty ? [] : proof.receipt(for: change).confirmed
+        return receipt.confirmed.map {
+            $0 + (machines.contains($0) ? ": it stays frozen after a restart" : ": this enclave has stopped signing")
+        }
+    }
+
     /// The listed machines that have not stored it.
     package var missingMachines: [String] { proof.manifest.machines.isEmpty ? [] : proof.receipt(for: change).behind }
 

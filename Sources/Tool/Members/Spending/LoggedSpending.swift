@@ -146,6 +146,12 @@ package struct LoggedFigures: Sendable {
 }
 
 extension GrantTerms.Loss {
+    /// How much of the limits a member's approval leaves.
+    package var sentence: String {
+        if case .none = self { return "The full limits are available, unless another member reports recent payments." }
+        return "Already counted against the limits: \(words)."
+    }
+
     /// What counts as spent, for a member.
     package var words: String {
         switch self {

@@ -222,7 +222,7 @@ extension SignerError {
                 that payment was recovered from the audit log, which doesn't record its data, so a retry can't be \
                 compared with it
                 """
-                : "a retry must have the same sender, recipient, value and data; use a new ID for a new payment")
+                : "to make another payment, use a new ID; to retry this one, repeat the original request")
     }
 }
 

@@ -101,7 +101,7 @@ struct FreezeCommand: ToolCommand {
     private func report(_ outcome: FreezeOutcome, refusal: CommandFailure?, to output: CommandOutput) throws {
         let receipt = outcome.receipt
         guard !outcome.isComplete else {
-            try output.lines(["Payments are frozen."] + receipt.confirmed.map { "Confirmed by \($0)" })
+            try output.lines(["Payments are frozen."] + outcome.confirmations.map { "Confirmed by \($0)" })
             output.remark(
                 """
                 Only the enclaves listed above have confirmed the freeze. If you have others, run this command \

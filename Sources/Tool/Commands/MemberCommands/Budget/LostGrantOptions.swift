@@ -127,7 +127,7 @@ extension GrantApprover.Outcome {
                 output.remark("You're renewing the grant for the budgets until \(end).")
                 return approval
             }
-            output.remark("You're approving a grant for the budgets until \(end). Counted as spent: \(loss.words).")
+            output.remark("You're approving a grant for the budgets until \(end). \(loss.sentence)")
             return approval
         }
     }
@@ -137,7 +137,7 @@ extension GrantApprover.Outcome {
         guard case .approved(let approval, let terms) = self else { return remarked(on: output) }
         let end = Moment(milliseconds: terms.validUntil).text
         if case .new(let loss, _, _) = terms.kind {
-            output.remark("You're approving the limits until \(end). Counted as spent: \(loss.words).")
+            output.remark("You're approving the limits until \(end). \(loss.sentence)")
         } else {
             output.remark("You're renewing the limits until \(end).")
         }

@@ -57,7 +57,8 @@ struct StatusPage {
     func summary(with steps: NextSteps) -> [String] {
         var rows = head
         let enclave = status.enclave
-        rows.add("Ready", status.isUsable && enclave?.key != nil && !steps.awaitsRenewal ? "yes" : "no")
+        let canPay = status.isUsable && enclave?.key != nil && enclave?.freeze == nil && !steps.awaitsRenewal
+        rows.add("Ready", canPay ? "yes" : "no")
         if enclave?.place.level == .trial { rows.addBelow("TRIAL: do not use it for real money") }
         if let freeze = enclave?.freeze { rows.add("Frozen", freeze) }
         if let problem = enclave?.machine?.problem { rows.add("Stored state", problem) }

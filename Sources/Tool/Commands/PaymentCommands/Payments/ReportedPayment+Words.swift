@@ -40,6 +40,7 @@ extension ReportedPayment {
         let start =
             switch state {
             case .waiting: inboxRequest == nil ? "is waiting." : "is on hold."
+            case .rejected where isRejectedByPerson: "was rejected."
             case .rejected: "was refused\(json.text("reason").map { " (\($0))" } ?? "")."
             case .sent: isCancelling ? "is being cancelled." : "was sent\(hash)."
             case .stuck: "is STUCK\(hash).\(isCancelling ? " It is being cancelled." : "")"

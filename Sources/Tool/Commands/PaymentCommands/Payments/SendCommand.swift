@@ -215,8 +215,8 @@ struct SendCommand: ToolCommand {
         guard obstacle.needsConfirmation, !obstacle.isOfFailover, session.input.isTerminal, !yes else { throw obstacle }
         let risk =
             "If its records were lost or restored, or another signer has paid from this wallet, an ID could be "
-            + "paid twice. Run renclave payments recover to find paid IDs in the audit log. Confirm only if none "
-            + "of the IDs you are about to send was paid without this signer."
+            + "paid twice. Run renclave payments recover to find paid IDs in the audit log. Confirm only if this "
+            + "signer knows about every payment that you might send again."
         for line in [obstacle.sentence, risk] { session.output.remark(line) }
         try Confirmation.ask("Have you checked this?", isGiven: false, in: session)
         _ = try await client.confirm(remarkingOn: session.output)

@@ -15,8 +15,8 @@ struct SignerAccessOptions: ParsableArguments {
     /// What a person vouches for with `payments confirm`.
     static let doubt =
         "If the journal was lost, restored or replaced, IDs that were already paid could be paid again. "
-        + "renclave payments recover finds them in the audit log. Confirm only if none of the IDs that you will "
-        + "send was paid without being recorded in this journal."
+        + "renclave payments recover finds them in the audit log. Confirm only if the journal has every "
+        + "earlier payment that you might send again."
 
     @OptionGroup var running: SignerURLOptions
 
