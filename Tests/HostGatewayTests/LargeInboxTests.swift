@@ -150,7 +150,7 @@ struct LargeInboxTests {
         rows.append(try Self.row(0, run: 2))
         for place in [0, 3] { rows[place].signedAt = 1 }
         lists.add(.signed, rows[3], at: time(40))
-        let signed = #"Signed and ready to send: 1 of 3 requests in the list "March" from c."#
+        let signed = #"The enclave has signed 1 of 3 requests in the list "March" from c."#
         #expect(sent(at: 50, among: rows) == [signed])
     }
 }

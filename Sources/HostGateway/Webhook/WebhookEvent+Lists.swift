@@ -48,7 +48,7 @@ extension WebhookEvent {
             let reasons = rows.map { "\($0.rowName): \"\($0.rejection?.reason ?? "")\"" }
             return event("list.rejected", [head] + first(mostRows, of: reasons))
         case .signed:
-            return event("list.signed", ["Signed and ready to send: \(share)."])
+            return event("list.signed", ["The enclave has signed \(share)."])
         }
     }
 

@@ -245,7 +245,9 @@ def test_approvers_and_the_books_see_the_name_and_the_mark(company):
     waiting = company.api.refuses("approval_required", "/sign", **large)
     company.write("wanted.json", waiting)
     for screen in company.tool("inbox").stdout, company.tool("approve-operation wanted.json --as alice --yes").stderr:
-        assert "Wallet old Imported anyone with the original key" in " ".join(screen.split()) and "m/44" not in screen
+        words = " ".join(screen.split())
+        assert "Imported anyone with the original key" in words and "m/44" not in words
+        assert "Wallet old" in words or '(wallet "old")' in words
     Inbox(company.instance).approve(waiting["request"], DORA)
     company.api.call("/sign", **large)
     company.api.call("/sign", wallet_name="hot", **payment())

@@ -28,7 +28,7 @@ package struct InboxPage {
     /// Adds an entry as the list shows it.
     package mutating func addOverview(of entry: InboxEntry) {
         let text = entry.text
-        var rows = PaymentBrief(entry).map(Self.overview) ?? Self.overview(of: text)
+        var rows = PaymentBrief(entry).map { Self.overview(of: $0, in: text) } ?? Self.overview(of: text)
         let identifier = text.paymentID.map { ", with the ID \(ForeignText.quoted($0))" } ?? ""
         rows.append(("Caller", "\(text.caller), under the rule \"\(text.rule)\"\(identifier)"))
         if let note = text.note { rows.append(("Caller's note", note.readableQuote)) }
@@ -42,8 +42,10 @@ package struct InboxPage {
         add("\(entry.name)  \(entry.state.rawValue)", rows)
     }
 
-    private static func overview(of brief: PaymentBrief) -> [Statement] {
-        [("Pay", "\(brief.amount), plus a fee of \(brief.fee)"), ("To", brief.recipient), ("From", brief.sender)]
+    private static func overview(of brief: PaymentBrief, in text: ApprovalText) -> [Statement] {
+        let pay = "\(brief.amount), plus a fee of \(brief.fee)"
+        let marks = text.details.filter { $0.label == DetailLabel.imported.rawValue }
+        return [("Pay", pay), ("To", brief.recipient), ("From", brief.sender)] + marks.map { ($0.label, $0.text) }
     }
 
     private static func overview(of text: ApprovalText) -> [Statement] {

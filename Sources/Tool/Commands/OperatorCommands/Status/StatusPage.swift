@@ -79,7 +79,7 @@ struct StatusPage {
         var rows = head
         rows.add("Version", status.health.version + uptime)
         let hasKey = status.enclave.map { $0.key != nil || $0.state == "ApplicationReady" } ?? true
-        let isUsable = status.isUsable && steps?.awaitsRenewal != true
+        let isUsable = status.isUsable && status.enclave?.freeze == nil && steps?.awaitsRenewal != true
         rows.add("Ready", isUsable ? hasKey ? "yes" : "yes, without a quorum key" : "no")
         for shortcoming in status.readiness.shortcomings {
             rows.addBelow("- \(shortcoming)")
