@@ -78,8 +78,8 @@ struct WaitingCall: Sendable {
         guard var new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife else {
             return refusal
         }
-        let cause = refusal.wanted?.because
-        new.because = cause.map { naming(rejectionOf: new, in: $0) }
+        let cause = refusal.wanted?.because.map { naming(rejectionOf: new, in: $0) }
+        new.because = cause
         let runs = view.runs.union([new.text.flexible?.run].compactMap(\.self))
         guard let (entry, isNew) = inbox.own.enter(inbox.warningOfRecentSignature(new), runs: runs) else {
             inbox.notices?.announceFullInbox(for: new.text.caller)
@@ -102,11 +102,16 @@ struct WaitingCall: Sendable {
 
     /// A sender who asks again argues in the note, so approvers must also see the objection.
     private func naming(rejectionOf entry: InboxEntry, in cause: WaitingCause) -> WaitingCause {
-        guard cause.reason == Reason.approvalRequired.rawValue, let payment = entry.callersPayment,
+        guard let payment = entry.callersPayment,
             let rejection = inbox.own.rejectedRequests(for: payment).last?.rejection
         else { return cause }
-        return WaitingCause(
-            .rejected, rule: cause.rule, "\(rejection.name) rejected it before: \"\(rejection.reason)\".")
+        let objection = "\(rejection.name) rejected it before: \(rejection.reason.readableQuote)."
+        let isOnlyCause = cause.reason == Reason.approvalRequired.rawValue
+        var named = WaitingCause(.rejected, rule: cause.rule, isOnlyCause ? objection : "\(objection) \(cause.brief)")
+        named.budget = cause.budget
+        named.left = cause.left
+        named.condition = cause.condition
+        return named
     }
 }
 
