@@ -120,6 +120,12 @@ def test_usdc_is_known_on_noble_sui_and_aptos(author, chain, contract):
         f"{chain} --token USDC --contract {contract} --decimals 18 --daily 100")
 
 
+def test_a_token_of_a_test_network_is_not_reused_for_the_main_network(author):
+    author.starts(f"--chain aptos --chain-id 2 --token FOO --contract {APTOS_USDC} --decimals 6 --daily 100")
+    author.says("add limit --chain aptos --chain-id 2 --token FOO --daily 5 --name second")
+    assert "--contract" in author.says("add limit --chain aptos --token FOO --daily 5 --name third", 1)
+
+
 def test_doubtful_decimals_get_a_warning_on_any_chain(author):
     token = f"--chain-id 100 --coin xDAI --daily 100 --contract {BEN} --decimals 18 --token"
     assert "can't verify that EURe on chain 100 has 18 decimals" in author.says(f"add limit {token} EURe")

@@ -232,7 +232,8 @@ struct DailyAssetOptions: ParsableArguments {
     /// Only for a token that the tool doesn't know. Members have vouched for it, and retyping it invites mistakes.
     private func contractInRules(on chain: ChainID?, among names: Names) -> (address: String, decimals: Int)? {
         guard let token, KnownChain.find(network, on: chain)?.token(token) == nil else { return nil }
-        let matches = names.assets(on: network).filter { $0.symbol == token && $0.isOn(chain) }
+        // Without a chain ID, the limit is for the main network, so a token of one test network doesn't count.
+        let matches = names.assets(on: network).filter { $0.symbol == token && [nil, chain].contains($0.chainID) }
         guard matches.count == 1, let contract = matches[0].contract else { return nil }
         return (contract.description, matches[0].decimals)
     }
