@@ -36,7 +36,7 @@ private struct Authority {
 extension RequestError {
     static let howToLoadRules = "to see how to load or renew the rules, ask a member to run: renclave status"
     static let frozen = RequestError(
-        .frozen, message: "Signing is frozen, so no payment or export is possible until the members resume it.",
+        .frozen, message: "Signing is frozen. No payment or export is possible until the members resume it.",
         hint: "run renclave status to see who froze it; to resume signing, ask the members to run renclave unfreeze")
 }
 
