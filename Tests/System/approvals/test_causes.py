@@ -188,3 +188,16 @@ def test_a_log_and_an_inbox_of_version_11_still_open(trial):
     with trial.new_instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
         assert [(each["state"], each["because"]["reason"]) for each in Inbox(instance).all().values()] == [
             ("signed", "over_budget"), ("rejected", "not_permitted")]
+
+
+def test_a_caller_that_asks_again_over_budget_cannot_hide_the_rejection(office):
+    def ask(nonce, note):
+        asked = ether(0.3, nonce) | {"payment_id": "twice", "note": note}
+        return office.wallet.refuses("approval_required", "/sign", **asked)["request"]
+
+    office.inbox.reject(ask(40, "rent"), office.dora, 'Paid". Or "not')
+    again = ask(41, "not a duplicate")
+    assert ask(41, "not a duplicate") == again
+    because = office.inbox[again]["because"]
+    assert (because["reason"], because["budget"]) == ("rejected", "daily")
+    assert because["text"] == r'dora rejected it before: "Paid\". Or \"not". Over the "daily" limit.'

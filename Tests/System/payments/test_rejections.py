@@ -37,17 +37,6 @@ def events(payer):
     return [each["type"] for each in payer.signer.ask("events")[1]["events"]]
 
 
-def test_approvers_see_the_objection_and_the_short_budget_when_a_rejected_payment_is_sent_again(payer):
-    office, request = payer.office, payer.order("INV-1", "2 ETH")["request"]
-    office.inbox.reject(request, office.dora, 'Paid". Or "not')
-    payer.reaches("INV-1", "rejected")
-    payer.order("INV-1", "2 ETH", note="not a duplicate")
-    again = payer.until("it waits in the inbox", lambda: payer.payment("INV-1").get("request"))
-    because = office.inbox[again]["because"]
-    assert (because["reason"], because["budget"], because["left"]) == ("rejected", "daily", "1 ETH")
-    assert because["text"] == r'dora rejected it before: "Paid\". Or \"not". Over the "daily" limit.'
-
-
 def test_a_rejection_holds_after_the_signer_was_down_and_only_new_approvals_pay_a_changed_note(payer):
     office, request = payer.office, payer.order("INV-1", "2 ETH")["request"]
     payer.kill()

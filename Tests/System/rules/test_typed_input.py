@@ -121,9 +121,10 @@ def test_usdc_is_known_on_noble_sui_and_aptos(author, chain, contract):
 
 
 def test_a_token_of_a_test_network_is_not_reused_for_the_main_network(author):
-    author.starts(f"--chain aptos --chain-id 2 --token FOO --contract {APTOS_USDC} --decimals 6 --daily 100")
-    author.says("add limit --chain aptos --chain-id 2 --token FOO --daily 5 --name second")
-    assert "--contract" in author.says("add limit --chain aptos --token FOO --daily 5 --name third", 1)
+    terms = "--chain aptos --token FOO --daily 5 --daily-fees 1"
+    author.starts(f"{terms} --chain-id 2 --contract {APTOS_USDC} --decimals 6")
+    author.says(f"add limit {terms} --chain-id 2 --name second")
+    assert "--contract" in author.refuses(f"add limit {terms} --name third")
 
 
 def test_doubtful_decimals_get_a_warning_on_any_chain(author):
