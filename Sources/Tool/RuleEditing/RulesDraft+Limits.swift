@@ -141,7 +141,7 @@ extension RulesDraft {
 
     /// An entry that differs is added all the same, and the check of the result names the clash.
     private func hasAsset(_ entry: JSONValue, in terms: DailyRules.Terms) -> Bool {
-        let contract = entry.text("contract").map(terms.network.address)
+        let contract = entry.text("contract").map(terms.network.token)
         return before.names.assets(on: terms.network).contains { known in
             let hasDecimals = entry.member("decimals").map { $0 == .number(known.decimals) } ?? true
             let isSameAsset = contract.map { $0 != nil && $0 == known.contract } ?? (known.contract == nil)
@@ -172,6 +172,6 @@ extension Rule {
     fileprivate func mayPay(_ daily: DailyRules) -> Bool {
         guard let token = daily.token else { return coins.limit != .nothing }
         guard let own = contract.address else { return kind.transactions.canMoveTokens && tokens.limit != .nothing }
-        return own == daily.terms.network.address(token.contract)
+        return own == daily.terms.network.token(token.contract)
     }
 }

@@ -120,6 +120,15 @@ def test_usdc_is_known_on_noble_sui_and_aptos(author, chain, contract):
         f"{chain} --token USDC --contract {contract} --decimals 18 --daily 100")
 
 
+@pytest.mark.parametrize("chain", [NOBLE, "--chain sui", "--chain aptos"])
+def test_a_token_that_is_not_an_address_can_have_a_second_limit(author, chain):
+    terms = f"{chain} --token USDC --daily 100"
+    author.starts(terms)
+    assets = author.read()["assets"]
+    assert "the new limit ADDS" in author.says(f"add limit {terms} --name second")
+    assert author.read()["assets"] == assets
+
+
 def test_a_token_of_a_test_network_is_not_reused_for_the_main_network(author):
     terms = "--chain aptos --token FOO --daily 5 --daily-fees 1"
     author.starts(f"{terms} --chain-id 2 --contract {APTOS_USDC} --decimals 6")
