@@ -61,12 +61,14 @@ RUN groupadd --gid 10000 renclave \
     && useradd --uid 10002 --gid renclave --no-create-home --home-dir /nonexistent \
         --shell /usr/sbin/nologin renclave-host
 
-# Removes the package manager, Perl, the openssl command, time zones and character sets. Nothing needs them from here
-# on; they are a third of the base image, and an attacker could use some of them. GnuTLS stays, because libpq
-# needs it. No executable links libpq, so the last line loads it as the tool does, with all of its symbols.
+# Removes the package manager and its C++ library, Perl, the account tools, the openssl command, time zones and
+# character sets. Nothing needs them from here on; they are a third of the base image, and an attacker could use some
+# of them. GnuTLS stays, because libpq needs it. No executable links libpq, so the last line loads it as the tool does,
+# with all of its symbols.
 RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^installed //p'; } \
     && for packages in 'tzdata adduser openssl' \
-        'apt libapt-pkg6.0 gpgv debian-archive-keyring' \
+        'apt libapt-pkg6.0 gpgv debian-archive-keyring libstdc++6 libxxhash0' \
+        'passwd libsemanage2 libsemanage-common libsepol2' \
         'libseccomp2 e2fsprogs libext2fs2 libss2 logsave' perl-base; do \
         found=$(installed $packages); \
         [ -z "$found" ] || dpkg --purge --force-depends --force-remove-essential --force-remove-protected $found \

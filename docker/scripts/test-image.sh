@@ -35,7 +35,7 @@ test_contents() {
     equal "no file is setuid or setgid, or writable by everyone" '' \
         "$(once find / -xdev \( -type f -perm /6000 -o ! -type l -perm -0002 ! -perm -1000 \))"
     equal "there is no package manager, compiler, interpreter or HTTP client" '' \
-        "$(once bash -c 'type -p apt curl gcc openssl perl python3 swift')"
+        "$(once bash -c 'type -p apt curl gcc openssl perl python3 swift useradd')"
     equal "libpq loads, with all of its symbols" '' "$(once env LD_BIND_NOW=1 LD_PRELOAD=libpq.so.5 true 2>&1)"
     run "it has the certificate authorities" once grep -q 'BEGIN CERTIFICATE' /etc/ssl/certs/ca-certificates.crt
 }
