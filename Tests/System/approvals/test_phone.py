@@ -98,7 +98,7 @@ def test_a_payment_of_a_token_is_approved_on_one_screen(browser, desk):
     assert not browser.texts("#view .primary")
     desk.office.inbox.approve(waiting, desk.office.dora)
     browser.click("#refresh")
-    browser.text(".progress", "unless that exceeds a budget")
+    browser.text(".progress", "unless a budget has run out")
     assert browser.texts(".actions .primary") == ["Back to the inbox"] and browser.texts(".reject")
     desk.office.wallet.call("/sign", **request)
     browser.click("#refresh")
