@@ -28,8 +28,8 @@ extension WaitingCause {
         let text = Field("text", Text(1...1024), "A human-readable explanation.")
     }
 
-    /// Whether a budget is short. That can be the sign of a stolen key.
-    package var isOverBudget: Bool { reason == Reason.overBudget.rawValue }
+    /// Whether a budget is short, also if the reason is an earlier rejection. That can be the sign of a stolen key.
+    package var isOverBudget: Bool { reason == Reason.overBudget.rawValue || budget != nil }
 
     /// Cuts a long text, because the inbox and the lines of the audit log have little room.
     package init(_ reason: Reason, rule: String, _ text: String) {

@@ -75,7 +75,7 @@ extension InboxEntry {
     mutating func learn(_ cause: WaitingCause?) {
         guard let cause else { return }
         guard let known = because else { return because = cause }
-        if cause.budget != nil, known.budget == nil { because = cause }
+        if cause.isOverBudget, !known.isOverBudget { because = cause }
     }
 
     func precedes(_ other: InboxEntry) -> Bool {
