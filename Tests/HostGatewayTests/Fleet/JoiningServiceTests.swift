@@ -261,8 +261,9 @@ struct JoiningServiceTests {
                 fleet.attempts(.peerRefused) >= 2 && fleet.attempts(.badAnswer) >= 2
             }
             #expect(fleet.lines.everything.contains { $0.contains("it refused the request with status 422") })
+            // The starts of the challenge and of the key, as lists of bytes. A single number can be part of a port.
             for line in fleet.lines.everything {
-                #expect(!line.lowercased().contains("canary") && !line.contains("119") && !line.contains("[5"))
+                #expect(!line.lowercased().contains("canary") && !line.contains("[119") && !line.contains("[5"))
             }
         }
     }
