@@ -47,7 +47,7 @@ extension DailyRules {
     func scope(for caller: String) -> LimitScope {
         LimitScope(
             caller: caller, wallet: terms.wallet, seedType: terms.seedType, chain: chainWord,
-            token: token.flatMap { terms.network.token($0.contract) })
+            token: tokenAddress)
     }
 }
 

@@ -49,6 +49,8 @@ package struct DailyRules {
     private let known: KnownChain?
     private let coin: String
     let token: (symbol: String, contract: String, decimals: Int)?
+    /// The contract of ``token``, as the enclave reads it.
+    let tokenAddress: Address?
     /// With their symbols. The first one is for the payments.
     let limits: [(symbol: String, text: String)]
     let mostFee: String
@@ -99,6 +101,17 @@ package struct DailyRules {
         self.known = known
         self.coin = coin
         self.token = token
+        tokenAddress = try token.map { token throws(CommandFailure) in try Self.read(token.contract, on: network) }
+    }
+
+    private static func read(_ contract: String, on network: Network) throws(CommandFailure) -> Address {
+        do {
+            return try network.readToken(contract)
+        } catch {
+            let refusal = error as? RequestError
+            let message = refusal?.fault?.message(subject: "--contract")
+            throw .misuse(message ?? "--contract isn't a token on \(network.name).", hint: refusal?.hint)
+        }
     }
 
     private static func token(

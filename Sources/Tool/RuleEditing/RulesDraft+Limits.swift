@@ -131,7 +131,7 @@ extension RulesDraft {
         remarks += daily.remarks
         if let callerEntry { text.append(callerEntry, to: "callers") }
         if let wallet = daily.terms.wallet { try addEntry(of: wallet) }
-        for asset in daily.assets where !hasAsset(asset, in: daily.terms) { text.append(asset, to: "assets") }
+        for asset in daily.assets where !hasAsset(asset, of: daily) { text.append(asset, to: "assets") }
         for address in daily.addresses where !hasAddress(address, on: daily.terms.network) {
             text.append(address, to: "addresses")
         }
@@ -140,11 +140,12 @@ extension RulesDraft {
     }
 
     /// An entry that differs is added all the same, and the check of the result names the clash.
-    private func hasAsset(_ entry: JSONValue, in terms: DailyRules.Terms) -> Bool {
-        let contract = entry.text("contract").map(terms.network.token)
+    private func hasAsset(_ entry: JSONValue, of daily: DailyRules) -> Bool {
+        let terms = daily.terms
+        let contract = entry.text("contract") == nil ? nil : daily.tokenAddress
         return before.names.assets(on: terms.network).contains { known in
             let hasDecimals = entry.member("decimals").map { $0 == .number(known.decimals) } ?? true
-            let isSameAsset = contract.map { $0 != nil && $0 == known.contract } ?? (known.contract == nil)
+            let isSameAsset = known.contract == contract
             return known.symbol == entry.text("symbol") && known.isOn(terms.chainID) && isSameAsset && hasDecimals
         }
     }
@@ -170,8 +171,8 @@ extension Rule {
 
     /// Whether it can move the asset of this limit.
     fileprivate func mayPay(_ daily: DailyRules) -> Bool {
-        guard let token = daily.token else { return coins.limit != .nothing }
+        guard let token = daily.tokenAddress else { return coins.limit != .nothing }
         guard let own = contract.address else { return kind.transactions.canMoveTokens && tokens.limit != .nothing }
-        return own == daily.terms.network.token(token.contract)
+        return own == token
     }
 }

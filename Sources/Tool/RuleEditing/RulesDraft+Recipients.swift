@@ -206,8 +206,8 @@ extension Network {
     /// nil unless the text is an address on this network.
     func address(_ text: String) -> Address? { try? readAddress(text) }
 
-    /// nil unless the text identifies a token. On some networks that is a type or a denom, not an address.
-    func token(_ text: String) -> Address? { try? ChainAddresses().token(in: Self.node(text), on: self) }
+    /// Reads what identifies a token. On some networks that is a type or a denom, not an address.
+    func readToken(_ text: String) throws -> Address { try ChainAddresses().token(in: Self.node(text), on: self) }
 
     /// An address in any form that rules take for a receiver, such as an X-address with its tag.
     func payee(_ text: String, mayBeOfOtherChain: Bool) -> Payee? {

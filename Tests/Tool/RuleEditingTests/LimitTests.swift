@@ -108,6 +108,15 @@ struct LimitTests {
         #expect(after.rules.count == before.rules.count + 1 && after.warnings(ofCeilingsLostSince: before).isEmpty)
     }
 
+    @Test("a mistyped contract is refused as such, and isn't taken for the coin with its ceiling")
+    func mistypedContract() throws {
+        let file = try EditedRules(terms("ETH"))
+        var mistyped = try terms("FOO")
+        mistyped.contract = (String(Self.ann.dropLast()), 6)
+        let failure = #expect(throws: CommandFailure.self) { try add(mistyped, to: file) }
+        #expect(failure?.sentence.hasPrefix("--contract ") == true)
+    }
+
     @Test("a removed rule takes only its own budgets with it")
     func removedRule() throws {
         let rules = try EditedRules(terms()).edit { try $0.removeRules(["approved payments"]) }.after
