@@ -182,7 +182,7 @@ extension WebhookEvent {
             "enclave.frozen",
             lines: [
                 "Signing on \(host) is frozen \(log.words).",
-                "It signs no payments until members run renclave unfreeze.",
+                "No payments are signed there until members run renclave unfreeze.",
             ],
             data: ["host": .string(host), "rules_version": .number(version), "freezes": .array(freezes)])
     }

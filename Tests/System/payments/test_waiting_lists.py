@@ -30,7 +30,7 @@ def test_a_waiting_list_is_summarized_reported_and_cancelled_during_a_freeze(off
         found = payer.until("the fee is reported", lambda: "'fee'" in str(each := report(payer)) and each)
     assert re.match(r"12 payments are waiting for approval\. .* approve --list 'May run-\w{6}'\n", waiting.stdout)
     assert waiting.stderr.count("Approvers run") == 1
-    assert re.search("^Will be paid +1 payment right away, for 1 USD$", waiting.stderr, re.MULTILINE), waiting.stderr
+    assert re.search("^Within limits +1 payment, for 1 USD$", waiting.stderr, re.MULTILINE), waiting.stderr
     assert (found["open"]["count"], found["open"]["totals"][0]["amount"]) == (13, "27066 USD")
 
     run(payer, "freeze --as carol --yes")

@@ -163,10 +163,11 @@ function resumingSection(loaded) {
         reportedRows(open)),
       sourceNote(source));
   };
+  const none = failure ? "" : "No signer’s report is available. ";
   return el("section.resuming", el("h2", "What resumes when the freeze ends"), reports.map(card),
     failure !== "" && reportsFailure(failure),
     el("p.muted", reports.length ? "The rules still apply. Callers that don’t report can also retry their requests."
-      : prose("No signer’s report is available. Check with `renclave payments` on each signer’s machine.")));
+      : prose(`${none}Check with \`renclave payments\` on each signer’s machine.`)));
 }
 
 /** @param {any} overview */

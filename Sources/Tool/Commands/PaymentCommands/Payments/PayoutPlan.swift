@@ -230,9 +230,9 @@ struct PayoutPlan {
     /// The rows that need no approval and fit the budgets, with their totals.
     private var permittedShare: String {
         let permitted = items.filter { $0.isDue && $0.entry.forecast == "permitted" }
-        guard !permitted.isEmpty else { return "nothing right away" }
+        guard !permitted.isEmpty else { return "no payments" }
         var sums: [String: DecimalAmount] = [:]
-        let count = "\(RowSummary.count(permitted.count)) right away"
+        let count = RowSummary.count(permitted.count)
         for entry in permitted.map(\.entry) {
             let number = entry.amount.prefix { $0 != " " }
             guard let amount = DecimalAmount(number) else { return count }
@@ -246,7 +246,7 @@ struct PayoutPlan {
     /// The rows that will not be signed at once, by their cause.
     private func addForecasts(to page: inout LabelledLines) {
         let held = items.filter { $0.isDue && $0.entry.explanation != nil }
-        if isList, !held.isEmpty { page.add("Will be paid", permittedShare) }
+        if isList, !held.isEmpty { page.add("Within limits", permittedShare) }
         let groups = Dictionary(grouping: held) { $0.entry.explanation ?? "" }
         for (explanation, group) in groups.sorted(by: { $0.key < $1.key }) {
             let numbers = group.prefix(Self.mostRowsNamed).map { "\($0.row.number)" }.joined(separator: ", ")
