@@ -20,6 +20,8 @@ package struct PaymentBrief: Equatable, Sendable {
     /// Why it needs approval, as a sentence.
     package let cause: String
 
+    package var amountAndFee: String { "\(amount), plus a fee of \(fee)" }
+
     /// nil unless it's a plain payment without a warning, and all that's left out is known to be harmless. People must
     /// see any other request in full.
     package init?(_ entry: InboxEntry) {

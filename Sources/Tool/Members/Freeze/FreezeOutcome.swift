@@ -52,10 +52,10 @@ package struct FreezeOutcome: Sendable {
 
     /// Who has confirmed it, and what each confirmation means.
     package var confirmations: [String] {
-        let machines = proof.manifest.machines.isEmpty ? [] : proof.receipt(for: change).confirmed
-        return receipt.confirmed.map {
-            $0 + (machines.contains($0) ? ": it stays frozen after a restart" : ": this enclave has stopped signing")
-        }
+        let (stopped, listed) = (": this enclave has stopped signing", proof.receipt(for: change).confirmed)
+        guard !proof.manifest.machines.isEmpty else { return listed.map { $0 + stopped } }
+        return proof.runs.filter { change.isActive(in: $0.status) }.map { $0.words + stopped }
+            + listed.map { $0 + ": it stays frozen after a restart" }
     }
 
     /// The listed machines that have not stored it.

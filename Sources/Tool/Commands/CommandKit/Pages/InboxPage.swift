@@ -43,9 +43,9 @@ package struct InboxPage {
     }
 
     private static func overview(of brief: PaymentBrief, in text: ApprovalText) -> [Statement] {
-        let pay = "\(brief.amount), plus a fee of \(brief.fee)"
         let marks = text.details.filter { $0.label == DetailLabel.imported.rawValue }
-        return [("Pay", pay), ("To", brief.recipient), ("From", brief.sender)] + marks.map { ($0.label, $0.text) }
+        return [("Pay", brief.amountAndFee), ("To", brief.recipient), ("From", brief.sender)]
+            + marks.map { ($0.label, $0.text) }
     }
 
     private static func overview(of text: ApprovalText) -> [Statement] {

@@ -35,7 +35,7 @@ package struct PaymentPage {
         }
         let identifier: String? = text.paymentID ?? text.flexible?.identifier
         let reference: String = identifier.map { ", with the ID \(ForeignText.quoted($0))" } ?? ""
-        var top = row("Pay", "\(brief.amount), plus a fee of \(brief.fee)")
+        var top = row("Pay", brief.amountAndFee)
         top += row("To", brief.recipient)
         top += row("From", brief.sender)
         top += row("Caller", text.caller + reference)

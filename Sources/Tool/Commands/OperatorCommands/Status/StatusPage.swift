@@ -53,12 +53,15 @@ struct StatusPage {
         return rows
     }
 
+    private func isReady(with steps: NextSteps?) -> Bool {
+        status.isUsable && status.enclave?.freeze == nil && steps?.awaitsRenewal != true
+    }
+
     /// The everyday page: whether it can pay, and who must act.
     func summary(with steps: NextSteps) -> [String] {
         var rows = head
         let enclave = status.enclave
-        let canPay = status.isUsable && enclave?.key != nil && enclave?.freeze == nil && !steps.awaitsRenewal
-        rows.add("Ready", canPay ? "yes" : "no")
+        rows.add("Ready", isReady(with: steps) && enclave?.key != nil ? "yes" : "no")
         if enclave?.place.level == .trial { rows.addBelow("TRIAL: do not use it for real money") }
         if let freeze = enclave?.freeze { rows.add("Frozen", freeze) }
         if let problem = enclave?.machine?.problem { rows.add("Stored state", problem) }
@@ -79,8 +82,7 @@ struct StatusPage {
         var rows = head
         rows.add("Version", status.health.version + uptime)
         let hasKey = status.enclave.map { $0.key != nil || $0.state == "ApplicationReady" } ?? true
-        let isUsable = status.isUsable && status.enclave?.freeze == nil && steps?.awaitsRenewal != true
-        rows.add("Ready", isUsable ? hasKey ? "yes" : "yes, without a quorum key" : "no")
+        rows.add("Ready", isReady(with: steps) ? hasKey ? "yes" : "yes, without a quorum key" : "no")
         for shortcoming in status.readiness.shortcomings {
             rows.addBelow("- \(shortcoming)")
         }
