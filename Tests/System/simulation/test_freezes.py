@@ -4,6 +4,7 @@
 
 import json
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -40,6 +41,16 @@ def test_a_false_alarm_ends_with_one_command_for_each_member_at_any_gateway(flee
         machine.end()
     fleet.mend()
     assert FROZEN not in fleet.unlock(first, fleet.bob, fleet.carol) and signs(fleet)
+
+
+def test_the_status_is_not_ready_during_a_freeze(single):
+    def readiness():
+        pages = [single.alice.run(single.first, "status", *more, code=None).stdout for more in ([], ["--details"])]
+        return [re.search(r"(?m)^Ready +(\w+)", page)[1] for page in pages]
+
+    assert readiness() == ["yes", "yes"]
+    single.freeze(single.first, single.carol)
+    assert readiness() == ["no", "no"]
 
 
 def test_a_second_freeze_needs_its_own_resumptions(single):

@@ -244,10 +244,11 @@ def test_approvers_and_the_books_see_the_name_and_the_mark(company):
     large = payment(101, nonce=7) | {"wallet_name": "old", "payment_id": "marked"}
     waiting = company.api.refuses("approval_required", "/sign", **large)
     company.write("wanted.json", waiting)
-    for screen in company.tool("inbox").stdout, company.tool("approve-operation wanted.json --as alice --yes").stderr:
+    overview = company.tool("inbox").stdout
+    whole = company.tool("approve-operation wanted.json --as alice --yes").stderr
+    for screen, name in (overview, '(wallet "old")'), (whole, "Wallet old"):
         words = " ".join(screen.split())
-        assert "Imported anyone with the original key" in words and "m/44" not in words
-        assert "Wallet old" in words or '(wallet "old")' in words
+        assert name in words and "Imported anyone with the original key" in words and "m/44" not in words
     Inbox(company.instance).approve(waiting["request"], DORA)
     company.api.call("/sign", **large)
     company.api.call("/sign", wallet_name="hot", **payment())
