@@ -323,6 +323,8 @@ class World(CompanyWithHomes):
             self.unlock(machine, *people)
         elif "renclave unfreeze" in hint:
             self.unfreeze(machine, *people)
+        elif hint.endswith("run: renclave status"):
+            self._bring_back_rules(machine, people)
         elif "renclave rules" in hint:
             self.change_rules(machine, *people)
         elif "renclave budget grant" in hint:
@@ -331,6 +333,14 @@ class World(CompanyWithHomes):
         else:
             return False
         return self._follow_tool(machine, self.said[before:], people)
+
+    def _bring_back_rules(self, machine, people):
+        """The members who are present may not have all approvals of the last rules."""
+        shown = self.tool(people[0], machine, "status")
+        if "renclave unlock" in shown:
+            shown = self.unlock(machine, *people)
+        if re.search("approve a higher version|renclave rules new", shown):
+            self.change_rules(machine, *people)
 
     def _follow_tool(self, machine, shown, people):
         if split := re.search(r"(?:for different enclaves|or your approval): (.*)", shown):
