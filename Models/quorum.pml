@@ -177,19 +177,8 @@ inline leave(t, target) {
     advance(t)
 }
 
-/* What `QuorumFile.following` does with an offer of one branch, and of all choices. */
-inline follow(t, offer) {
-    head = LAST(chain[t]); placed = 1; proven = 1; isChosen = false;
-    for (node : 1 .. CHANGES) { line[node] = 0 }
-    line[0] = 1;
-    for (node : 1 .. CHANGES) {
-        if
-        :: HAS(chain[t] | abandoned[t] | offer, node) -> place(t)
-        :: else
-        fi
-    }
-    advance(t);
-    leaf = LAST(offer & ~line[head]);
+/* Judges the branch that goes through `leaf`, and moves to it if the tool would. */
+inline consider(t) {
     for (each : 1 .. CHANGES) { leaf = (!HAS(line[head], leaf) && HAS(line[each], leaf) -> each : leaf) }
     judge(t);
     if
@@ -206,7 +195,29 @@ inline follow(t, offer) {
         judge(t)
     :: else
     fi;
-    abandoned[t] = abandoned[t] | (isFork && !isOpen -> theirs : 0);
+    abandoned[t] = abandoned[t] | (isFork && !isOpen -> theirs : 0)
+}
+
+/* What `Following` does with an offer of one branch, and of all choices. */
+inline follow(t, offer) {
+    head = LAST(chain[t]); placed = 1; proven = 1; isChosen = false;
+    for (node : 1 .. CHANGES) { line[node] = 0 }
+    line[0] = 1;
+    for (node : 1 .. CHANGES) {
+        if
+        :: HAS(chain[t] | abandoned[t] | offer, node) -> place(t)
+        :: else
+        fi
+    }
+    advance(t);
+    /* An unnamed change can be placed apart from the changes before it, which then form a branch of their own. */
+    leaf = LAST(offer & ~line[head] & ~line[LAST(offer & ~line[head])]);
+    if
+    :: leaf != 0 -> consider(t)
+    :: else
+    fi;
+    leaf = LAST(offer & ~line[head]);
+    consider(t);
     chain[t] = line[head]
 }
 
