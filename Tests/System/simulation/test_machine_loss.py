@@ -86,15 +86,19 @@ class Installation:
 
         wait_until("all are paid", is_paid, 0.2)
 
+    def confirm(self, option=""):
+        """It can fail and be asked for again, because a standby that notices the restore late starts a new catch-up."""
+        command = f"renclave payments confirm --yes {option} --signer {self.payer.signer.url} 2>&1 || true"
+        print(" ", said := self.trial.run(self.balancer.url, command).stdout)
+        return said
+
     def follow(self, hint):
         """Do what a refusal asks of people."""
-        if "payments recover" in hint:
-            said = self.trial.run(self.balancer.url, f"renclave payments recover --signer {self.payer.signer.url} "
-                                                     "2>&1 || true").stdout
-            # A standby that reconnects later, and notices the restore too, ends the sender's term once more.
-            if "The journal is complete" not in said and "a running signer reconnects automatically" not in said:
-                assert "is only available as a copy" in said and "renclave payments confirm" in said, said
-                self.payer.tool("confirm --yes")
+        if "payments confirm" in hint:
+            # There's no gap if the signer had read past the lost log before the database's disk was copied.
+            if "add --accept-gaps" in (said := self.confirm()):
+                assert "is only available as a copy" in said, said
+                self.confirm("--accept-gaps")
             return True
         if "no_grant" in hint and not any(custody(each) == "held" for each in self.instances):
             said = self.trial.run(self.instances[0].url, f"{GRANT} --as alice --spent-from-gateway", 1).stderr
@@ -187,7 +191,8 @@ def test_each_id_is_mined_once_the_limit_holds_and_the_report_names_its_gap(tria
               site.kill_gateway_of_holder, site.pause_holder, site.lose_disk_of_holder, site.lose_disk_of_database]
     for fault in faults:
         print(fault.__name__)
-        site.begin((PAYMENTS - 4) // len(faults))
+        # The faults begin four payments themselves, and at least one must be new after the last fault.
+        site.begin((PAYMENTS - 5) // len(faults))
         fault()
         site.finish()
         site.check_budget()
