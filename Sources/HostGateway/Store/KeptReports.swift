@@ -4,7 +4,7 @@
 import Contract
 import GatewayAPI
 
-/// One signer's report. The gateway checks its form, and keeps its parts as they were written.
+/// One signer's report. The gateway checks its form, and keeps its values as they were written.
 struct KeptReport: Sendable {
     /// In the signer's own words.
     struct Problem: Sendable {
@@ -42,9 +42,9 @@ struct KeptReport: Sendable {
         self.time = time
         signer = try body[keys.signer]
         caller = try body[keys.caller]
-        balances = try body[keys.balances.reading(List(Sealed()))]
+        balances = try body[keys.balances].map(Self.withoutNulls)
         balancesAge = try body[keys.balancesAge]
-        payments = try body[keys.payments.reading(List(Sealed()))]
+        payments = try body[keys.payments].map(Self.withoutNulls)
         open = try body[keys.open.reading(Sealed())]
         nextDue = try body[keys.next].map { time + $0 }
         writtenProblems = body.has(keys.problems) ? try body[keys.problems.reading(List(Sealed()))] : []
@@ -57,6 +57,13 @@ struct KeptReport: Sendable {
             try body[keys.balances].map { balance throws(RequestError) in
                 try [balance[ReportCalls.BalanceKeys.keys.chain], balance[ReportCalls.BalanceKeys.keys.address]]
             })
+    }
+
+    /// A request may have `null` for an absent field, but the OpenAPI document promises that a response doesn't.
+    private static func withoutNulls(_ part: JSONBody) -> [UInt8] {
+        var object = JSONObject(capacity: part.node.byteCount)
+        for name in part.names { object.write(Field(name, Sealed().optional, ""), part[name]?.written) }
+        return object.finished()
     }
 
     func write(to object: inout JSONObject) {

@@ -45,6 +45,18 @@ struct KeptReportsTests {
         #expect(KeptReports.keeping(reports, at: KeptReports.lifetime + 1).map(\.time) == [4])
     }
 
+    @Test("a field that was sent as null is left out of the list")
+    func nulls() throws {
+        let payment = #"{"id":null,"state":"sent","final":false,"chain":"base","open":null}"#
+        let balance = #"{"wallet":null,"chain":"base","address":"a","asset":"USDC"}"#
+        let body = #"{"signer":"one","balances":[\#(balance)],"payments":[\#(payment)],"open":{"count":0,"totals":[]}}"#
+        var listed = JSONObject()
+        try report(Array(body.utf8), at: 1).write(to: &listed)
+        let text = String(decoding: listed.finished(), as: UTF8.self)
+        #expect(text.contains(#""balances":[{"chain":"base","address":"a","asset":"USDC"}]"#))
+        #expect(text.contains(#""payments":[{"state":"sent","final":false,"chain":"base"}]"#))
+    }
+
     @Test("an invalid nested field is refused, so that it can't spoil the list for its readers")
     func invalid() {
         let error = #expect(throws: RequestError.self) { try report(Self.body("one", open: -1), at: 1) }
