@@ -157,6 +157,7 @@ extension Engine {
             payment.since = now
             payment.repeatMark = payment.isProtectedByRepeatMark ? .undelivered : nil
             schedule.forget(payment.key)
+            for next in book.payments(in: slot + 1) { schedule.wake(next.key) }
         }
         book.save(payment)
         return false

@@ -114,6 +114,14 @@ struct Schedule: Sendable {
         if histories[key]?.costlySince.take() != nil { retries[key]?.due = now }
     }
 
+    /// For a payment that is bound to the slot after one that has just been signed. Otherwise, each payment in a row of
+    /// recovered ones would wait for its own backoff.
+    mutating func wake(_ key: PaymentKey) {
+        guard let retry = retries[key], retry.lane == .other, retry.isBoundToSlot else { return }
+        retries[key] = nil
+        urgent.append(key)
+    }
+
     /// For a payment that has entered the inbox. The next one in its lane can probably follow.
     mutating func recordNewRequest(of key: PaymentKey, at now: Moment) {
         guard histories[key]?.activeLane != nil, histories[key]?.allowance.take(for: .gone, at: now) == true,

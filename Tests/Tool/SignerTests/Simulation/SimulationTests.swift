@@ -62,6 +62,11 @@ struct PaymentSimulationTests {
         try await Simulation<SimulatedEVM>(seed: seed).run()
     }
 
+    @Test("dozens of recovered payments that are bound to their nonces follow each other without a backoff")
+    func recoveredRow() async throws {
+        try await Simulation<SimulatedEVM>(seed: 1097).run()
+    }
+
     private func run<World: SimulatedWorld>(_: World.Type, seeds: [Int], reaching special: Set<String>) async throws {
         let chosen = ProcessInfo.processInfo.environment["RENCLAVE_PAYMENTS_SEED"].flatMap { Int($0) }
         var seen: Set<String> = []
