@@ -169,7 +169,9 @@ extension EVMFamily {
     }
 
     private func requireExplained(upTo count: Int64, in book: Book<Self>) throws(SignerError) {
-        let first = firstFreeNonce(from: stored.explainedCount, in: book)
+        var first = stored.explainedCount
+        // A recovery reads only the newest part of the log, so its pending transactions can follow the journal's own.
+        while book.isTaken(first) || book.hasOpenLoggedAttempt(in: first) { first += 1 }
         guard first < count else { return }
         throw SignerError(
             .needsConfirmation,

@@ -79,6 +79,11 @@ struct Book<Chain: ChainTypes>: Sendable {
         return undecided.contains(slot) && occupants(of: slot).contains { $0.attempt.isSent }
     }
 
+    /// Whether the audit log shows a transaction that can still be mined in the slot.
+    func hasOpenLoggedAttempt(in slot: Slot) -> Bool {
+        occupants(of: slot).contains { !$0.attempt.isSent && $0.attempt.status == .open }
+    }
+
     /// Whether any attempt in a watched slot has this status. A new attempt is open, whatever the earlier ones are.
     func hasAttempt(_ status: SlotStatus, in slot: Slot) -> Bool {
         payments(in: slot).contains { $0.attempts.contains { $0.slot == slot && $0.status == status } }

@@ -65,6 +65,32 @@ private final class Failover<World: SimulatedWorld> {
         try new.invoices.checkTotals(on: new.chain)
     }
 
+    /// The replica has the first two of four pending transactions, and the log has the others.
+    ///
+    /// - Returns: whether the audit log is enough to resume.
+    func resumesWithPendingTransactions(losing lost: Slot? = nil) async throws -> Bool {
+        old.gateway.keeps = 0
+        try await send(upTo: 2)
+        try new.signer.replicate(old.signer)
+        passed = old.gateway.log.count
+        try await send(upTo: 4)
+        try new.signer.records.markAsFailedOver()
+        try new.invoices.forgetReports(restored: new.signer.payment(withID:))
+        try new.startSigner()
+        let log = old.gateway.log.dropFirst(passed).filter { $0.slot != lost }
+        for request in [try new.signer.recoveryRequest(for: log), .survey, .confirm(.byAuditLog())] {
+            try new.request(request, for: "catch-up")
+            repeat { try await new.advance() } while new.inFlight.contains("catch-up")
+        }
+        return new.signer.engine?.isRestored == false
+    }
+
+    /// Mines nothing.
+    private func send(upTo count: Int) async throws {
+        for _ in 0..<40 { try await old.passTick(1, requesting: count, isCalm: true) }
+        try #require(old.chain.pool.count == count)
+    }
+
     private func catchUp() async throws {
         try await ask(new.signer.recoveryRequest(for: []))
         while new.signer.engine?.family.awaitsExpiry == true { try await ask(.survey) }
@@ -97,6 +123,14 @@ struct FailoverTests {
         for seed: UInt64 in 0..<3 {
             try await Failover<SimulatedSolana>(seed: seed).run(isFenced: isFenced)
             try await Failover<SimulatedTron>(seed: seed).run(isFenced: isFenced)
+        }
+    }
+
+    @Test("pending transactions are explained by the journal and the log together, but not with one missing")
+    func pendingTransactions() async throws {
+        #expect(try await Failover<SimulatedEVM>(seed: 0).resumesWithPendingTransactions())
+        for lost: Slot in [2, 3] {
+            #expect(try await !Failover<SimulatedEVM>(seed: 0).resumesWithPendingTransactions(losing: lost))
         }
     }
 
