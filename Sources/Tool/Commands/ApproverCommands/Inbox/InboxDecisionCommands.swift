@@ -143,7 +143,7 @@ struct InboxApproveCommand: ToolCommand {
         let question = isPayment ? "Approve this payment?" : RecipientOptions.question(for: receiver)
         try Confirmation.ask(question, isGiven: decision.yes, in: session)
         let after = try await decision.send(entry, as: person, rejectingFor: nil, in: session).entry
-        let next = after.state == .approved ? " The caller gets the result when it retries." : ""
+        let next = after.state == .approved ? " \(Self.nextStep(for: entry))" : ""
         try session.output.lines([
             "Approved as \(person.alias.quoted). It has \(after.count()) of \(entry.text.needed) approvals.\(next)"
         ])
@@ -151,6 +151,13 @@ struct InboxApproveCommand: ToolCommand {
         session.output.remark(
             "Warning: The approval that the gateway has stored in your name doesn't verify, so it may not count. "
                 + "If the request is still waiting after the caller retries, run this command again.")
+    }
+
+    /// What happens to a request that has all of its approvals.
+    private static func nextStep(for entry: InboxEntry) -> String {
+        PaymentHeadline(of: entry.text) == nil
+            ? "The caller gets the result when it retries."
+            : "The signer now sends the payment by itself. Any other caller gets the result when it retries."
     }
 
     private static func isOpen(_ entry: InboxEntry) -> Bool { entry.state == .waiting || entry.state == .approved }
@@ -162,7 +169,7 @@ struct InboxApproveCommand: ToolCommand {
         let progress = "It has \(entry.count()) of \(entry.text.needed) approvals."
         var lines = ["You have already approved request \(entry.name) as \(name.quoted). \(progress)"]
         if entry.state == .approved {
-            lines.append("The caller gets the result when it retries.")
+            lines.append(Self.nextStep(for: entry))
         } else {
             let names = entry.remainingApprovers.map(\.quoted).joined(separator: ", ")
             let others = names.isEmpty ? "" : " Can still approve: \(names)."
