@@ -65,7 +65,8 @@ package final class HTTPClient: Sendable {
         try Task.checkCancellation()
         let context = origin.isEncrypted ? try context(for: tls ?? .makeClientConfiguration()) : nil
         let connection =
-            takeIdle(to: origin, context).map { $0.eventLoop.makeSucceededFuture($0) } ?? connect(to: origin, context)
+            takeIdle(to: origin, context).map { $0.eventLoop.makeSucceededFuture($0) }
+            ?? connect(to: origin, context, trustsSystem: tls == nil || tls?.trustRoots == .default)
         let outcome = connection.eventLoop.makePromise(of: ReplyCollector.Outcome.self)
         let exchange = ReplyCollector.Exchange(
             head: request.head(for: origin), body: request.body ?? [], outcome: outcome, hasRoom: hasRoom,
@@ -99,7 +100,9 @@ package final class HTTPClient: Sendable {
 
     // MARK: Connections
 
-    private func connect(to origin: HTTPOrigin, _ context: NIOSSLContext?) -> EventLoopFuture<any Channel> {
+    private func connect(
+        to origin: HTTPOrigin, _ context: NIOSSLContext?, trustsSystem: Bool
+    ) -> EventLoopFuture<any Channel> {
         let port = Int(origin.port)
         // Without a name, NIOSSL compares the certificate with the address of the connection.
         let name = (try? SocketAddress(ipAddress: origin.host, port: port)) == nil ? origin.host : nil
@@ -107,7 +110,7 @@ package final class HTTPClient: Sendable {
             [bodyLimit] channel in
             channel.eventLoop.makeCompletedFuture {
                 let pipeline = channel.pipeline.syncOperations
-                if let context { try pipeline.addHandler(NIOSSLClientHandler(context: context, serverHostname: name)) }
+                if let context { try pipeline.addHandler(Self.handler(context, for: name, trustsSystem: trustsSystem)) }
                 try pipeline.addHTTPClientHandlers()
                 try pipeline.addHandler(ReplyCollector(bodyLimit: bodyLimit))
             }
@@ -116,6 +119,18 @@ package final class HTTPClient: Sendable {
             return bootstrap.connect(host: origin.address, port: port)
         }
         return bootstrap.connect(to: address)
+    }
+
+    /// A private authority can vouch for a named server with a certificate for its address, but a public one can't.
+    private static func handler(
+        _ context: NIOSSLContext, for name: String?, trustsSystem: Bool
+    ) throws -> NIOSSLClientHandler {
+        guard let name, trustsSystem else { return try NIOSSLClientHandler(context: context, serverHostname: name) }
+        return try ._makeSSLClientHandler(context: context, serverHostname: name) { certificate, channel in
+            CertificateNames(besideAddressesIn: certificate)?.contains(name) == false
+                ? channel.eventLoop.makeFailedFuture(NIOSSLExtraError.failedToValidateHostname)
+                : channel.eventLoop.makeSucceededVoidFuture()
+        }
     }
 
     private func context(for configuration: TLSConfiguration) throws -> NIOSSLContext {

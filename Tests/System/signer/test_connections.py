@@ -11,15 +11,15 @@ import pytest
 from instances import PATIENCE, ROOT, Server, find_executables, make_certificate
 from json_servers import JSONServer
 from needs import needs_root
-from signer_process import Signer
+from signer_process import Signer, running_signer
 
 
 class PrivateNode(JSONServer):
     """Its certificate signs itself."""
 
-    def __init__(self, name):
+    def __init__(self, name, **fields):
         super().__init__()
-        make_certificate(name)
+        make_certificate(name, **fields)
         self.certificate, context = f"{name}.crt", ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.certificate, f"{name}.key")
         self.socket, self.url = context.wrap_socket(self.socket, server_side=True), self.url.replace("http", "https")
@@ -44,6 +44,17 @@ def test_a_node_is_trusted_by_the_installed_authorities_or_by_ssl_cert_file(benc
             "--data", "1", "--no-token", "--listen", f"127.0.0.1:{server.port}", "--node", node.url]
         with server.running():
             assert expected in json.dumps(Signer(None, f"{server.url}/").rpc("eth_blockNumber"))
+
+
+@pytest.mark.parametrize(("hosts", "dialed", "expected"), [
+    ("IP:127.0.0.1", "127.0.0.1", "0x7"), ("IP:127.0.0.1,DNS:localhost", "localhost", "0x7"),
+    ("IP:127.0.0.1", "localhost", "certificate"), ("IP:127.0.0.1,DNS:other.test", "localhost", "certificate")])
+def test_a_certificate_for_an_address_is_not_valid_for_a_name_that_resolves_to_it(bench, folder, hosts, dialed,
+                                                                                 expected):
+    with PrivateNode(folder / "node", hosts=hosts).running() as node, running_signer(
+            bench.trial, bench.instance.url, "--caller", "payouts.pem", "--type", "hot", "--data", "1",
+            "--node", node.url.replace("127.0.0.1", dialed), SSL_CERT_FILE=node.certificate) as signer:
+        assert expected in json.dumps(signer.rpc("eth_blockNumber"))
 
 
 def test_the_image_and_both_packages_bring_the_authorities():
