@@ -184,13 +184,14 @@ def test_a_moved_journal_keeps_its_payments_and_cursors_and_the_file_signs_nothi
     request = payer.order("large", "2 ETH", note="rent")["request"]
     move = f"move --state {payer.state} --to {url}"
     assert "A signer is using the journal" in renclave(payer, move, 1).stderr
+    cursor = payer.signer.ask("events?limit=1")[1]["cursor"]
     payer.stop()
     listed = renclave(payer, f"list --json --state {payer.state}").stdout
     assert renclave(payer, move).stdout == "Moved and verified 2 payments.\n"
     assert renclave(payer, f"list --json --state {url}").stdout == listed
-    assert "already contains a journal" in renclave(payer, move, 1).stderr
-    assert payer.start().refusal("second", 2)["reason"] == "needs_confirmation"
-    cursor = payer.signer.ask("events?limit=1")[1]["cursor"]
+    assert "has been moved to PostgreSQL" in renclave(payer, move, 1).stderr
+    assert (payer.state / "moved-to-postgresql").read_text() == ""
+    assert payer.start().refusal("second", 2)["reason"] == "journal_unavailable"
     payer.stop()
     payer.database = url
     assert payer.start().pay("first", 1) == first
@@ -198,6 +199,33 @@ def test_a_moved_journal_keeps_its_payments_and_cursors_and_the_file_signs_nothi
     office.approve(request)
     payer.reaches("large", "sent")
     assert payer.order("second", "0.1 ETH")["number"] == 3 and len(payer.paid()) == 3
+
+
+def test_a_moved_journal_cannot_be_read_or_recovered_so_it_cannot_pay_an_id_again(payer, folder):
+    shutil.copytree(ROOT / "Tests/Vectors/files/27/signer", payer.state)
+    for command in ("list", "show row", f"backup {folder}/backup"):
+        assert "has been moved to PostgreSQL" in renclave(payer, f"{command} --state {payer.state}", 1).stderr
+    payer.database = None
+    payer.start()
+    for command in ("recover", "confirm --yes"):
+        assert "has been moved to PostgreSQL" in payer.tool(command, code=1).stderr
+    payer.stop()
+    payer.journal.unlink()
+    assert payer.start().refusal("row")["reason"] == "journal_unavailable"
+    assert not payer.journal.exists() and not payer.gateway.signed
+
+
+def test_an_interrupted_move_asks_to_be_repeated_and_never_overwrites_the_database(payer):
+    shutil.copytree(ROOT / "Tests/Vectors/files/27/signer", payer.state)
+    moved, moving = payer.state / "moved-to-postgresql", payer.state / "moving-to-postgresql"
+    move = f"move --state {payer.state} --to {payer.database}"
+    moved.rename(moving)
+    assert "renclave payments move again" in renclave(payer, f"list --state {payer.state}", 1).stderr
+    assert renclave(payer, move).stdout == "Moved and verified 2 payments.\n"
+    moved.rename(moving)
+    assert "The earlier move may have finished" in renclave(payer, move, 1).stderr
+    moving.unlink()
+    assert "Use an empty database" in renclave(payer, move, 1).stderr
 
 
 def test_a_backup_of_the_database_is_a_file_from_which_a_signer_recovers(payer, folder):

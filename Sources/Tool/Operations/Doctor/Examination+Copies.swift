@@ -66,6 +66,7 @@ extension Examination {
         let named = session.environment("RENCLAVE_SIGNER_STATE")
         let units = Directory.files(in: Self.journalsOfUnits).map { Directory.path(of: $0, in: Self.journalsOfUnits) }
         let folders = [named ?? own].compactMap(\.self) + units
-        return folders.map { Directory.path(of: "payments.sqlite", in: $0) }.filter(MemberFiles.exists)
+        return folders.filter { !MemberFiles.exists(Directory.path(of: "moved-to-postgresql", in: $0)) }
+            .map { Directory.path(of: "payments.sqlite", in: $0) }.filter(MemberFiles.exists)
     }
 }

@@ -23,8 +23,7 @@ struct RecoveredPayment<Chain: ChainTypes>: Sendable {
 
 extension Engine {
     private static var restoredSentence: String {
-        "The journal is a backup or is being recovered, so it may be missing more recent payments. If you moved it "
-            + "to PostgreSQL, don't recover or confirm this copy: set RENCLAVE_SIGNER or RENCLAVE_SIGNER_STATE instead."
+        "The journal is a backup or is being recovered, so it may be missing more recent payments."
     }
 
     func requireCompleteJournal() throws(SignerError) {

@@ -39,6 +39,10 @@ extension Database {
 enum JournalFault: Error, Equatable {
     case damaged(String)
     case newer(version: Int64)
+    /// `payments move` has replaced it with a journal in PostgreSQL.
+    case moved
+    /// `payments move` began, so PostgreSQL may or may not have the journal.
+    case moving
     case full
     /// A write would have given two rows one key.
     case constraint
@@ -50,7 +54,7 @@ enum JournalFault: Error, Equatable {
     /// Whether only an operator can end it.
     var lasts: Bool {
         switch self {
-        case .damaged, .newer: true
+        case .damaged, .newer, .moved, .moving: true
         case .full, .constraint, .unreachable, .disconnected: false
         }
     }
@@ -60,6 +64,8 @@ enum JournalFault: Error, Equatable {
         switch self {
         case .damaged(let how): "is damaged (\(how))"
         case .newer(let version): "has format version \(version), which requires a newer release of renclave"
+        case .moved: "has been moved to PostgreSQL"
+        case .moving: "has an unfinished move to PostgreSQL"
         case .full: "cannot be written because its disk is full"
         case .constraint: "rejected a duplicate row"
         case .unreachable(let why), .disconnected(let why): "cannot be read or written (\(why))"
@@ -71,6 +77,8 @@ enum JournalFault: Error, Equatable {
         case .damaged:
             "stop the signer, and see docs/operating/journal-recovery.md"
         case .newer: "use the release that wrote the journal"
+        case .moved: "set RENCLAVE_SIGNER to the signer's URL, or RENCLAVE_SIGNER_STATE to the database's URL"
+        case .moving: "run renclave payments move again with the same database, before you start a signer on it"
         case .full: "free up space on that disk, then try again"
         case .constraint, .unreachable: "check the journal's disk and file permissions, then try again"
         case .disconnected: "check the database and its URL, then try again; a running signer reconnects automatically"

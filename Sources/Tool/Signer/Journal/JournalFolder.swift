@@ -10,6 +10,16 @@ struct JournalFolder: Sendable {
 
     var file: String { Directory.path(of: "payments.sqlite", in: path) }
 
+    /// An empty file beside the journal, so that it also prevents a new journal in this folder.
+    private var movedMarker: String { Directory.path(of: "moved-to-postgresql", in: path) }
+
+    /// The marker's name until the database has committed its copy.
+    private var movingMarker: String { Directory.path(of: "moving-to-postgresql", in: path) }
+
+    var isMoved: Bool { MemberFiles.exists(movedMarker) }
+
+    var isMoving: Bool { MemberFiles.exists(movingMarker) }
+
     /// True also if it cannot be told, because the folder may not be entered.
     var mayHaveFile: Bool {
         var status = stat()
@@ -49,6 +59,29 @@ struct JournalFolder: Sendable {
         // The paths are copied for the calls. What a lost journal has left to roll back must not touch the new one.
         unsafe unlink("\(file)-journal")
         guard unsafe rename(draft, file) == 0, fsync(folder) == 0 else { throw JournalFault(errno: errno) }
+    }
+
+    func beginMove() throws(JournalFault) {
+        close(try Self.descriptor(of: movingMarker, O_CREAT | O_WRONLY | O_NOFOLLOW))
+        try sync()
+    }
+
+    func finishMove() throws(JournalFault) {
+        guard unsafe rename(movingMarker, movedMarker) == 0 else { throw JournalFault(errno: errno) }
+        try sync()
+    }
+
+    private func sync() throws(JournalFault) {
+        let folder = try Self.descriptor(of: path, O_RDONLY | O_DIRECTORY)
+        defer { close(folder) }
+        guard fsync(folder) == 0 else { throw JournalFault(errno: errno) }
+    }
+
+    /// A moved journal doesn't have the IDs that were paid since, so it must neither pay nor answer questions.
+    func requireNotMoved() throws(JournalFault) {
+        // In the order of the rename, so that it can't hide both names.
+        if isMoving { throw .moving }
+        if isMoved { throw .moved }
     }
 
     /// Takes a lock that ends with this process, or when its descriptor is closed.

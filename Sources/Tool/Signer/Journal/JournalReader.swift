@@ -9,9 +9,12 @@ package import Session
 package struct JournalReader: Sendable {
     private let location: JournalLocation
 
-    package init(at location: JournalLocation) throws(CommandFailure) {
+    package init(at location: JournalLocation, allowsUnfinishedMove: Bool = false) throws(CommandFailure) {
         self.location = location
-        guard case .folder(let path) = location, !JournalFolder(path: path).mayHaveFile else { return }
+        guard case .folder(let path) = location else { return }
+        let folder = JournalFolder(path: path)
+        if !(allowsUnfinishedMove && folder.isMoving) { try explainingFaults(folder.requireNotMoved) }
+        guard !folder.mayHaveFile else { return }
         throw .failed(
             "There is no journal in \(path.quoted).",
             hint: "Specify the signer's directory with --state, or a running signer with --signer.")
@@ -126,8 +129,9 @@ package struct JournalReader: Sendable {
 
     // MARK: A move
 
-    /// Copies a folder's journal into an empty database, and leaves the file as a backup that signs nothing. The file
-    /// is marked first, so a crash never leaves two journals that both send.
+    /// Copies a folder's journal into an empty database, and marks the folder as moved. It's marked before the database
+    /// commits, so a crash never leaves two journals that both send, and the move can then be repeated. Earlier
+    /// releases don't know the marker, so the file is also marked as a backup.
     ///
     /// - Returns: how many payments it has.
     package func move(to url: PostgresURL) throws(CommandFailure) -> Int64 {
@@ -141,23 +145,32 @@ package struct JournalReader: Sendable {
             return file
         }
         let store = PostgresStore(url, logger: Logger(label: "move") { _ in SwiftLogNoOpLogHandler() })
-        return try explainingFaults(of: "\(url)") {
+        let count = try explainingFaults(of: "\(url)") {
             try store.check(afterFault: false)
             guard store.term != nil else { throw Self.inUse("the database") }
             return try store.transaction(writes: true) { target in
-                guard try target.isEmpty() else {
-                    throw CommandFailure.failed(
-                        "The database already contains a journal.", hint: "Use an empty database.")
-                }
+                guard try target.isEmpty() else { throw Self.notEmpty(afterUnfinishedMove: folder.isMoving) }
                 return try file.transaction(writes: true) {
                     guard try folder.takeAllLocks() else { throw Self.inUse(path.quoted) }
                     let source = Records(database: file)
                     let count = try JournalCopy(source: source, target: target).run()
                     try source.markAsRestored()
+                    try folder.beginMove()
                     return count
                 }
             }
         }
+        try explainingFaults(folder.finishMove)
+        return count
+    }
+
+    private static func notEmpty(afterUnfinishedMove: Bool) -> CommandFailure {
+        .failed(
+            "The database already contains a journal.",
+            hint: afterUnfinishedMove
+                ? "The earlier move may have finished. If renclave payments list --state URL shows all of your "
+                    + "payments, start the signer with that database. Otherwise, use an empty one."
+                : "Use an empty database.")
     }
 
     private static func inUse(_ place: String) -> CommandFailure {

@@ -52,6 +52,8 @@ final class SQLiteStore: JournalStore {
     }
 
     func transaction<Value>(writes: Bool, _ work: (Records) throws -> Value) throws -> Value {
+        // Each time, because a move doesn't notice a signer that hasn't sent anything yet.
+        try folder?.requireNotMoved()
         let database = try database ?? open()
         self.database = database
         return try database.transaction(writes: writes) { try work(Records(database: database)) }

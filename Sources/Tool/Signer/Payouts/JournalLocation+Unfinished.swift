@@ -2,9 +2,12 @@
 // Copyright (c) the renclave authors
 
 extension JournalLocation {
-    /// The payments that a signer would continue. A folder without a journal has none.
+    /// The payments that a signer would continue. A folder without a journal, or with a moved one, has none.
     package func unfinishedPayments() async throws -> [ReportedPayment] {
-        if case .folder(let path) = self, !JournalFolder(path: path).mayHaveFile { return [] }
+        if case .folder(let path) = self {
+            let folder = JournalFolder(path: path)
+            guard folder.mayHaveFile, !folder.isMoved else { return [] }
+        }
         let journal = try JournalReader(at: self)
         return try await ReportedPayment.unfinished { state in
             try ReportedPayment.list(

@@ -12,7 +12,7 @@ struct PaymentsMoveCommand: ToolCommand {
         commandName: "move", abstract: "Move a signer's journal from its directory to PostgreSQL.",
         discussion: """
             Stop the signer first. The command compares every row of the copy with the original. It leaves the file \
-            in place, marked as a backup, so that no signer sends from it by mistake.
+            in place, but marks its directory as moved, so that no signer or command uses it by mistake.
             """,
         examples: ["renclave payments move --to postgresql://signer@db.internal/payments"])
 
@@ -29,7 +29,7 @@ struct PaymentsMoveCommand: ToolCommand {
         guard let location = try JournalOptions.location(named: state, in: session) else {
             throw CommandFailure.misuse("Specify the journal's directory with --state.")
         }
-        let count = try JournalReader(at: location).move(to: url)
+        let count = try JournalReader(at: location, allowsUnfinishedMove: true).move(to: url)
         try session.output.lines(["Moved and verified \(count) \(count == 1 ? "payment" : "payments")."])
         session.output.remark("Now start the signer with the database's URL in RENCLAVE_SIGNER_STATE.")
         return .done
