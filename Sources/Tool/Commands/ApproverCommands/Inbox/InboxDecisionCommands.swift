@@ -157,7 +157,7 @@ struct InboxApproveCommand: ToolCommand {
     private static func nextStep(for entry: InboxEntry) -> String {
         PaymentHeadline(of: entry.text) == nil
             ? "The caller gets the result when it retries."
-            : "The signer now sends the payment by itself. Any other caller gets the result when it retries."
+            : "If the payment is queued in a running signer, the signer now sends it. Otherwise, the caller must retry."
     }
 
     private static func isOpen(_ entry: InboxEntry) -> Bool { entry.state == .waiting || entry.state == .approved }
