@@ -169,7 +169,8 @@ package struct JournalReader: Sendable {
             "The database already contains a journal.",
             hint: afterUnfinishedMove
                 ? "The earlier move may have finished. If renclave payments list --state URL shows all of your "
-                    + "payments, start the signer with that database. Otherwise, use an empty one."
+                    + "payments, rename the file moving-to-postgresql to moved-to-postgresql, and start the signer "
+                    + "with that database. Otherwise, use an empty one."
                 : "Use an empty database.")
     }
 
