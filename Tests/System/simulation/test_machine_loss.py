@@ -97,7 +97,8 @@ class Installation:
         if "payments confirm" in hint:
             # There's no gap if the signer had read past the lost log before the database's disk was copied.
             if "add --accept-gaps" in (said := self.confirm()):
-                assert "is only available as a copy" in said, said
+                # Which one depends on whether the signer or a peer's copy had got further in the lost log.
+                assert "is only available as a copy" in said or "is no longer available" in said, said
                 self.confirm("--accept-gaps")
             return True
         if "no_grant" in hint and not any(custody(each) == "held" for each in self.instances):
