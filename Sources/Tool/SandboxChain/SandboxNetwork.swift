@@ -26,6 +26,8 @@ package enum SandboxRecipient: String, CaseIterable, Sendable {
     case reorg = "Reorg"
     /// Only the rules treat it specially.
     case needsApproval = "NeedsApproval"
+    /// The supplier in the manual's examples. Its payments succeed.
+    case northwind = "Northwind"
 
     /// With the checksum of EIP-55.
     package var address: String {
@@ -35,6 +37,7 @@ package enum SandboxRecipient: String, CaseIterable, Sendable {
         case .stuck: "0x5652022f6cC9586833442EA879bAc7125d2AD783"
         case .reorg: "0x08a06FF36578480D395791BA81AD1EE10f774Ca2"
         case .needsApproval: "0xD6A959059bBD7D8613862dBCf8a0aA95432637B2"
+        case .northwind: "0x018e82B1C755E21B06C6ca7B30d0e8dd1f6bFfbD"
         }
     }
 }

@@ -76,7 +76,7 @@ def test_a_visitor_approves_in_the_console_with_a_passkey(folder, browser):
     assert "rules add approver 'Fay Doe'" in large and "You approved the payment in the console" in large
     assert large.count("Approved as") == 1
     browser.poll()
-    assert "You approved125,000 USDC to Northwind" in browser.text(".stopped", "renclave sandbox")
+    assert "You approved125,000 USDC to Contoso" in browser.text(".stopped", "renclave sandbox")
     assert "No response" not in browser.text("main") and not browser.find("#freeze").is_displayed()
 
 

@@ -6,27 +6,18 @@ import threading
 
 import pytest
 import renclave_client as client
-from client_trial import Relay, hang_up, marked_code
+from client_trial import Relay, hang_up
 from eth_account import Account
 from evm import DOLLAR, FEES
 from evm_chain import CHAIN_ID
 from geth_pool import Refusal
 from instances import PATIENCE
 from payer import ANN, BEN, Payer, raising
-from signer_process import run_with_client
 
 
 @pytest.fixture
 def signer(payer):
     return client.Signer(payer.signer.url)
-
-
-def test_the_page_pays_once_however_often_it_runs(payer, office):
-    office.trial.write("page.py", marked_code("docs/guides/python.md"))
-    with payer.node.mining(0.1):
-        first, second = (run_with_client(office.trial, payer.signer, "page.py") for _ in range(2))
-    assert first == second and first.startswith(payer.payment("invoice-4711")["transaction_id"])
-    assert payer.dollars(ANN) == 25 * DOLLAR
 
 
 def test_a_payment_whose_response_is_lost_has_an_unknown_outcome_and_its_repeat_pays_once(payer, signer, stack):

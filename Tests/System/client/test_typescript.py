@@ -5,6 +5,7 @@
 import base64
 import functools
 import json
+import os
 import re
 import shutil
 import tomllib
@@ -17,6 +18,7 @@ from geth_pool import Refusal
 from instances import ROOT
 from json_servers import HostileGateway
 from payer import ANN, raising, transfer
+from sandbox import run_in_sandbox
 from solana_cluster import ANN as SOLANA_ANN
 from solana_cluster import SOL
 from solders import system_program as system
@@ -100,7 +102,7 @@ def test_require_and_import_load_the_same_classes_and_functions(typescript):
     assert not is_es_module and same["PaymentClosed"] and all(same.values())
 
 
-def test_the_page_compiles_in_strict_mode_and_pays_once_however_often_it_runs(typescript, payer, folder):
+def test_the_page_compiles_in_strict_mode_and_pays_once_however_often_it_runs(typescript, folder):
     project = type(typescript)(shutil.copytree(typescript.folder, folder / "project"))
     for mark, name in ("run", "page.ts"), ("compile", "more.ts"):
         code = "".join(re.findall(rf"(?s)<!-- {mark} -->\n```ts\n(.*?)```", PAGE))
@@ -110,10 +112,10 @@ def test_the_page_compiles_in_strict_mode_and_pays_once_however_often_it_runs(ty
     (project.folder / "required.cts").write_text('import { Signer } from "renclave-client";\nnew Signer();')
     project.command("tsc", "--strict", "--target", "es2022", "--module", "node16", "--skipDefaultLibCheck",
                     "page.ts", "more.ts", "follower.ts", "libraries.ts", "required.cts")
-    with payer.node.mining(0.1):
-        first, second = (project.command("node", "page.js", RENCLAVE_SIGNER=payer.signer.url) for _ in range(2))
-    assert first == second == payer.payment("invoice-4711")["transaction_id"] + "\n"
-    assert payer.dollars(ANN) == 25 * DOLLAR
+    commands = "cd project; node page.js; node page.js; renclave balance"
+    printed = run_in_sandbox(folder, commands, PATH=os.environ["PATH"])
+    first, second, balances = printed.split("\n", 2)
+    assert first == second and first.startswith("0x") and "999,975 USDC" in balances
 
 
 def test_it_has_the_errors_of_the_python_client(typescript):

@@ -48,6 +48,16 @@ def running_tool(folder, *arguments, tool=None, **settings):
             process.kill()
 
 
+def run_in_sandbox(folder, commands, **settings):
+    """Runs commands in the shell of a new sandbox, and returns their output."""
+    ran = subprocess.run(
+        [find_executables() / "renclave", "sandbox", "--", "bash", "-euo", "pipefail", "-c", commands], cwd=folder,
+        env=user_environment(folder) | settings, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+        timeout=LONG_PATIENCE, check=False)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    return ran.stdout
+
+
 class Sandbox:
     """A running sandbox, as its first page describes it."""
 

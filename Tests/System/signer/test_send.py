@@ -12,7 +12,6 @@ import threading
 
 import pytest
 from approvers import Inbox, KeyHolder
-from company import marked_commands
 from evm import DOLLAR, ETHER, compiled
 from instances import PATIENCE, ask, wait_until
 from terminal import run_at_terminal
@@ -116,12 +115,13 @@ def request_in(process):
     return next(line for line in process.stderr if "renclave inbox approve" in line).split()[-1]
 
 
-def test_the_guide_pays_what_it_says_and_a_second_time_nothing(books):
+def test_a_payment_a_list_and_a_command_with_its_own_signer_pay_once(books):
     run = "renclave wallet address hot.wallet --chain ethereum --caller payouts.pem"
     books.fund(books.trial.run(books.gateway.url, run).stdout.split()[0])
     commands = f"export RENCLAVE_SIGNER={books.signer.url} NODE={books.chain.url}\n"
-    commands += marked_commands("docs/guides/payments.md", books.gateway.url)
-    commands += marked_commands("docs/guides/payment-lists.md", books.gateway.url)
+    books.write(("INV-0008", "Northwind", "1200.50 USDC"), ("INV-0009", stranger(), "80 USDC"),
+                ("INV-0010", "Northwind", "0.25 ETH"))
+    commands += "renclave send 2500 USDC --to Northwind --id INV-0007 --yes\nrenclave send --file list.csv --yes\n"
     commands += 'renclave send 0.5 ETH --to Northwind --id INV-0011 --node "$NODE" --wallet hot.wallet'
     commands += " --caller payouts.pem --yes\nrenclave payments\n"
     ether, dollars = books.has(NORTHWIND)

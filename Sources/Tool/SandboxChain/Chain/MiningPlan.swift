@@ -21,7 +21,7 @@ enum MiningPlan: Equatable {
 
     init(for recipient: SandboxRecipient?, at now: Moment) {
         switch recipient {
-        case .succeeds, .needsApproval, nil: self = .mine
+        case .succeeds, .needsApproval, .northwind, nil: self = .mine
         case .fails: self = .revert
         case .stuck: self = .hold(since: now, resends: 0)
         case .reorg: self = .mineAndReorg

@@ -21,8 +21,8 @@ struct DemoStory {
     /// The addresses are examples from EIP-55.
     private static let supplier = "0x52908400098527886E0F7030069857D2E4169EE7"
     private static let thief = "0x8617E340B3D01FA5F11F306F4090FD50E238070D"
-    private static let invoice = Payment(id: "INV-1", dollars: 1200, recipient: "Northwind")
-    private static let largeInvoice = Payment(id: "INV-2", dollars: 125_000, recipient: "Northwind")
+    private static let invoice = Payment(id: "INV-1", dollars: 1200, recipient: "Contoso")
+    private static let largeInvoice = Payment(id: "INV-2", dollars: 125_000, recipient: "Contoso")
     private static let theft = Payment(id: "X-1", dollars: 150_000, recipient: thief)
     /// It would fit into the budget.
     private static let smallTheft = Payment(id: "X-2", dollars: 9000, recipient: thief)
@@ -38,7 +38,7 @@ struct DemoStory {
         try screen.command(["export", "\(SandboxFolder.variable)=\(sandbox.workspace.folder.path.shellWord)"])
         try await showBalance()
         try screen.heading("2. They add a supplier to the rules. Any change takes two of them.")
-        try await renclave("rules add recipient Northwind \(Self.supplier) --no-rule")
+        try await renclave("rules add recipient Contoso \(Self.supplier) --no-rule")
         try await approveRules()
         try screen.heading("3. The program pays an invoice. A retry with the same ID pays nothing more.")
         try await send(Self.invoice)
