@@ -116,6 +116,8 @@ while ! $stopping && runs "$enclave" && runs "$gateway" && ((SECONDS < ready_sec
     if answers; then
         printf '\n%s\n' "renclave is running at $url (Ctrl-C stops both processes). Try:"
         printf '  %s\n\n' "curl -X POST $url/generate-seed -H 'Content-Type: application/json' -d '{\"strength\":256}'"
+        printf '%s\n' 'The seed API: docs/api.md#post-generate-seed' \
+            'From genesis to three instances: docs/start/genesis.md' ''
         $stopping || wait -n "$enclave" "$gateway"
         break
     fi

@@ -27,8 +27,12 @@ from instances import ROOT
 BLOCK = re.compile(r"<!-- (run|refused|save|output|rules) ?(\S*) -->\n+```\w+\n(.*?)```", re.DOTALL)
 
 
-def blocks(page):
+def blocks(page, changes=None):
+    """`changes` maps texts of the page, such as ports, to what the reader types instead."""
     text = (ROOT / f"docs/{page}.md").read_text()
+    if changes:
+        assert all(old in text for old in changes)
+        text = re.sub("|".join(map(re.escape, changes)), lambda found: changes[found[0]], text)
     found = BLOCK.findall(text)
     assert len(found) == text.count("<!--"), "a comment marks no block"
     return found
@@ -49,13 +53,13 @@ class PageReader:
     def __init__(self, folder, environment, shell=("bash",)):
         self.folder, self.environment, self.shell = folder, environment, shell
 
-    def follow(self, *pages, setup="", afterward="", funders=()):
+    def follow(self, *pages, setup="", afterward="", funders=(), changes=None):
         """Run the pages between the commands in `setup` and `afterward`, and return the output.
 
         Each "run funded" block calls the next of `funders`.
         """
         commands, shown = [], {}
-        for mark, name, text in (block for page in pages for block in blocks(page)):
+        for mark, name, text in (block for page in pages for block in blocks(page, changes)):
             if mark == "save":
                 (self.folder / name).write_text(text)
             elif mark == "output":
@@ -75,15 +79,14 @@ class PageReader:
     def read(self, name):
         return (self.folder / name).read_text().strip()
 
-    @staticmethod
-    def _command(number, mark, name, text):
+    def _command(self, number, mark, name, text):
         body = text.replace(" ID ", f" \"$(grep -owE -m1 '[0-9a-f]{{32}}' {number - 1}.printed)\" ")
         if mark == "rules":
             body = edit_rules(name, text)
         elif mark == "refused":
             body = f"set +e\n(set -e\n{body})\nstatus=$?\nset -e\n[[ $status == 1 ]]\n"
         pause = "echo; read -r\n" if name == "funded" else ""
-        return f"{pause}{{\n{body}}} </dev/null >{number}.printed 2>&1\n"
+        return f"{pause}{{\n{body}}} </dev/null >'{self.folder}/{number}.printed' 2>&1\n"
 
     def _type(self, commands, funders):
         """The shell has its own process group, so that a signer stops even if the page fails."""

@@ -24,4 +24,6 @@ def test_it_serves_the_api_refuses_a_busy_port_and_ends_with_ctrl_c(folder):
 
         os.killpg(instance.processes["script"].pid, signal.SIGINT)
         assert instance.processes["script"].wait(PATIENCE) == 0
-    assert "was lost" not in (folder / "run.log").read_text(), "the gateway must stop before the enclave"
+    printed = (folder / "run.log").read_text()
+    assert "was lost" not in printed, "the gateway must stop before the enclave"
+    assert "docs/api.md#post-generate-seed" in printed and "docs/start/genesis.md" in printed
