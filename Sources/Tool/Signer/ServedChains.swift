@@ -84,7 +84,7 @@ private actor LateJournal {
         self.logger = logger
     }
 
-    /// Calls that arrive while it opens share one task.
+    /// Calls that arrive while it opens share one task, which ends when the journal has opened or failed to.
     @Sendable nonisolated func opened() async -> Journal { await task().value }
 
     private func task() -> Task<Journal, Never> {

@@ -123,6 +123,7 @@ package struct Signer: Sendable {
         var reloader = reloader
         let (gateway, session) = (client.gateway, reloader.session)
         reloader.add("gateway token") { try gateway.reloadCredentials(in: session) }
+        // The task ends with this function, which cancels it.
         let reloading = Task { [reloader] in await reloader.run(logger: logger) }
         defer { reloading.cancel() }
         try await ServiceGroup(services: [service], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
