@@ -39,8 +39,15 @@ let plantedFault = Int(CommandLine.arguments[3]) ?? 0
                 case "tron": try await Simulation<SimulatedTron>(seed: seed).run()
                 case "decisions":
                     try await Simulation<SimulatedEVM>(seed: seed).runWithDecisions(repeatsList: seed % 4 != 0)
+                case "restoredBackup": try await Script<SimulatedEVM>().restoreBackupWithOutdatedCancellation()
+                case "backupDuringRecovery": try await Script<SimulatedTron>().restoreBackupTakenDuringRecovery()
+                case "freedNonce": try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
+                case "recoveredRow": try await Script<SimulatedEVM>().resumeRecoveredRow()
                 default: try await Simulation<SimulatedEVM>(seed: seed).run()
                 }
+            } catch let missed as MissedCase {
+                print(missed)
+                exit(4)
             } catch {
                 print("RENCLAVE_PAYMENTS_SEED=\\(seed): \\(error)")
                 exit(3)
@@ -50,7 +57,7 @@ let plantedFault = Int(CommandLine.arguments[3]) ?? 0
 }
 """
 
-# Each fault replaces one expression in a file of the signer.
+# Each fault replaces one expression in a file of the signer or of the simulation.
 FAULTS = {
     "a refused attempt counts as dead": (
         "AtMostOnce", "!isDead(attempt)", "!isDead(attempt) && (attempt.id != nil || attempt.status != .open)"),
@@ -86,7 +93,24 @@ FAULTS_IN_DECISIONS = {
     "a request that has left the inbox counts as undecided": ("Review", "!present.contains(request)", "false"),
     "a rejection that the inbox reports is ignored": ("Engine+Review", "$0.add(rejections)", "nil"),
 }
-STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS}
+# By the name of the test in SimulationTests.swift whose script must catch them.
+FAULTS_IN_SCRIPTS = {
+    "restoredBackup": {
+        "a restored journal reports an unpaid end as final": (
+            "PaymentState", "!isRestored || state.name == .mined", "true")},
+    "backupDuringRecovery": {
+        "the simulated client forgets what a backup withholds": ("Invoices", "restored($0)?.isFinal == true", "false"),
+        "a recovery doesn't announce what was withheld": (
+            "EventRows", "lastEventBeforeFailover() ?? 0", "lastEvent()")},
+    "freedNonce": {
+        "a newer attempt hides an unexplained one": (
+            "EVMFamily+Outcomes", "book.hasAttempt(.unexplained, in: $0)", "!book.hasAttempt(.open, in: $0)")},
+    "recoveredRow": {
+        "a signature doesn't wake the payment with the next nonce": (
+            "Engine+Signing", "schedule.wake(next.key)", "()")},
+}
+STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS,
+           **FAULTS_IN_SCRIPTS}
 PLANTED = [(chain, fault, change) for chain, faults in STORIES.items() for fault, change in faults.items()]
 
 
@@ -116,7 +140,7 @@ def build(texts, folder):
 def violation(program, first, end, fault=0, chain="evm"):
     result = subprocess.run([program, str(first), str(end), str(fault), chain], capture_output=True, text=True,
                             check=False)
-    assert result.returncode in (0, 3), result.stderr
+    assert result.returncode in (0, 3), result.stdout + result.stderr
     return result.stdout
 
 
@@ -144,9 +168,14 @@ def test_no_rejected_id_is_mined_without_new_approvals(program):
     assert violation(program, 0, 1000, chain="decisions") == ""
 
 
+@pytest.mark.parametrize("script", FAULTS_IN_SCRIPTS)
+def test_a_script_passes_without_its_fault(program, script):
+    assert violation(program, 0, 1, chain=script) == ""
+
+
 def test_each_planted_fault_is_caught(program, subtests):
     for number, (chain, fault, _) in enumerate(PLANTED, 1):
         with subtests.test(f"{chain}: {fault}"):
-            found = violation(program, 0, SEEDS_TO_CATCH[chain], number, chain)
+            found = violation(program, 0, 1 if chain in FAULTS_IN_SCRIPTS else SEEDS_TO_CATCH[chain], number, chain)
             print(f"{chain}: {fault}: {found}")
             assert found.startswith("RENCLAVE_PAYMENTS_SEED=")

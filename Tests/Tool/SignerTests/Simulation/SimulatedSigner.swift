@@ -16,6 +16,8 @@ final class SimulatedSigner<World: SimulatedWorld> {
     var settings = EngineSettings(
         caller: "payouts", bumps: !Family.transactionsExpire, resendAfter: .seconds(Family.transactionsExpire ? 2 : 6),
         bumpAfter: .seconds(15), stuckAfter: .seconds(40), mostUnmined: 16)
+    /// Whether commits also write events, as `AccountRunner` does. That is too slow for a million payments.
+    var writesEvents = false
     private var database: SQLiteDatabase
     private var backup: SQLiteDatabase?
     private var account: Int64 = 0
@@ -51,7 +53,14 @@ final class SimulatedSigner<World: SimulatedWorld> {
     func commit(_ step: Step<Family>) throws {
         guard step.hasChanges else { return }
         commitCount += 1
-        try database.transaction(writes: true) { try records.commit(step, of: account) }
+        try database.transaction(writes: true) {
+            let before = writesEvents ? try records.account(numbered: account) : nil
+            try records.commit(step, of: account)
+            guard let before, let engine else { return }
+            let (isRestored, now) = (engine.isRestored, engine.now)
+            try records.addEvents(for: step.payments, of: before, head: engine.head, isRestored: isRestored, at: now)
+            if before.isRestored, !isRestored { try records.addEventsAfterRecovery(of: account, at: now) }
+        }
     }
 
     func payment(withID id: String) throws -> Payment<Family>? {

@@ -48,7 +48,7 @@ extension Simulation {
         guard repeatsList else { return }
         for id in people.barred.sorted() where dice.chance(1) { invoices.changeNote(of: id) }
         if dice.chance(2) { try signer.takeBackup() }
-        if dice.chance(0.4) { try loseDisk() }
+        if dice.chance(0.4) { try loseDisk(withBackup: dice.chance(60)) }
     }
 
     private func checkDecisions(of people: SimulatedPeople) throws {

@@ -271,14 +271,14 @@ extension Simulation {
         if dice.chance(2) { chain.pool = chain.pool.filter { $0.key % 3 != 0 } }
         if dice.chance(4), requestedCount > 0 { try cancel(invoices.ids[max(0, requestedCount - dice.number(1...30))]) }
         if dice.chance(1) { try signer.takeBackup() }
-        if dice.chance(0.25) { try loseDisk() }
+        if dice.chance(0.25) { try loseDisk(withBackup: dice.chance(60)) }
     }
 
-    func loseDisk() throws {
+    func loseDisk(withBackup: Bool) throws {
         seen["lost disk", default: 0] += 1
         crash()
         hasLostJournal = true
-        if try !signer.loseDisk(withBackup: dice.chance(60)) { awaitsRecovery = true }
+        if try !signer.loseDisk(withBackup: withBackup) { awaitsRecovery = true }
         try invoices.forgetReports(restored: signer.payment(withID:))
     }
 

@@ -49,22 +49,22 @@ struct PaymentSimulationTests {
 
     @Test("a restored backup does not report a cancellation as final, because the id may have been paid since")
     func restoredBackup() async throws {
-        try await Simulation<SimulatedEVM>(seed: 1399).run()
+        try await Script<SimulatedEVM>().restoreBackupWithOutdatedCancellation()
     }
 
     @Test("a failure that one recovery withheld becomes final after the next, if the disk is lost in between")
     func backupDuringRecovery() async throws {
-        try await Simulation<SimulatedTron>(seed: 86).run()
+        try await Script<SimulatedTron>().restoreBackupTakenDuringRecovery()
     }
 
-    @Test("a nonce that a reorg has freed is reused, also with a newer unsigned attempt", arguments: [2060, 2605])
-    func freedNonce(seed: UInt64) async throws {
-        try await Simulation<SimulatedEVM>(seed: seed).run()
+    @Test("a nonce that a reorg has freed is reused, also with a newer unsigned attempt")
+    func freedNonce() async throws {
+        try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
     }
 
     @Test("dozens of recovered payments that are bound to their nonces follow each other without a backoff")
     func recoveredRow() async throws {
-        try await Simulation<SimulatedEVM>(seed: 1097).run()
+        try await Script<SimulatedEVM>().resumeRecoveredRow()
     }
 
     private func run<World: SimulatedWorld>(_: World.Type, seeds: [Int], reaching special: Set<String>) async throws {
