@@ -157,35 +157,35 @@ let gateway: [Target] = [
 
 /// The command-line tool, with the signer and the console.
 let tool: [Target] = [
-    .module("Tool/MemberFormats", ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+    .module("Members/MemberFormats", ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
     .module(
-        "Tool/MachineCreation",
+        "Members/MachineCreation",
         ["Attestation", "CSodium", "EmulatedAttestation", "MachineIdentity", "Primitives", "SecretMemory"]),
-    .module("Tool/AuditReader", ["AuditLog", "Contract", "GatewayAPI", "Protocol", "Quorum"]),
-    .module("Tool/AuditReports", ["AuditLog", "Intent", "Networks", "SignedOperations", "TextFormats"]),
+    .module("Client/AuditReader", ["AuditLog", "Contract", "GatewayAPI", "Protocol", "Quorum"]),
+    .module("Books/AuditReports", ["AuditLog", "Intent", "Networks", "SignedOperations", "TextFormats"]),
     .module(
-        "Tool/RuleAnalysis",
+        "Client/RuleAnalysis",
         ["ABI", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Rules", "TextFormats"],
         optimized: .never),
     .module(
-        "Tool/KeyImport",
+        "Members/KeyImport",
         [
             "CKeystore", "CSodium", "Chains", "Intent", "Networks", "Primitives", "SecretMemory", "TextFormats",
             "Wallets",
         ]),
-    .module("Tool/CKeystore", ["CPrimitives"]),
+    .module("Members/CKeystore", ["CPrimitives"]),
     .module(
-        "Tool/Session", ["CFileAccess", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"],
+        "Client/Session", ["CFileAccess", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"],
         optimized: .never),
     .module(
-        "Tool/GatewayAccess",
+        "Client/GatewayAccess",
         [
             "Attestation", "Chains", "Contract", "GatewayAPI", "HTTPClient", "Intent", "MemberFormats", "Networks",
             "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "Session",
             "TextFormats", "URLText", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
         ], optimized: .never),
     .module(
-        "Tool/Members",
+        "Members/Members",
         [
             "Attestation", "AuditLog", "AuditReader", "CPKCS11", "CRecovery", "Chains", "Contract", "GatewayAPI",
             "GatewayAccess", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
@@ -193,7 +193,7 @@ let tool: [Target] = [
             "SecretMemory", "Session", "TextFormats", "Wallets",
         ], optimized: .never),
     .module(
-        "Tool/RuleEditing",
+        "Members/RuleEditing",
         [
             "ABI", "Chains", "Contract", "GatewayAccess", "Intent", "Members", "Networks", "Quorum", "RuleAnalysis",
             "Rules", "Session", "TextFormats",
@@ -207,10 +207,10 @@ let tool: [Target] = [
             "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "TAPNetwork", "TextFormats", .crypto,
             .nioSSL, .asn1, .x509,
         ], optimized: .never),
-    .module("Tool/CPKCS11"),
+    .module("Members/CPKCS11"),
     .module("Tool/CClock"),
     .module(
-        "Tool/Signer",
+        "Payments/Signer",
         [
             "CMalloc", "CPostgres", "CRecovery", "CSQLite", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
             "HTTPClient", "Intent", "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum",
@@ -219,7 +219,7 @@ let tool: [Target] = [
             .unixSignals,
         ], optimized: .keepingActorHops),
     .module(
-        "Tool/Books",
+        "Books/Books",
         [
             "AuditLog", "AuditReports", "Chains", "Contract", "GatewayAccess", "Intent", "Networks", "Primitives",
             "Protocol", "Quorum", "RuleAnalysis", "Rules", "Session", "SignedOperations", "Signer", "TextFormats",
@@ -230,10 +230,10 @@ let tool: [Target] = [
             "CRecovery", "Chains", "Contract", "GatewayAccess", "Intent", "LocalServer", "Primitives", "TextFormats",
             .nioCore, .nioHTTP1,
         ]),
-    .module("Tool/CPostgres"),
-    .module("Tool/CRecovery", libraries: ["secp256k1"]),
-    .system("Tool/CSQLite"),
-    .system("Tool/CMalloc"),
+    .module("Payments/CPostgres"),
+    .module("Client/CRecovery", libraries: ["secp256k1"]),
+    .system("Payments/CSQLite"),
+    .system("Payments/CMalloc"),
     .module(
         "Tool/Console",
         [

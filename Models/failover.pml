@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 //
-// Extends payments.pml by a journal that goes back in time (Sources/Tool/Signer/Recovery).
+// Extends payments.pml by a journal that goes back in time (Sources/Payments/Signer/Recovery).
 //
 // A replica is promoted with any earlier state of the journal. Each database can have a sender, and both follow the
 // audit log. The ID is still mined at most once, and after a cancellation only a client's repeat can get it signed.

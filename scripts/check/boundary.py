@@ -14,6 +14,7 @@ from enclave_lines import ROOT, modules_in, targets_of
 
 ABOVE_THE_LINE = {"Protocol", "Contract", "Base", "Keys", "Signing", "EnclaveCore", "Levels"}
 FOR_THE_GATEWAY = {"Protocol", "Contract", "Base", "Web", "HostGateway", "Programs"}
+FOR_THE_TOOL = {"Client", "Members", "Payments", "Books", "Tool"}
 # A module, and the modules that it must not need, directly or through others.
 LAYERS = {
     "Intent": {"Chains", "Wallets"}, "ABI": {"Chains", "Wallets"}, "Rules": {"Chains", "Wallets"}, "Chains": {"Rules"},
@@ -43,7 +44,7 @@ def violations(targets: dict[str, dict]) -> list[str]:
         if folder_of(target) in ABOVE_THE_LINE:
             found += strangers(name, ABOVE_THE_LINE, targets)
             found += [f"{name} uses {each}" for each in sorted(packages_of(target)) if each.startswith("swift-nio")]
-        is_below_commands = folder_of(target) == "Tool" and "/Commands/" not in target["path"]
+        is_below_commands = folder_of(target) in FOR_THE_TOOL and "/Commands/" not in target["path"]
         if is_below_commands and "swift-argument-parser" in packages_of(target):
             found.append(f"{name} parses arguments, which only commands do")
     for name, forbidden in LAYERS.items():

@@ -75,7 +75,7 @@ allowed_imports() {
 }
 
 # Begins each line, which is a path below Sources, with its module instead of its group.
-without_groups() { sed -E 's,^(Base|Keys|Signing|Levels|Web|Tool/Commands|Tool|Programs)/,,'; }
+without_groups() { sed -E 's,^(Base|Keys|Signing|Levels|Web|Client|Members|Payments|Books|Tool/Commands|Tool|Programs)/,,'; }
 
 # foreign_imports <folder of the modules>: prints module and import for all that is not allowed.
 foreign_imports() {
@@ -89,7 +89,7 @@ foreign_imports() {
 # implementations of CPrimitives and CKeystore use libcrypto, but their public headers must not expose it.
 foreign_headers() {
     grep -rE --include='*.[ch]' '^\s*#\s*(include|import)\s*[<"](sodium|openssl|utf8proc)' "$1" |
-        grep -vE "^$1/(Keys/(CSodium|CUTF8Proc)/|(Keys/CPrimitives|Tool/CKeystore)/[^/]*:.*openssl)"
+        grep -vE "^$1/(Keys/(CSodium|CUTF8Proc)/|(Keys/CPrimitives|Members/CKeystore)/[^/]*:.*openssl)"
 }
 
 check_sources() {

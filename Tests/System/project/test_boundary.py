@@ -16,7 +16,7 @@ def targets():
 
 @pytest.mark.parametrize(("module", "dependency", "finding"), [
     ("StoredState", {"byName": ["URLText", None]}, "renclave-enclave-server links Sources/Web/URLText"),
-    ("Rules", {"byName": ["MemberFormats", None]}, "renclave-enclave links Sources/Tool/MemberFormats"),
+    ("Rules", {"byName": ["MemberFormats", None]}, "renclave-enclave links Sources/Members/MemberFormats"),
     ("Contract", {"product": ["NIOCore", "swift-nio"]}, "Contract uses swift-nio"),
     ("GatewayAPI", {"byName": ["SecretMemory", None]}, "renclave-host links Sources/Keys/SecretMemory"),
     ("HostGateway", {"byName": ["Intent", None]}, "renclave-host links Sources/Signing/Intent"),

@@ -115,7 +115,8 @@ PLANTED = [(chain, fault, change) for chain, faults in STORIES.items() for fault
 
 
 def sources():
-    files = [*(ROOT / "Sources/Tool/Signer").rglob("*.swift"), *(ROOT / "Tests/Tool/SignerTests/Simulation").iterdir()]
+    files = [*(ROOT / "Sources/Payments/Signer").rglob("*.swift"),
+             *(ROOT / "Tests/Tool/SignerTests/Simulation").iterdir()]
     texts = {each.stem: each.read_text().replace("@testable import Signer\n", "") for each in files
              if not each.stem.endswith("Tests")}
     return texts | {"Seeds": MAIN}
