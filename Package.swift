@@ -155,18 +155,50 @@ let gateway: [Target] = [
         ]),
 ]
 
-/// The command-line tool, with the signer and the console.
-let tool: [Target] = [
-    .module("Members/MemberFormats", ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+/// What the tool's parts share.
+let client: [Target] = [
+    .module("Client/QuotedText", ["TextFormats"]),
+    .module("Client/ChainNaming", ["Chains", "Contract", "Intent", "Networks", "TextFormats"]),
+    .module("Client/PassphraseHash", ["CSodium", "Primitives", "Quorum"]),
     .module(
-        "Members/MachineCreation",
-        ["Attestation", "CSodium", "EmulatedAttestation", "MachineIdentity", "Primitives", "SecretMemory"]),
-    .module("Client/AuditReader", ["AuditLog", "Contract", "GatewayAPI", "Protocol", "Quorum"]),
-    .module("Books/AuditReports", ["AuditLog", "Intent", "Networks", "SignedOperations", "TextFormats"]),
+        "Client/Session",
+        [
+            "CFileAccess", "Contract", "Primitives", "Protocol", "Quorum", "QuotedText", "SecretMemory", "TextFormats",
+        ], optimized: .never),
     .module(
         "Client/RuleAnalysis",
         ["ABI", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Rules", "TextFormats"],
         optimized: .never),
+    .module(
+        "Client/GatewayAccess",
+        [
+            "Attestation", "Chains", "Contract", "GatewayAPI", "HTTPClient", "Intent", "Networks", "PassphraseHash",
+            "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords",
+            "Session", "TextFormats", "URLText", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
+        ], optimized: .never),
+    .module(
+        "Client/Tables", ["ChainNaming", "Intent", "Networks", "QuotedText", "RuleAnalysis", "Session", "TextFormats"]),
+    .module(
+        "Client/AuditReader",
+        [
+            "AuditLog", "Contract", "GatewayAPI", "Intent", "Networks", "Protocol", "Quorum", "SignedOperations",
+            "TextFormats",
+        ]),
+    .module(
+        "Client/VerifiedLog",
+        [
+            "Attestation", "AuditLog", "AuditReader", "Contract", "GatewayAPI", "GatewayAccess", "Networks",
+            "Primitives", "Protocol", "Quorum", "QuotedText", "Rules", "Session", "SignedOperations", "TextFormats",
+        ], optimized: .never),
+    .module("Client/CRecovery", libraries: ["secp256k1"]),
+]
+
+/// Members' keys, ceremonies and rules. It imports nothing of payments.
+let members: [Target] = [
+    .module("Members/MemberFormats", ["PassphraseHash", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+    .module(
+        "Members/MachineCreation",
+        ["Attestation", "CSodium", "EmulatedAttestation", "MachineIdentity", "Primitives", "SecretMemory"]),
     .module(
         "Members/KeyImport",
         [
@@ -175,65 +207,94 @@ let tool: [Target] = [
         ]),
     .module("Members/CKeystore", ["CPrimitives"]),
     .module(
-        "Client/Session", ["CFileAccess", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"],
-        optimized: .never),
-    .module(
-        "Client/GatewayAccess",
-        [
-            "Attestation", "Chains", "Contract", "GatewayAPI", "HTTPClient", "Intent", "MemberFormats", "Networks",
-            "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "Session",
-            "TextFormats", "URLText", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
-        ], optimized: .never),
-    .module(
         "Members/Members",
         [
             "Attestation", "AuditLog", "AuditReader", "CPKCS11", "CRecovery", "Chains", "Contract", "GatewayAPI",
-            "GatewayAccess", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
-            "Rules",
-            "SecretMemory", "Session", "TextFormats", "Wallets",
+            "GatewayAccess", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "QuotedText",
+            "RuleAnalysis", "Rules", "SecretMemory", "Session", "TextFormats", "VerifiedLog", "Wallets",
         ], optimized: .never),
     .module(
         "Members/RuleEditing",
         [
-            "ABI", "Chains", "Contract", "GatewayAccess", "Intent", "Members", "Networks", "Quorum", "RuleAnalysis",
-            "Rules", "Session", "TextFormats",
-        ], optimized: .never),
-    .module(
-        "Tool/Operations",
-        [
-            "Attestation", "AuditLog", "AuditReader", "AuditReports", "CClock", "Contract", "GatewayAPI",
-            "GatewayAccess", "InboxLists", "Intent", "MachineCreation",
-            "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
-            "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "TAPNetwork", "TextFormats", .crypto,
-            .nioSSL, .asn1, .x509,
+            "Chains", "Contract", "GatewayAccess", "Intent", "Members", "Networks", "Quorum", "QuotedText",
+            "RuleAnalysis", "Rules", "Session", "TextFormats",
         ], optimized: .never),
     .module("Members/CPKCS11"),
-    .module("Tool/CClock"),
+]
+
+/// The signer. It imports nothing of the members.
+let payments: [Target] = [
+    .module(
+        "Payments/SignerAPI",
+        ["ChainNaming", "Chains", "Contract", "Intent", "Primitives", "Protocol", "QuotedText", "TextFormats"]),
+    .module(
+        "Payments/PaymentLists",
+        [
+            "ChainNaming", "Intent", "Networks", "Primitives", "QuotedText", "RuleAnalysis", "Session", "SignerAPI",
+            "Tables", "TextFormats",
+        ]),
+    .module("Payments/NodeCache", ["SignerAPI", "TextFormats"]),
+    .module(
+        "Payments/NodeAccess",
+        [
+            "CMalloc", "ChainNaming", "Chains", "Contract", "GatewayAccess", "HTTPClient", "Intent", "Networks",
+            "NodeCache", "Protocol", "Session", "SignerAPI", "TextFormats", .nioHTTP1,
+        ], optimized: .keepingActorHops),
+    .system("Payments/CMalloc"),
+    .module(
+        "Payments/PaymentEngine",
+        [
+            "Chains", "Contract", "Intent", "Networks", "NodeCache", "Primitives", "Protocol", "QuotedText", "Rules",
+            "SignerAPI", "TextFormats",
+        ]),
+    .module(
+        "Payments/PaymentJournal",
+        [
+            "CPostgres", "CSQLite", "ChainNaming", "Chains", "Contract", "Intent", "Networks", "PaymentEngine",
+            "QuotedText", "Session", "SignerAPI", "TextFormats", .logging, .nioPosix,
+        ], optimized: .keepingActorHops),
+    .module("Payments/CPostgres"),
+    .system("Payments/CSQLite"),
     .module(
         "Payments/Signer",
         [
-            "CMalloc", "CPostgres", "CRecovery", "CSQLite", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
-            "HTTPClient", "Intent", "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum",
-            "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "TextFormats", "Wallets",
-            "WebhookSigning", .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
-            .unixSignals,
+            "CRecovery", "ChainNaming", "Chains", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient", "Intent",
+            "LocalServer", "Networks", "NodeAccess", "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists",
+            "Primitives", "Prometheus", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory",
+            "ServerCredentials", "Session", "SignerAPI", "Tables", "TextFormats", "Wallets", "WebhookSigning",
+            .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
         ], optimized: .keepingActorHops),
+]
+
+/// Reports and reconciliation. Of the payments' modules, it imports only the access to nodes.
+let books: [Target] = [
+    .module("Books/AuditReports", ["AuditLog", "AuditReader", "Intent", "SignedOperations", "TextFormats"]),
     .module(
         "Books/Books",
         [
-            "AuditLog", "AuditReports", "Chains", "Contract", "GatewayAccess", "Intent", "Networks", "Primitives",
-            "Protocol", "Quorum", "RuleAnalysis", "Rules", "Session", "SignedOperations", "Signer", "TextFormats",
+            "AuditLog", "AuditReader", "AuditReports", "ChainNaming", "Chains", "Contract", "GatewayAccess", "Intent",
+            "Networks", "NodeAccess", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
+            "Session", "SignedOperations", "TextFormats",
         ], optimized: .never),
+]
+
+/// The commands, the console and the sandbox.
+let tool: [Target] = [
+    .module(
+        "Tool/Operations",
+        [
+            "Attestation", "AuditLog", "AuditReader", "CClock", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
+            "Intent", "MachineCreation", "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum",
+            "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "TAPNetwork",
+            "TextFormats", "VerifiedLog", .crypto, .nioSSL, .asn1, .x509,
+        ], optimized: .never),
+    .module("Tool/CClock"),
     .module(
         "Tool/SandboxChain",
         [
             "CRecovery", "Chains", "Contract", "GatewayAccess", "Intent", "LocalServer", "Primitives", "TextFormats",
             .nioCore, .nioHTTP1,
         ]),
-    .module("Payments/CPostgres"),
-    .module("Client/CRecovery", libraries: ["secp256k1"]),
-    .system("Payments/CSQLite"),
-    .system("Payments/CMalloc"),
     .module(
         "Tool/Console",
         [
@@ -246,56 +307,56 @@ let tool: [Target] = [
         "Tool/Commands/CommandKit",
         [
             "Attestation", "CLinux", "Chains", "Console", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
-            "Intent",
-            "KeyImport", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
-            "SecretMemory", "Session", "TAPNetwork", "TextFormats", "Wallets", .argumentParser,
+            "Intent", "KeyImport", "Members", "Networks", "Primitives", "Protocol", "Quorum", "QuotedText",
+            "RuleAnalysis", "Rules", "SecretMemory", "Session", "TAPNetwork", "Tables", "TextFormats", "Wallets",
+            .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/PaymentCommands",
         [
-            "AuditLog", "AuditReader", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
-            "Intent", "KeyImport", "Members",
-            "Networks", "Operations", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory",
-            "SeedWords",
-            "Session", "Settings", "Signer", "StructuredLog", "TextFormats", "Wallets",
-            .argumentParser, .logging,
+            "AuditLog", "AuditReader", "ChainNaming", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess",
+            "InboxLists", "Intent", "KeyImport", "Members", "Networks", "NodeAccess", "Operations", "PaymentEngine",
+            "PaymentJournal", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
+            "SecretMemory", "SeedWords", "Session", "Settings", "Signer", "SignerAPI", "StructuredLog", "Tables",
+            "TextFormats", "VerifiedLog", "Wallets", .argumentParser, .logging,
         ], optimized: .never),
     .module(
         "Tool/Commands/ApproverCommands",
         [
             "Chains", "CommandKit", "Console", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists", "Intent",
-            "MemberCommands",
-            "Members", "Operations", "Primitives", "Quorum", "RuleAnalysis", "Rules", "Session", "TextFormats",
-            .argumentParser,
+            "MemberCommands", "Members", "Operations", "Primitives", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
+            "Session", "TextFormats", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/MemberCommands",
         [
             "Attestation", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "KeyImport",
-            "Members", "Networks", "PaymentCommands", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "RuleEditing",
-            "Rules", "SecretMemory", "SeedWords", "Session", "Signer", "TextFormats", "Wallets", .argumentParser,
+            "Members", "Networks", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "RuleEditing",
+            "Rules", "SecretMemory", "SeedWords", "Session", "Tables", "TextFormats", "VerifiedLog", "Wallets",
+            .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/OperatorCommands",
         [
-            "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "CommandKit", "Console", "Contract",
-            "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks", "Operations", "PaymentCommands",
-            "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "ServerCredentials", "Session",
-            "SignedOperations", "Signer", "TextFormats", .argumentParser,
+            "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "CommandKit", "Console",
+            "Contract", "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks", "NodeAccess", "Operations",
+            "PaymentCommands", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "Rules",
+            "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer", "TextFormats", "VerifiedLog",
+            .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/ExpertCommands",
         [
             "Attestation", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "MemberFormats", "Members",
-            "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "Session", "TAPNetwork", "TextFormats",
-            .argumentParser, .asn1, .x509,
+            "Primitives", "Protocol", "Quorum", "QuotedText", "Rules", "SecretMemory", "Session", "TAPNetwork",
+            "TextFormats", .argumentParser, .asn1, .x509,
         ], optimized: .never),
     .module(
         "Tool/Commands/SandboxCommands",
         [
             "Attestation", "CChildProcess", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient",
-            "Members", "Protocol", "Quorum", "SandboxChain", "SecretMemory", "Session", "Signer", "TextFormats",
-            .argumentParser,
+            "Members", "NodeAccess", "Protocol", "Quorum", "QuotedText", "SandboxChain", "SecretMemory", "Session",
+            "Signer", "TextFormats", .argumentParser,
         ], optimized: .never),
     .module("Tool/CChildProcess"),
     .module(
@@ -365,8 +426,10 @@ let tests: [Target] = [
     .tests("Keys/AttestationTests", ["Attestation", "TextFormats", "VectorKit", .crypto, .asn1, .x509]),
     .tests(
         "Keys/PrimitivesTests",
-        ["CReference", "MemberFormats", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
-    .tests("Keys/QuorumTests", ["MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
+        ["CReference", "MemberFormats", "PassphraseHash", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
+    .tests(
+        "Keys/QuorumTests",
+        ["MemberFormats", "PassphraseHash", "Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
     .tests("Keys/SecretMemoryTests", ["SecretMemory"]),
     .tests(
         "Signing/ChainsTests",
@@ -401,15 +464,15 @@ let tests: [Target] = [
         [
             "Attestation", "AuditLog", "AuditReader", "CommandKit", "Contract", "DevelopmentAttestation",
             "EmulatedAttestation", "ExpertCommands", "GatewayAPI", "GatewayAccess", "MachineCreation", "MemberFormats",
-            "Members", "ModelKit", "OperatorCommands", "Primitives", "Protocol", "Quorum", "RootCommand", "Rules",
-            "SecretMemory",
-            "Session", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
+            "Members", "ModelKit", "OperatorCommands", "Primitives", "Protocol", "Quorum", "QuotedText", "RootCommand",
+            "Rules", "SecretMemory", "Session", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore,
+            .nioPosix,
         ]),
     .tests(
         "Tool/RuleEditingTests",
         [
-            "Intent", "Members", "Networks", "ProcessKit", "Quorum", "RuleAnalysis", "RuleEditing", "Rules",
-            "SecretMemory", "Session", "TextFormats", "VectorKit",
+            "Intent", "Members", "Networks", "ProcessKit", "Quorum", "QuotedText", "RuleAnalysis", "RuleEditing",
+            "Rules", "SecretMemory", "Session", "TextFormats", "VectorKit",
         ]),
     .tests(
         "Tool/PhraseTests",
@@ -421,8 +484,9 @@ let tests: [Target] = [
     .tests(
         "Tool/BooksTests",
         [
-            "AuditLog", "AuditReports", "Books", "Contract", "Intent", "Networks", "Operations", "Protocol",
-            "RuleAnalysis", "Rules", "SignedOperations", "Signer", "TextFormats", "VectorKit",
+            "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "Contract", "Intent", "Networks",
+            "NodeAccess", "Operations", "Protocol", "RuleAnalysis", "Rules", "SignedOperations", "TextFormats",
+            "VectorKit", "VerifiedLog",
         ]),
     .tests(
         "Tool/SandboxChainTests",
@@ -430,8 +494,9 @@ let tests: [Target] = [
     .tests(
         "Tool/SignerTests",
         [
-            "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "Networks", "Primitives", "ProcessKit",
-            "ServerCredentials", "Session", "Signer", "TextFormats", "VectorKit", .nioHTTP1,
+            "ChainNaming", "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "Networks", "NodeAccess",
+            "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives", "ServerCredentials",
+            "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "VectorKit", .nioHTTP1,
         ]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),
@@ -448,7 +513,9 @@ let fuzzers: [Target] = [
     .fuzz("Base/FuzzSettings", ["FuzzKit", "Settings"]),
     .fuzz("Keys/FuzzAttestation", ["Attestation", "FuzzKit"]),
     .fuzz("Keys/FuzzCanonicalJSON", ["FuzzKit", "Quorum", "TextFormats"]),
-    .fuzz("Keys/FuzzEnvelope", ["FuzzKit", "MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+    .fuzz(
+        "Keys/FuzzEnvelope",
+        ["FuzzKit", "MemberFormats", "PassphraseHash", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
     .fuzz("Keys/FuzzGenesisOutput", ["FuzzKit", "Primitives", "Quorum", "TextFormats"]),
     .fuzz("Keys/FuzzManifest", ["FuzzKit", "MemberFormats", "Quorum", "TextFormats"]),
     .fuzz("Keys/FuzzPhrase", ["EnclaveCore", "FuzzKit", "Primitives", "Protocol", "SecretMemory", "SeedWords"]),
@@ -490,19 +557,25 @@ let fuzzers: [Target] = [
         "Tool/FuzzMemberAnswers",
         [
             "Attestation", "CommandKit", "Contract", "ExpertCommands", "FuzzKit", "GatewayAPI", "GatewayAccess",
-            "Members", "Operations", "OperatorCommands", "Protocol", "Quorum", "Session", "TextFormats",
+            "Members", "Operations", "OperatorCommands", "Protocol", "Quorum", "QuotedText", "Session", "TextFormats",
         ]),
-    .fuzz("Tool/FuzzPaymentList", ["FuzzKit", "Signer"]),
+    .fuzz("Tool/FuzzPaymentList", ["FuzzKit", "PaymentLists", "SignerAPI", "Tables"]),
     .fuzz(
         "Tool/FuzzProfile",
         ["FuzzKit", "GatewayAPI", "GatewayAccess", "Members", "Operations", "Session", "TextFormats"]),
-    .fuzz("Tool/FuzzRPC", ["Books", "Chains", "Contract", "FuzzKit", "Signer"]),
+    .fuzz(
+        "Tool/FuzzRPC",
+        [
+            "Books", "ChainNaming", "Chains", "Contract", "FuzzKit", "NodeAccess", "PaymentEngine", "Signer",
+            "SignerAPI", "TextFormats",
+        ]),
     .fuzz("Tool/FuzzSandboxNode", ["FuzzKit", "SandboxChain", "TextFormats"]),
 ]
 
 // MARK: - The package
 
-let sources = [agreements, base, keys, signing, enclaves, web, gateway, tool, sets].flatMap { $0 }
+let sources = [agreements, base, keys, signing, enclaves, web, gateway, client, members, payments, books, tool, sets]
+    .flatMap { $0 }
 
 /// SwiftPM builds every test target for any filter, so `scripts/test.sh` lists the ones that it will run.
 let selectedTests = tests.filter { target in

@@ -7,6 +7,7 @@ import SecretMemory
 import TextFormats
 
 @testable import MemberFormats
+@testable import PassphraseHash
 @testable import Quorum
 
 /// Opens what was sealed by others, with one key: envelopes and a secret file under a passphrase; reads a

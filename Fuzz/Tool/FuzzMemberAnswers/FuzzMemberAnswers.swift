@@ -15,6 +15,7 @@ import TextFormats
 @testable import Members
 @testable import Operations
 @testable import OperatorCommands
+@testable import QuotedText
 @testable import Session
 
 /// Reads what reaches a member: a quorum file, a line from a chat, a genesis, a request for one, a manifest, answers

@@ -3,7 +3,9 @@
 
 import FuzzKit
 
-@testable import Signer
+@testable import PaymentLists
+@testable import SignerAPI
+@testable import Tables
 
 /// Reads a file as payments, as deposits, and as one amount. What is read keeps its digits, and reads the same again.
 @c(LLVMFuzzerTestOneInput)

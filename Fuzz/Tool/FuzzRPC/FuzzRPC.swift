@@ -7,7 +7,11 @@ import FuzzKit
 import TextFormats
 
 @testable import Books
+@testable import ChainNaming
+@testable import NodeAccess
+@testable import PaymentEngine
 @testable import Signer
+@testable import SignerAPI
 
 /// Every answer is JSON, whatever id it repeats. A transaction in geth's object is the one that was read.
 @c(LLVMFuzzerTestOneInput)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditReader
 package import SignedOperations
 
 /// The signed movements of an audit log as CSV (RFC 4180).

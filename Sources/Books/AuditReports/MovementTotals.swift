@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditReader
 package import Intent
 package import SignedOperations
 import TextFormats

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditReader
 import Intent
 import SignedOperations
 import TextFormats

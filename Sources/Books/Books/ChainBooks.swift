@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Intent
 import Networks
+import QuotedText
 import Session
-import Signer
 import TextFormats
 
 /// Compares what a chain says with what the log says. It has no I/O.

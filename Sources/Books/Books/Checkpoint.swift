@@ -4,6 +4,7 @@
 import Contract
 import Glibc
 import Intent
+import QuotedText
 package import Session
 import TextFormats
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import ChainNaming
 import Contract
 import Intent
 package import Networks
+package import NodeAccess
 import RuleAnalysis
 package import Rules
 import Session
-package import Signer
 import TextFormats
 
 /// One run of `renclave audit reconcile`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import PassphraseHash
 package import Primitives
 package import Quorum
 import SecretMemory

@@ -6,6 +6,7 @@ package import Intent
 import Members
 package import Networks
 package import Quorum
+import QuotedText
 import RuleAnalysis
 import Rules
 package import Session

@@ -5,6 +5,7 @@ package import Intent
 import Members
 import Networks
 import Quorum
+import QuotedText
 import RuleAnalysis
 import Rules
 package import Session

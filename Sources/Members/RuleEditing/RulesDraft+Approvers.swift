@@ -6,6 +6,7 @@ import GatewayAccess
 import Intent
 package import Members
 import Quorum
+import QuotedText
 import Rules
 package import Session
 package import TextFormats

@@ -3,6 +3,7 @@
 
 import Intent
 import Networks
+import QuotedText
 import RuleAnalysis
 import Rules
 package import Session

@@ -4,6 +4,7 @@
 import Intent
 import Members
 import Networks
+import QuotedText
 import Rules
 package import Session
 package import TextFormats

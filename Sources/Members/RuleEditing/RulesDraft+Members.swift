@@ -4,6 +4,7 @@
 import GatewayAccess
 import Members
 package import Quorum
+import QuotedText
 import Rules
 package import Session
 import TextFormats

@@ -6,6 +6,7 @@ import Contract
 import Intent
 import Members
 import Networks
+import QuotedText
 package import RuleAnalysis
 import Rules
 package import Session

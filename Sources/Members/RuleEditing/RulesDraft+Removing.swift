@@ -5,6 +5,7 @@ import GatewayAccess
 import Intent
 import Networks
 import Quorum
+import QuotedText
 package import RuleAnalysis
 import Rules
 package import Session

@@ -4,6 +4,7 @@
 import Intent
 import Members
 import Networks
+import QuotedText
 import RuleAnalysis
 import Rules
 package import Session

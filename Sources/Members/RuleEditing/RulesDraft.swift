@@ -5,6 +5,7 @@ import Contract
 import Glibc
 import Members
 package import Quorum
+import QuotedText
 import RuleAnalysis
 package import Rules
 package import Session

@@ -5,6 +5,7 @@ import GatewayAccess
 import LocalServer
 import Logging
 import ServiceLifecycle
+import SignerAPI
 
 /// Repeats a call that lacks approvals until people have decided, for as long as `--wait` says.
 struct ApprovalWaiter: Sendable {
@@ -30,8 +31,8 @@ struct ApprovalWaiter: Sendable {
                 return try await ask()
             } catch {
                 let error = SignerError(error)
-                if let refusal = error.refusal, refusal.lacksApprovals {
-                    try note(refusal, in: &wait)
+                if error.refusal?.lacksApprovals == true {
+                    try note(error, in: &wait)
                     lack = error
                 }
                 guard let lack, error.mayPass else { throw error }
@@ -40,12 +41,13 @@ struct ApprovalWaiter: Sendable {
         }
     }
 
-    private func note(_ refusal: GatewayRefusal, in wait: inout ApprovalWait) throws(SignerError) {
+    private func note(_ lack: SignerError, in wait: inout ApprovalWait) throws(SignerError) {
+        let request = lack.refusal?.inboxRequest
         let isFirst = wait.request == nil
         do {
-            try wait.note(refusal)
+            try wait.note(inboxRequest: request, error: lack.text("error") ?? "", sentence: lack.sentence)
         } catch {
-            throw SignerError(endingWait: error.sentence, hint: error.hint, request: refusal.inboxRequest)
+            throw SignerError(endingWait: error.sentence, hint: error.hint, request: request)
         }
         if isFirst { logger.info("waiting for approvals", metadata: ["request": "\(wait.request ?? "")"]) }
     }

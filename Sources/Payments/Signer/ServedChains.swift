@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import GatewayAccess
 import Logging
 import Networks
+import NodeAccess
+import PaymentJournal
 import Session
 
 /// Sets up the payments of each chain that the signer has a node for.

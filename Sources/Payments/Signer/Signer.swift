@@ -8,9 +8,14 @@ import LocalServer
 package import Logging
 import NIOCore
 import Networks
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
+import PaymentLists
 import Protocol
 import ServiceLifecycle
 import Session
+import SignerAPI
 import TextFormats
 import UnixSignals
 import Wallets

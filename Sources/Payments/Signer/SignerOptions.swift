@@ -4,6 +4,9 @@
 package import GatewayAccess
 package import Intent
 import NIOCore
+package import NodeAccess
+package import PaymentEngine
+package import PaymentLists
 package import Wallets
 
 /// How the signer is set up.
@@ -48,19 +51,6 @@ package struct SignerOptions: Sendable {
 
     /// The first step of a path; nil if the URL has no token.
     package var token: String? { credentials.access.urlToken }
-}
-
-/// The nodes of one chain.
-package struct ChainNodes: Sendable {
-    /// nil for an EVM chain that only its nodes name.
-    package let chain: ChainName?
-    /// The first is used until it fails.
-    package var nodes: [NodeAddress]
-
-    package init(_ chain: ChainName?, nodes: [NodeAddress]) {
-        self.chain = chain
-        self.nodes = nodes
-    }
 }
 
 /// An IP address or `localhost`, and a port.

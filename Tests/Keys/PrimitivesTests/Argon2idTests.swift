@@ -6,6 +6,8 @@ import Primitives
 import Testing
 import TextFormats
 
+@testable import PassphraseHash
+
 @Suite("Argon2id")
 struct Argon2idTests {
     private func derive(

@@ -21,6 +21,8 @@ pytestmark = pytest.mark.random
 __test__ = IS_LONG
 
 BUILD = ROOT / ".build/debug"
+PAYMENTS = ROOT / "Sources/Payments"
+MODULES = {each.name for each in PAYMENTS.iterdir() if any(each.rglob("*.swift"))}
 PAYMENTS_PER_SEED = 200
 # A planted fault must show within this many seeds. On EVM chains, these are the seeds of `make test`.
 SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500}
@@ -115,10 +117,10 @@ PLANTED = [(chain, fault, change) for chain, faults in STORIES.items() for fault
 
 
 def sources():
-    files = [*(ROOT / "Sources/Payments/Signer").rglob("*.swift"),
-             *(ROOT / "Tests/Tool/SignerTests/Simulation").iterdir()]
-    texts = {each.stem: each.read_text().replace("@testable import Signer\n", "") for each in files
-             if not each.stem.endswith("Tests")}
+    """The simulation and all modules of the payments, as the files of one module."""
+    files = [*PAYMENTS.rglob("*.swift"), *(ROOT / "Tests/Tool/SignerTests/Simulation").iterdir()]
+    own_import = re.compile(rf"(?m)^(@testable |package )?import ({'|'.join(MODULES)})\n")
+    texts = {each.stem: own_import.sub("", each.read_text()) for each in files if not each.stem.endswith("Tests")}
     return texts | {"Seeds": MAIN}
 
 
@@ -128,7 +130,7 @@ def build(texts, folder):
     flags = next(each for each in commands["swiftCommands"].values() if each["moduleName"] == "SignerTests")
     kept = re.findall(r"(-Xcc|-enable-upcoming-feature|-package-name|-swift-version|-module-cache-path)\n(.*)",
                       "\n".join(flags["otherArguments"]))
-    modules = set(commands["targetDependencyMap"]["Signer"]) | {"VectorKit"}
+    modules = set(commands["targetDependencyMap"]["Signer"]) - MODULES | {"VectorKit"}
     listed = shlex.split((BUILD / "renclavePackageTests.product/Objects.LinkFileList").read_text())
     objects = [each for each in listed if any(f"/debug/{module}.build/" in each for module in modules)]
     for name, text in texts.items():

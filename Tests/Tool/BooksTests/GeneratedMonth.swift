@@ -5,7 +5,6 @@ import AuditLog
 import Contract
 import Intent
 import Protocol
-import Signer
 import TextFormats
 import VectorKit
 

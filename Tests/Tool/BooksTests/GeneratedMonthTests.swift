@@ -4,11 +4,12 @@
 import AuditLog
 import Contract
 import Networks
-import Signer
 import Testing
 import TextFormats
 
 @testable import Books
+@testable import ChainNaming
+@testable import NodeAccess
 
 @Suite("reconciling generated months")
 struct GeneratedMonthTests {

@@ -3,10 +3,10 @@
 
 import Contract
 import Intent
-import Signer
 import TextFormats
 
 @testable import Books
+@testable import NodeAccess
 
 /// An EVM chain with one token, and one transaction in each hourly block. It answers like an archive node.
 struct ModelChain: Sendable {

@@ -11,7 +11,9 @@ import SignedOperations
 import Testing
 import TextFormats
 
+@testable import AuditReader
 @testable import Books
+@testable import VerifiedLog
 
 @Suite("reading signatures from the audit log")
 struct SignatureReaderTests {

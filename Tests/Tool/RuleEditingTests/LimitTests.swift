@@ -8,6 +8,8 @@ import Rules
 import Session
 import Testing
 
+@testable import QuotedText
+
 @Suite("limits, their ceilings and their wallets")
 struct LimitTests {
     private static let ann = "0x" + String(repeating: "1", count: 40)

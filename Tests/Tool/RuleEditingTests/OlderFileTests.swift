@@ -13,6 +13,8 @@ import Session
 import Testing
 import VectorKit
 
+@testable import QuotedText
+
 /// A member's machine, with their records and their own copy of the rules.
 private final class Desk {
     let home: TemporaryDirectory

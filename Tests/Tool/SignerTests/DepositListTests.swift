@@ -4,7 +4,9 @@
 import Session
 import Testing
 
+@testable import PaymentLists
 @testable import Signer
+@testable import Tables
 
 private func read(_ text: String, ignoring: [String] = [], meanings: [String] = []) throws -> [Deposit] {
     let choices = try ColumnChoices(ignoring: ignoring, meanings: meanings)

@@ -4,7 +4,8 @@
 import Session
 import Testing
 
-@testable import Signer
+@testable import PaymentLists
+@testable import Tables
 
 private let address = "0x8D9001D32C6a703d95921a77115050F33DD823D3"
 private let hash = "0x" + String(repeating: "ab", count: 32)

@@ -3,7 +3,7 @@
 
 import Testing
 
-@testable import Signer
+@testable import NodeAccess
 
 @Suite("the methods that go to a node")
 struct NodeMethodTests {

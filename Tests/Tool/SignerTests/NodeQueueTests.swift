@@ -4,7 +4,8 @@
 import Testing
 import TextFormats
 
-@testable import Signer
+@testable import NodeAccess
+@testable import NodeCache
 
 @Suite("the queue and the view of a node")
 struct NodeQueueTests {

@@ -4,7 +4,8 @@
 import Testing
 import TextFormats
 
-@testable import Signer
+@testable import NodeAccess
+@testable import SignerAPI
 
 /// Each row starts with the source of its message. Numbers and addresses are examples, and erpc has only fragments.
 @Suite("the errors that nodes return")

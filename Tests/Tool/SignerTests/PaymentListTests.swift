@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Signer
 import Testing
 
+@testable import PaymentLists
 @testable import Session
+@testable import Tables
 
 private func read(_ text: String) throws -> PaymentList { try PaymentList(file: Array(text.utf8)) }
 

@@ -6,7 +6,7 @@ import Testing
 import TextFormats
 import VectorKit
 
-@testable import Signer
+@testable import PaymentEngine
 
 @Suite("the payments' model against the code")
 struct PaymentModelTests {

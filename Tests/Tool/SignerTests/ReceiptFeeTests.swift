@@ -5,7 +5,8 @@ import Contract
 import Intent
 import Testing
 
-@testable import Signer
+@testable import NodeAccess
+@testable import SignerAPI
 
 @Suite("the fee in an EVM receipt")
 struct ReceiptFeeTests {

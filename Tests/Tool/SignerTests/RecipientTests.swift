@@ -8,7 +8,10 @@ import Networks
 import Testing
 import TextFormats
 
+@testable import ChainNaming
+@testable import PaymentEngine
 @testable import Signer
+@testable import SignerAPI
 
 @Suite("the judgement of a recipient")
 struct RecipientTests {

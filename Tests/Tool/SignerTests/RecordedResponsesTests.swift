@@ -8,7 +8,10 @@ import Testing
 import TextFormats
 import VectorKit
 
+@testable import NodeAccess
+@testable import PaymentEngine
 @testable import Signer
+@testable import SignerAPI
 
 @Suite("responses that were recorded from real nodes", .needsConvertedVectors)
 struct RecordedResponsesTests {

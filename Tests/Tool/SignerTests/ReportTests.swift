@@ -7,6 +7,7 @@ import Testing
 import TextFormats
 
 @testable import Signer
+@testable import SignerAPI
 
 @Suite("what a signer reports, and when")
 struct ReportTests {

@@ -6,6 +6,7 @@ import Testing
 import TextFormats
 
 @testable import Signer
+@testable import SignerAPI
 
 @Suite("why a reported payment waits")
 struct ReportedPaymentTests {

@@ -8,7 +8,10 @@ import Testing
 import TextFormats
 import VectorKit
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import PaymentJournal
+@testable import SignerAPI
 
 @Suite("what the signer knows about people's decisions")
 struct ReviewTests {

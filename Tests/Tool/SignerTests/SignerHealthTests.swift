@@ -4,6 +4,8 @@
 import Testing
 import TextFormats
 
+@testable import PaymentEngine
+@testable import PaymentJournal
 @testable import Signer
 
 @Suite("a signer's health")

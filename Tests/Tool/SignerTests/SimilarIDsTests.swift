@@ -3,7 +3,7 @@
 
 import Testing
 
-@testable import Signer
+@testable import PaymentLists
 
 @Suite("Similar payment ids")
 struct SimilarIDsTests {

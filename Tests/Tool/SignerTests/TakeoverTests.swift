@@ -3,7 +3,7 @@
 
 import Testing
 
-@testable import Signer
+@testable import PaymentJournal
 
 @Suite("What a new sender knows about the time before its term")
 struct TakeoverTests {

@@ -5,7 +5,7 @@ import Chains
 import Intent
 import Testing
 
-@testable import Signer
+@testable import PaymentEngine
 
 @Suite("the evidence for a token payment")
 struct TokenEvidenceTests {

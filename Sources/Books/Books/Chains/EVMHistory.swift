@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
-import Signer
+import NodeAccess
 import TextFormats
 
 /// Reads an EVM chain. Coins leave an address only with its nonces, and tokens only with `Transfer` events.

@@ -3,7 +3,7 @@
 
 import Contract
 import Intent
-import Signer
+import NodeAccess
 import TextFormats
 
 /// Reads the nonces, balances and code of the addresses at both ends of a period.

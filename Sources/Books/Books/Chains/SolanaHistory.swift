@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import Intent
 import Networks
-import Signer
+import NodeAccess
 import TextFormats
 
 /// Reads Solana: the history of each address, and of its associated token accounts.

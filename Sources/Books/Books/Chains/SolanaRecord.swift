@@ -4,7 +4,6 @@
 import Chains
 import Contract
 import Intent
-import Signer
 import TextFormats
 
 /// The result of `getTransaction`, reduced to what it has done to the quorum's accounts.

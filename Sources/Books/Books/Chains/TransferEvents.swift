@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
-import Signer
+import NodeAccess
 import TextFormats
 
 /// Finds the `Transfer` events of the addresses with `eth_getLogs`, which EVM chains and Tron both have.

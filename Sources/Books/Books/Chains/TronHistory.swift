@@ -3,7 +3,7 @@
 
 import Contract
 import Intent
-import Signer
+import NodeAccess
 import TextFormats
 
 /// Reads Tron. Tokens have `Transfer` events, but only the balance shows TRX that left. Nodes keep no old balances.

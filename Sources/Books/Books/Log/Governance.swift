@@ -5,6 +5,7 @@ import AuditLog
 import Contract
 import Intent
 import Protocol
+import QuotedText
 import Rules
 import Session
 import TextFormats

@@ -2,12 +2,13 @@
 // Copyright (c) the renclave authors
 
 package import AuditLog
+import AuditReader
 import AuditReports
+import ChainNaming
 import Intent
 import Networks
 import Protocol
 import SignedOperations
-import Signer
 import TextFormats
 
 /// An amount that moves. Addresses and contracts are in their usual form.

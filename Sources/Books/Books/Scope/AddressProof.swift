@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 package import GatewayAccess
 import Intent
@@ -10,7 +11,6 @@ import Protocol
 import Quorum
 import Rules
 import Session
-import Signer
 import TextFormats
 
 /// The enclave's signature over a request for a wallet's first address, and over that address.

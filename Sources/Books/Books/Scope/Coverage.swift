@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import GatewayAccess
 import Intent
 import Networks
+import QuotedText
 import Rules
 import Session
-import Signer
 import TextFormats
 
 // A checkpoint identifies an acknowledged finding by its text, so a reworded one is reported again.

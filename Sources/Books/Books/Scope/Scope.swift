@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import ChainNaming
 package import GatewayAccess
 import Intent
 package import Networks
 import Protocol
 import Rules
-package import Signer
 import TextFormats
 
 /// The wallets and chains that a reconciliation must check, whatever the audit log says.

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
 import GatewayAccess
 import Networks
 package import Quorum
+import QuotedText
 package import Session
-import Signer
 import TextFormats
 
 /// The scope in an evidence folder. Each line is a chain, a proven address, an address without a proof, or a listed

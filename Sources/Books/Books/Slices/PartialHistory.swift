@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Signer
+import NodeAccess
 
 /// What a reader had found when its node failed. Its transactions are certain, but its totals don't add up yet.
 struct PartialHistory: Error {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Intent
 import Networks
-import Signer
 
 /// One change of a balance.
 struct BankLine {

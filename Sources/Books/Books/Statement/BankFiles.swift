@@ -5,8 +5,8 @@ import AuditReports
 import Glibc
 import Intent
 import Networks
+import QuotedText
 package import Session
-import Signer
 import TextFormats
 
 /// The folder of `--bank-csv`, with a bank statement for each named wallet and asset.

@@ -8,6 +8,7 @@ import Glibc
 import Primitives
 import Protocol
 package import Quorum
+import QuotedText
 import Rules
 package import Session
 import TextFormats

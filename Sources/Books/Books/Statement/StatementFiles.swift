@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import AuditReports
+import QuotedText
 package import Session
 
 /// The two files of a statement, `NAME.html` and `NAME.csv`. They replace only an earlier statement.

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Intent
 import Networks
+import QuotedText
 import RuleAnalysis
 import Rules
 import Session
-import Signer
 import TextFormats
 
 /// The statement as one HTML page. It has no script, and loads nothing.

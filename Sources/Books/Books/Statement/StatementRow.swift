@@ -3,7 +3,6 @@
 
 import Intent
 import Networks
-import Signer
 
 /// One movement of a transaction, or a transaction that moves nothing.
 struct StatementRow: Sendable {

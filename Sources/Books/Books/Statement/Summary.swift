@@ -2,12 +2,13 @@
 // Copyright (c) the renclave authors
 
 import AuditReports
+import ChainNaming
 import Contract
 import Intent
 import Networks
+import QuotedText
 import Rules
 import Session
-import Signer
 package import TextFormats
 
 extension Reconciliation {

@@ -3,6 +3,7 @@
 
 package import Attestation
 import Primitives
+import QuotedText
 package import Session
 import TextFormats
 

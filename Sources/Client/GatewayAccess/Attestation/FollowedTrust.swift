@@ -3,6 +3,7 @@
 
 import Attestation
 package import Quorum
+import QuotedText
 package import Rules
 package import Session
 import Synchronization

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import MemberFormats
+import PassphraseHash
 import Primitives
 import Protocol
 package import Quorum
+import QuotedText
 import SecretMemory
 import SeedWords
 package import Session

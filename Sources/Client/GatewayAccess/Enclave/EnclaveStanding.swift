@@ -6,6 +6,7 @@ package import Contract
 import GatewayAPI
 package import Protocol
 import Quorum
+import QuotedText
 package import Session
 package import TextFormats
 

@@ -5,6 +5,7 @@ package import Contract
 import Intent
 import Protocol
 package import Quorum
+import QuotedText
 import Rules
 package import Session
 import TextFormats

@@ -3,6 +3,7 @@
 
 package import Attestation
 package import Quorum
+import QuotedText
 package import Session
 import SwiftASN1
 import TextFormats

@@ -6,6 +6,7 @@ package import Contract
 import GatewayAPI
 import Protocol
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 import Protocol
+import QuotedText
 package import Session
 import TextFormats
 

@@ -3,6 +3,7 @@
 
 import Glibc
 package import Quorum
+import QuotedText
 package import Session
 
 /// A user's profiles: the file `profile.json` in each quorum's folder of the ``DataFolder``.

@@ -29,10 +29,15 @@ package struct ApprovalWait: Sendable {
     ///
     /// Another id ends the wait: the approvals so far are gone, perhaps because they have paid for a signature.
     package mutating func note(_ refusal: GatewayRefusal) throws(Obstacle) {
-        guard let named = refusal.inboxRequest else {
+        try note(inboxRequest: refusal.inboxRequest, error: refusal.error, sentence: refusal.sentence)
+    }
+
+    /// The same, from those parts of a ``GatewayRefusal``.
+    package mutating func note(inboxRequest: String?, error: String, sentence: String) throws(Obstacle) {
+        guard let named = inboxRequest else {
             throw Obstacle(
                 sentence:
-                    "\(refusal.error) It couldn't be added to the inbox, which is full or doesn't accept this request.",
+                    "\(error) It couldn't be added to the inbox, which is full or doesn't accept this request.",
                 hint: """
                     Try again later, or collect the approvals as files by passing --approvals FOLDER to renclave \
                     wallet.
@@ -41,7 +46,7 @@ package struct ApprovalWait: Sendable {
         if let request, request != named {
             throw Obstacle(
                 sentence:
-                    "The inbox entry \(request) was closed, and the request has started over. \(refusal.sentence)",
+                    "The inbox entry \(request) was closed, and the request has started over. \(sentence)",
                 hint: "Before you retry, check whether it was already signed: renclave inbox --all")
         }
         request = named

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Glibc
+import QuotedText
 
 /// Identifies a file independently of its name.
 struct FileIdentity: Equatable {

@@ -3,6 +3,7 @@
 
 import FoundationEssentials
 import Glibc
+import QuotedText
 
 /// A folder in which the tool remembers what its user has accepted, so that nothing older is accepted later.
 ///

@@ -5,6 +5,7 @@ import GatewayAccess
 import Intent
 import Primitives
 import Quorum
+import QuotedText
 import Rules
 import Session
 import TextFormats

@@ -4,6 +4,7 @@
 import GatewayAccess
 import Intent
 import Quorum
+import QuotedText
 import Rules
 package import Session
 import TextFormats

@@ -4,6 +4,7 @@
 import GatewayAccess
 import Intent
 package import Quorum
+import QuotedText
 package import Rules
 package import Session
 

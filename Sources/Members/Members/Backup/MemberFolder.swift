@@ -3,6 +3,7 @@
 
 import GatewayAccess
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

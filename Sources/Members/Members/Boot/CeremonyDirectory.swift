@@ -3,6 +3,7 @@
 
 package import GatewayAccess
 package import Quorum
+import QuotedText
 package import Session
 package import TextFormats
 

@@ -5,6 +5,7 @@ import Contract
 package import GatewayAccess
 package import Intent
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

@@ -3,6 +3,7 @@
 
 import Contract
 package import GatewayAccess
+import QuotedText
 import Rules
 package import Session
 import TextFormats

@@ -6,6 +6,7 @@ import Contract
 package import GatewayAccess
 import Protocol
 package import Quorum
+import QuotedText
 import SecretMemory
 package import Session
 import TextFormats

@@ -4,6 +4,7 @@
 package import GatewayAccess
 import Protocol
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

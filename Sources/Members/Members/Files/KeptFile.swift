@@ -3,6 +3,7 @@
 
 import Glibc
 import Quorum
+import QuotedText
 import SecretMemory
 package import Session
 import TextFormats

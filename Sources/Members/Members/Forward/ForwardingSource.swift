@@ -6,6 +6,7 @@ import GatewayAPI
 package import GatewayAccess
 import Protocol
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

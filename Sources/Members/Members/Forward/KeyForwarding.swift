@@ -7,6 +7,7 @@ import GatewayAPI
 package import GatewayAccess
 import Protocol
 package import Quorum
+import QuotedText
 import Session
 import TextFormats
 

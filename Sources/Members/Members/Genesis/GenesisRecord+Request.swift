@@ -3,6 +3,7 @@
 
 package import Protocol
 import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

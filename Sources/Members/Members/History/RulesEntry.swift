@@ -5,6 +5,7 @@ import Intent
 import Networks
 import Primitives
 import Quorum
+import QuotedText
 import Rules
 import Session
 import TextFormats

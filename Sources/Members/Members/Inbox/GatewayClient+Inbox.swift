@@ -7,6 +7,7 @@ import GatewayAccess
 import Primitives
 import Protocol
 package import Quorum
+import QuotedText
 package import Session
 package import TextFormats
 

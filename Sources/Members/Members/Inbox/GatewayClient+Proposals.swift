@@ -6,6 +6,7 @@ package import GatewayAPI
 import GatewayAccess
 import Primitives
 package import Quorum
+import QuotedText
 import RuleAnalysis
 package import Rules
 package import Session

@@ -4,6 +4,7 @@
 package import Contract
 package import GatewayAccess
 package import Quorum
+import QuotedText
 package import Session
 
 /// Fresh, signed statuses of the fleet. A command reports a change as done only from these: never from a gateway's

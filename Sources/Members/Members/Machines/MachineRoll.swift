@@ -6,6 +6,7 @@ package import Contract
 package import GatewayAccess
 import Primitives
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

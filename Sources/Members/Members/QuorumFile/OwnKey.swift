@@ -4,6 +4,7 @@
 package import Contract
 import GatewayAccess
 package import Quorum
+import QuotedText
 package import Rules
 package import Session
 

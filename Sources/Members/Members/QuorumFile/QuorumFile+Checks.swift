@@ -4,6 +4,7 @@
 import Attestation
 import GatewayAccess
 package import Quorum
+import QuotedText
 package import Session
 
 extension QuorumFile {

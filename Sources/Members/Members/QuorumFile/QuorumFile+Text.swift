@@ -3,6 +3,7 @@
 
 import GatewayAccess
 import Quorum
+import QuotedText
 package import Session
 package import TextFormats
 

@@ -4,6 +4,7 @@
 import GatewayAccess
 package import Protocol
 package import Quorum
+import QuotedText
 package import Session
 
 /// Everything about a quorum key that its members need, in one file without secrets: the genesis, the chain of

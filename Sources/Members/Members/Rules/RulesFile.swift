@@ -5,6 +5,7 @@ package import Contract
 import GatewayAccess
 import Primitives
 package import Quorum
+import QuotedText
 package import RuleAnalysis
 package import Rules
 package import Session

@@ -4,6 +4,7 @@
 import Contract
 import GatewayAccess
 package import Quorum
+import QuotedText
 import Rules
 package import Session
 import TextFormats

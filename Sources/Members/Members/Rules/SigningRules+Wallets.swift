@@ -5,6 +5,7 @@ import GatewayAccess
 package import Intent
 package import Networks
 import Protocol
+import QuotedText
 import RuleAnalysis
 package import Rules
 package import Session

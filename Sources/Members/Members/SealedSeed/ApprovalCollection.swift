@@ -3,6 +3,7 @@
 
 package import Contract
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

@@ -4,6 +4,7 @@
 package import Contract
 import Glibc
 package import Quorum
+import QuotedText
 import SecretMemory
 package import Session
 import TextFormats

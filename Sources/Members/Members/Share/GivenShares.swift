@@ -3,6 +3,7 @@
 
 import Primitives
 package import Quorum
+import QuotedText
 import SecretMemory
 package import Session
 

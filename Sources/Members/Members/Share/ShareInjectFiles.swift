@@ -5,6 +5,7 @@ import Contract
 package import GatewayAPI
 import Protocol
 import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

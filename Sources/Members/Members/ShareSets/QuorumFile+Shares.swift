@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+import QuotedText
 import SecretMemory
 package import Session
 package import TextFormats

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
+import QuotedText
 import Rules
 import Session
 

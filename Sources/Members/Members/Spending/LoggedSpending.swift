@@ -4,6 +4,7 @@
 import AuditLog
 import Contract
 import Intent
+import QuotedText
 package import Rules
 import Session
 import TextFormats

@@ -10,6 +10,7 @@ import Quorum
 import Rules
 import Session
 import TextFormats
+import VerifiedLog
 
 /// Verifies the entries since a time, and counts what they charged. Files may come in any order, and may overlap.
 ///

@@ -6,8 +6,10 @@ import Contract
 import GatewayAPI
 package import GatewayAccess
 import Protocol
+import QuotedText
 package import Session
 import TextFormats
+package import VerifiedLog
 
 /// Reads what the budgets' window needs of audit logs, from files and through a gateway.
 package struct WindowReader {

@@ -3,6 +3,7 @@
 
 import CPKCS11
 import Primitives
+import QuotedText
 import Session
 
 /// A PKCS#11 module while it is initialized.

@@ -4,6 +4,7 @@
 package import Contract
 package import GatewayAPI
 package import GatewayAccess
+import QuotedText
 package import Session
 import TextFormats
 

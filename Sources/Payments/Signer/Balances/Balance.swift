@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Intent
 import Networks
+import NodeAccess
+import NodeCache
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
 package import TextFormats
 
 /// What one address holds of one asset.

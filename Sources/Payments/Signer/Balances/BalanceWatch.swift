@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 package import GatewayAccess
 import Intent
 import Networks
+import NodeAccess
+package import PaymentJournal
+import PaymentLists
 package import Rules
 import Session
+import SignerAPI
 
 extension Payer {
     func walletName(in rules: SigningRules) -> String? {

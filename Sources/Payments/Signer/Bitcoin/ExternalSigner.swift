@@ -7,6 +7,7 @@ package import GatewayAccess
 package import Networks
 import Protocol
 import Session
+import SignerAPI
 package import TextFormats
 import Wallets
 

@@ -7,9 +7,11 @@ import GatewayAccess
 import Intent
 import Logging
 import Networks
+import PaymentEngine
 import Primitives
 import Protocol
 import Session
+import SignerAPI
 import TextFormats
 import Wallets
 

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import Intent
+import NodeAccess
+import PaymentEngine
+import SignerAPI
 
 /// The chain for which the signer signs transactions: that of `--chain-id` and of the nodes, or else any.
 struct ChainIdentity: Sendable {

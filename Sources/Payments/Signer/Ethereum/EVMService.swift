@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import GatewayAccess
 import Intent
 import Logging
 import Networks
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
 import Synchronization
 import TextFormats
 

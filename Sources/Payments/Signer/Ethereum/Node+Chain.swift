@@ -4,6 +4,9 @@
 import Chains
 import Contract
 import Intent
+import NodeAccess
+import PaymentEngine
+import SignerAPI
 import TextFormats
 
 // The calls for payments, in JSON-RPC. An unreadable response is an error, because it proves nothing.

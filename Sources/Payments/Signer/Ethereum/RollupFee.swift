@@ -3,6 +3,10 @@
 
 import Chains
 import Intent
+import NodeAccess
+import NodeCache
+import PaymentEngine
+import SignerAPI
 
 /// What a rollup of the OP Stack charges beside gas: a data fee and an operator fee. No transaction shows or limits
 /// them, but a node refuses one whose sender can't pay them. Arbitrum's data fee is part of the gas.

@@ -5,6 +5,10 @@ import Chains
 import Contract
 import Intent
 import LocalServer
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
 import TextFormats
 
 /// An `eth_sendTransaction`, with the account that pays.

@@ -3,6 +3,8 @@
 
 import Contract
 import LocalServer
+import PaymentJournal
+import SignerAPI
 
 /// The query of `GET events`.
 struct EventSelection: Sendable {

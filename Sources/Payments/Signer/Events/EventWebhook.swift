@@ -5,7 +5,10 @@ import GatewayAccess
 import HTTPClient
 import Logging
 import NIOHTTP1
+import NodeAccess
+import PaymentJournal
 import Primitives
+import SignerAPI
 import TextFormats
 import WebhookSigning
 

@@ -4,6 +4,7 @@
 import CoreMetrics
 import Intent
 import Prometheus
+import SignerAPI
 
 /// The gauges of one scrape. No series outlives it, because a chain's label changes when its node first responds.
 struct HealthGauges {

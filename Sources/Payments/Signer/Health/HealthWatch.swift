@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAPI
 import GatewayAccess
 import HTTPClient
 import Intent
 import Logging
+import NodeAccess
+import PaymentJournal
 import Protocol
 import Session
+import SignerAPI
 import TextFormats
 
 /// Collects the facts for ``SignerHealth``. Probes have their own loops, so a scrape calls no node or gateway.

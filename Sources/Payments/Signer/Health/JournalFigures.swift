@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import PaymentJournal
+import SignerAPI
 import TextFormats
 
 /// What the journal says about a signer's health. The number of statements doesn't depend on the number of wallets.

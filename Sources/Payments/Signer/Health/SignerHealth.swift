@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NodeCache
 import TextFormats
 
 /// What a signer knows about its ability to pay. Both its gauges and the problems in its reports follow from this.

@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import NodeCache
+import SignerAPI
 import TextFormats
 
 /// How long payments have waited for anything but people. The journal has only the start of the whole wait.

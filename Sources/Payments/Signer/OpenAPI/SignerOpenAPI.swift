@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import PaymentJournal
 import Protocol
+import SignerAPI
 import TextFormats
 
 /// The signer's paths as an OpenAPI 3.1 document. `SignerSchemas` has the objects.

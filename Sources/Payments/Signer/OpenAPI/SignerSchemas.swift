@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import PaymentLists
+import SignerAPI
 import TextFormats
 
 /// The objects of the signer's OpenAPI document.

@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
 import LocalServer
+import NodeAccess
+import NodeCache
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
 import Synchronization
 import TextFormats
 

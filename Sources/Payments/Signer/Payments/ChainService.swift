@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
 import Rules
+import SignerAPI
 import TextFormats
 
 /// All that the payments of one chain use.

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
 import TextFormats
 
 /// The I/O that Solana and Tron have in common.

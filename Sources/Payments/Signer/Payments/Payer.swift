@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import GatewayAPI
 import GatewayAccess
 import Intent
 import Networks
+import PaymentEngine
 import Protocol
 import Session
+import SignerAPI
 import TextFormats
 import Wallets
 

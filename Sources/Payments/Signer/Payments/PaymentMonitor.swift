@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Intent
 import Logging
+import PaymentEngine
+import PaymentJournal
+import QuotedText
 import Session
+import SignerAPI
 import TextFormats
 
 /// Tells operators in the log what becomes of payments.

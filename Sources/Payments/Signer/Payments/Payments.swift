@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
 import Primitives
+import SignerAPI
 import TextFormats
 
 /// The payments of all of the signer's chains. They share one journal, so an id names one payment among them all.

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAccess
 import HTTPClient
 import Intent
+import NodeAccess
+import PaymentEngine
+import SignerAPI
 import TextFormats
 
 /// The company's own program behind `--screening-url`. `Engine+Screening.swift` decides when it is asked.

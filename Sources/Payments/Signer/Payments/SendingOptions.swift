@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 package import GatewayAccess
+import PaymentEngine
+package import PaymentJournal
 import Synchronization
 
 /// How the signer sends transactions, and looks after them.

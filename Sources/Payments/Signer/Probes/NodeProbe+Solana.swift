@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import Networks
+import NodeAccess
+import PaymentEngine
+import SignerAPI
 import TextFormats
 
 extension NodeProbe {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import ChainNaming
+package import NodeAccess
+
 /// What one node has shown to `renclave doctor`. It has facts, and no verdicts.
 package struct NodeReport: Sendable {
     /// A fact, or why the node didn't tell it.

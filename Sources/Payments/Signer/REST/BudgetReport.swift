@@ -3,6 +3,7 @@
 
 import Contract
 import Rules
+import SignerAPI
 import TextFormats
 
 /// Answers `GET budgets`: what the signer's caller can still spend, by the signed status of the grant's holder.

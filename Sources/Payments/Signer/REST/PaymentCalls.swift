@@ -4,6 +4,10 @@
 import Intent
 import Contract
 import NIOHTTP1
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
 import TextFormats
 
 /// A path below `payments`.
@@ -114,21 +118,6 @@ struct PaymentCalls: Sendable {
 }
 
 extension PaymentSelection {
-    init(state: String?, before: Int64?, limit: Int64?) throws(RequestError) {
-        if let state {
-            guard let known = StateName(rawValue: state) else {
-                let names = StateName.allCases.map(\.rawValue).joined(separator: ", ")
-                throw RequestError(.outOfRange, "state", "must be one of \(names)")
-            }
-            self.state = known
-        }
-        self.before = before ?? self.before
-        self.limit = limit ?? self.limit
-        guard Self.limits.contains(self.limit) else {
-            throw RequestError(.outOfRange, "limit", "must be from 1 to \(Self.limits.upperBound)")
-        }
-    }
-
     fileprivate init(query: Substring) throws(RequestError) {
         let given = try Query(query, names: ["state", "before", "limit"])
         try self.init(state: given["state"], before: given.number("before"), limit: given.number("limit"))

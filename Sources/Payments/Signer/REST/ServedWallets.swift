@@ -6,6 +6,7 @@ import GatewayAccess
 import Intent
 import Networks
 import Rules
+import SignerAPI
 import TextFormats
 
 /// The wallets that the signer was started with, and which of them a body of the REST API means.

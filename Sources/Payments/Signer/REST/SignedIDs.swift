@@ -5,7 +5,9 @@ import Chains
 import Contract
 import Intent
 import Networks
+import PaymentJournal
 import Primitives
+import SignerAPI
 import TextFormats
 import Wallets
 

@@ -9,6 +9,7 @@ import LocalServer
 import Networks
 import Primitives
 import Protocol
+import SignerAPI
 import TextFormats
 import Wallets
 

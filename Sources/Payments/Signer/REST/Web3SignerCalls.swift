@@ -7,6 +7,7 @@ import GatewayAPI
 import GatewayAccess
 import Networks
 import Protocol
+import SignerAPI
 import TextFormats
 
 /// Web3Signer's REST calls for Ethereum.

@@ -4,6 +4,7 @@
 import Contract
 import GatewayAccess
 import LocalServer
+import SignerAPI
 
 /// A signing call of a JSON-RPC batch, after the gateway was asked for all of them together.
 struct BatchedCall: Sendable {

@@ -6,8 +6,12 @@ import Contract
 import Intent
 import LocalServer
 import Networks
+import NodeAccess
+import PaymentEngine
 import Protocol
+import QuotedText
 import Session
+import SignerAPI
 import TextFormats
 
 /// The methods of JSON-RPC that the signer answers itself.

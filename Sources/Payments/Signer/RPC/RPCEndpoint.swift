@@ -4,6 +4,8 @@
 import Contract
 import LocalServer
 import NIOHTTP1
+import NodeAccess
+import SignerAPI
 
 /// Answers a body of JSON-RPC.
 struct RPCEndpoint: Sendable {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import SignerAPI
 import TextFormats
 
 /// The body of a request of JSON-RPC 2.0: one call, or a batch.

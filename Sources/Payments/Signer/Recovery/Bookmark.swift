@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import PaymentJournal
 import Primitives
 import Session
 import TextFormats

@@ -5,7 +5,11 @@ import Contract
 import Intent
 import Logging
 import Networks
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
 import Session
+import SignerAPI
 import TextFormats
 
 /// Recovers the journal after a failover of its database. Each chain resumes by itself, so none waits for another's

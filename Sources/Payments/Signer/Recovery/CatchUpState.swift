@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import PaymentEngine
+import SignerAPI
+
 /// How far one chain has caught up with the audit log after a failover. `Models/failover.pml` is a model of it.
 struct CatchUpState: Equatable, Sendable {
     enum Stage: Equatable, Sendable {

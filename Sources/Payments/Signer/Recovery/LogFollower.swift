@@ -4,7 +4,9 @@
 import Contract
 import Intent
 import Logging
+import PaymentJournal
 import Session
+import SignerAPI
 import TextFormats
 
 /// Compares the journal with the audit log as both grow, and moves the ``Bookmark``. It also releases the journal for

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import PaymentJournal
 import Protocol
 package import TextFormats
 
@@ -79,11 +80,5 @@ package struct LogExtract: Equatable, Sendable {
             last = signature.nonce
         }
         return pages
-    }
-}
-
-extension Array {
-    func pages(of size: Int) -> [[Element]] {
-        stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
     }
 }

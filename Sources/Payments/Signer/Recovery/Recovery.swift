@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
 import TextFormats
 
 /// A signature that `POST payments/recover` has received.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
+import QuotedText
 import Session
 package import TextFormats
 

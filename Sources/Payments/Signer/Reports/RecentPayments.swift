@@ -4,6 +4,8 @@
 import Contract
 import GatewayAPI
 import Intent
+import QuotedText
+import SignerAPI
 import TextFormats
 
 /// The payments that a report is made of: all open ones, and those that changed last. It does no I/O.
@@ -117,18 +119,5 @@ extension WrittenJSON {
     /// One odd ID must not make the gateway refuse the whole report.
     static func reported(_ text: String) -> WrittenJSON? {
         text.isEmpty ? nil : .text(text.visible(within: ReportCalls.mostTextBytes))
-    }
-}
-
-extension String {
-    /// Its beginning, with U+FFFD in place of each invisible character.
-    func visible(within bytes: Int) -> String {
-        var room = bytes
-        let scalars: [Unicode.Scalar] = unicodeScalars.prefix(bytes).map { $0.isVisible ? $0 : "\u{FFFD}" }
-        let kept = scalars.prefix { scalar in
-            room -= UTF8.width(scalar)
-            return room >= 0
-        }
-        return String(String.UnicodeScalarView(kept))
     }
 }

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAPI
 import GatewayAccess
 import Intent
+import NodeAccess
 import Rules
+import SignerAPI
 import TextFormats
 
 extension PaymentTerms {

@@ -8,6 +8,8 @@ import HTTPClient
 import Intent
 import Logging
 import Networks
+import PaymentJournal
+import SignerAPI
 import TextFormats
 
 /// Tells the gateway the signer's balances and the states of its recent payments. No payment waits for it, and none of

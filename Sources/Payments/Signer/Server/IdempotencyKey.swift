@@ -5,6 +5,7 @@ import Contract
 import GatewayAccess
 import NIOHTTP1
 import Protocol
+import SignerAPI
 import TextFormats
 
 /// The header `Idempotency-Key`. A client that sends it believes that a retry is safe, so a call that pays or signs

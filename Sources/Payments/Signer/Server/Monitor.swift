@@ -5,7 +5,9 @@ import Contract
 import CoreMetrics
 import Logging
 import Prometheus
+import QuotedText
 import Session
+import SignerAPI
 
 /// Counts calls, and logs those that fail. Neither gets a path or a body.
 struct Monitor: Sendable {

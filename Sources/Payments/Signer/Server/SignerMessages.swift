@@ -4,6 +4,7 @@
 import Contract
 import LocalServer
 import NIOHTTP1
+import SignerAPI
 
 typealias SignerRequest = Request<SignerHead>
 typealias SignerResponse = Response
@@ -57,4 +58,9 @@ struct SignerResponder: Responder {
 
     func answer(_ request: SignerRequest) async -> Response { await signer.answer(request) }
     func refusal(_ cause: RequestError, on head: SignerHead?) -> Response { signer.refusal(cause, on: head?.route) }
+}
+
+extension SlowDown {
+    /// For the signer's response.
+    var fields: HTTPHeaders { retryAfter.map { ["Retry-After": $0] } ?? [:] }
 }

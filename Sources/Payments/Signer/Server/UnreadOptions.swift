@@ -3,6 +3,9 @@
 
 import Contract
 import NIOHTTP1
+import NodeAccess
+import SignerAPI
+import Tables
 import TextFormats
 
 /// Refuses the query parameters and headers that the signer doesn't read, if a client could rely on them.

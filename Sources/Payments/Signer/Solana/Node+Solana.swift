@@ -4,6 +4,10 @@
 import Chains
 import Contract
 import Intent
+import NodeAccess
+import NodeCache
+import PaymentEngine
+import SignerAPI
 import TextFormats
 
 // The calls for payments, in Solana's JSON-RPC. An unreadable response is an error, because it proves nothing.
@@ -22,18 +26,6 @@ extension Node: SolanaCalls {
     /// Agave's codes for a block that is pruned, missing, skipped or not indexed yet, or for a node without history.
     private static let missingBlockCodes = [-32001, -32004, -32007, -32009, -32011, -32014]
     private static let noHistoryCode = -32011
-    private static let genesisHashes = [
-        "5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d": "solana",
-        "EtWTRABZaYq6iMfeYKouRu166VU2xqa1wcaWoxPkrZBG": "solana-devnet",
-        "4uhcVJyU9pJkvQyS88uRDiswHXSCkY3zQawwpjk2NsNY": "solana-testnet",
-    ]
-
-    /// Any cluster but the public ones counts as local.
-    func solanaCluster() async throws(SignerError) -> ChainName? {
-        try await read("getGenesisHash", []) {
-            ChainName(Self.genesisHashes[Base58.usual.encode(try $0.base58(count: 32))] ?? "solana-local")
-        }
-    }
 
     func finalizedBlockhash() async throws(SignerError) -> SolanaBlockhash {
         try await read("getLatestBlockhash", [["commitment": "finalized"]]) { result in
@@ -256,13 +248,6 @@ extension JSONValue {
 }
 
 extension JSONNode {
-    fileprivate func base58(count: Int) throws(RequestError) -> [UInt8] {
-        guard let bytes = Base58.usual.decode(try string()), bytes.count == count else {
-            throw refusal(.badEncoding, "must be \(count) bytes in base58")
-        }
-        return bytes
-    }
-
     fileprivate func elements(count: Int) throws(RequestError) -> [JSONNode] {
         let elements = try elements(atMost: count)
         guard elements.count == count else { throw refusal(.outOfRange, "must have \(count) elements") }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import Intent
 import Networks
+import PaymentEngine
+import PaymentJournal
 import Primitives
 
 // Only a node can tell whether a recipient is a wallet. While none responds, a payment is accepted on the assumption

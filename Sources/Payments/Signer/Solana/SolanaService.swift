@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import GatewayAccess
 import Intent
 import Networks
+import NodeAccess
+import NodeCache
+import PaymentEngine
 import Primitives
 import Quorum
+import SignerAPI
 import TextFormats
 
 /// Payments on Solana.

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
+import NodeAccess
+import PaymentEngine
+import PaymentLists
+import QuotedText
 import Session
+import SignerAPI
 import TextFormats
 
 /// Carries out the ``SweepPlan`` of one deposit.

@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import QuotedText
 import Session
 import TextFormats
 

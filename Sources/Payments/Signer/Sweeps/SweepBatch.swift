@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NodeAccess
+
 /// The sweeps of one signer. It admits them a few at a time, so that each top-up follows fresh prices and budgets.
 struct SweepBatch {
     /// How many deposits call the node at a time.

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
 import Networks
+import NodeAccess
+import PaymentJournal
+import QuotedText
 import RuleAnalysis
 import Rules
 import Session
+import SignerAPI
 import TextFormats
 import Wallets
 

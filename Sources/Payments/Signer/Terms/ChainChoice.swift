@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import Intent
 import Networks
+import SignerAPI
 import TextFormats
 
 /// Finds the chain of a payment among the signer's. It never guesses: the payment's chain, sender, recipient and

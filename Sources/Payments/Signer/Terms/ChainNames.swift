@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
 import Networks
+import PaymentEngine
 import Rules
+import SignerAPI
 import TextFormats
 
 /// A chain's coin, or a token.

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import GatewayAccess
 import Intent
 import Networks
+import SignerAPI
 import TextFormats
 import Wallets
 

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
 import Networks
+import PaymentEngine
+import PaymentJournal
+import PaymentLists
+import QuotedText
 import Rules
 import Session
+import SignerAPI
 import TextFormats
 
 /// Compares a list of payments with the journal, the rules, the balances and the budgets. A node is asked for fees

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import Intent
 import Networks
+import NodeAccess
+import PaymentEngine
+import PaymentJournal
+import PaymentLists
 import Rules
+import SignerAPI
 import TextFormats
 
 /// A payment as a client has written it, before its name and its symbol are resolved.
@@ -150,24 +156,10 @@ struct PaymentTerms: Sendable {
 }
 
 extension JSONNode {
-    /// No name, address, amount or ID is longer, even with every character escaped.
-    static let longestTerm = 2048
-
-    /// Checks the length first, because parsing a very long text takes seconds.
-    func short() throws(RequestError) -> JSONNode {
-        guard byteCount <= Self.longestTerm else { throw refusal(.outOfRange, "is too long") }
-        return self
-    }
-
     /// The note of a payment.
     func note() throws(RequestError) -> String {
         let (text, limit) = (try string(), SignatureOrder<UnreadChain>.mostNoteBytes)
         guard text.utf8.count <= limit else { throw refusal(.outOfRange, "must be at most \(limit) bytes long") }
         return text.withoutNulls
     }
-}
-
-extension String {
-    /// PostgreSQL's `jsonb` can't store a null character, so a backend would never acknowledge an event that has one.
-    var withoutNulls: String { utf8.contains(0) ? String(decoding: utf8.filter { $0 != 0 }, as: UTF8.self) : self }
 }

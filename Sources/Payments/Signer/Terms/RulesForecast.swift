@@ -4,6 +4,7 @@
 import Contract
 import Intent
 import Rules
+import SignerAPI
 import TextFormats
 
 /// Tells what the rules would say of payments that are made one after the other. It only informs: the enclave decides.

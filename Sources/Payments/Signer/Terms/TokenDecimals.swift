@@ -5,6 +5,9 @@ import Chains
 import Contract
 import Intent
 import Networks
+import NodeAccess
+import PaymentEngine
+import SignerAPI
 import Synchronization
 import TextFormats
 

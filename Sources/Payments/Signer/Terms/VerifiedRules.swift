@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
+import PaymentEngine
 import Protocol
 import Quorum
 import Rules
 import Session
+import SignerAPI
 import Synchronization
 import TextFormats
 

@@ -3,26 +3,18 @@
 
 import Contract
 import Intent
+import NodeAccess
+import PaymentEngine
+import SignerAPI
 import TextFormats
 
 // The calls for payments, in java-tron's HTTP API. It leaves out each field that has its default, and reports most
 // errors with the status 200. An unreadable response is an error, because it proves nothing.
 extension Node: TronCalls {
-    private static let genesisBlocks = [
-        "00000000000000001ebf88508a03865c71d452e25f4d51194196a1d22b6653dc": "tron",
-        "0000000000000000d698d4192c56cb6be724a558448e2684802de4d6cd8690dc": "tron-nile",
-        "0000000000000000de1aa88295e1fcf982742f773e0419c5a9c134c994a9059e": "tron-shasta",
-    ]
     private static let closedOnLiteNode = Array("this API is closed".utf8)
     private static let mostInBlock = 1 << 17
     /// Keeps the product of two figures within 63 bits.
     private static let figures = 0...1 << 28
-
-    /// Any network but the public ones counts as local; nil if the node has no first block.
-    func tronNetwork() async throws(SignerError) -> ChainName? {
-        let genesis = try await solidBlock(0, withTransactions: false)
-        return genesis.flatMap { ChainName(Self.genesisBlocks[Hex.encode($0.id)] ?? "tron-local") }
-    }
 
     func newestBlock(solid: Bool) async throws(SignerError) -> TronBlock {
         try await read("\(solid ? "walletsolidity" : "wallet")/getblock", ["detail": false], Self.block)
@@ -213,13 +205,5 @@ extension JSONValue {
 extension JSONNode {
     fileprivate var header: JSONNode {
         get throws { try members(["block_header"]).required("block_header").members(["raw_data"]).required("raw_data") }
-    }
-
-    /// Otherwise an error would read as an object whose fields all have their defaults.
-    fileprivate var unlessError: JSONNode {
-        get throws {
-            guard try members(["Error"])["Error"] == nil else { throw refusal(.badEncoding, "is an error") }
-            return self
-        }
     }
 }

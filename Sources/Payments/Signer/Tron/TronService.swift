@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Chains
 import Contract
 import Intent
 import Networks
+import NodeAccess
+import PaymentEngine
 import Primitives
+import SignerAPI
 import TextFormats
 
 /// Payments on Tron.

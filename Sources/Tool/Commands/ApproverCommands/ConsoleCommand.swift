@@ -6,6 +6,7 @@ import CommandKit
 import Console
 import GatewayAccess
 import Members
+import QuotedText
 import Session
 
 /// `renclave console`

@@ -5,6 +5,8 @@ import ArgumentParser
 import CommandKit
 import FoundationEssentials
 import Glibc
+import NodeAccess
+import QuotedText
 import SandboxChain
 import Session
 import Signer

@@ -6,6 +6,7 @@ import Members
 import Protocol
 import Session
 import TextFormats
+import VerifiedLog
 
 /// Counts each verified entry once, whether it comes from a log or from its copies, and tells what only copies have.
 struct CopiedEntries {

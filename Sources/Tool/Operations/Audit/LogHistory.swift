@@ -5,8 +5,10 @@ import AuditLog
 import AuditReader
 package import Members
 import Protocol
+import QuotedText
 import Session
 import TextFormats
+package import VerifiedLog
 
 /// What the logs of a fleet lack, or may lack. Each is a sentence.
 package struct LogGaps: Sendable {

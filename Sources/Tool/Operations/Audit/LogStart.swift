@@ -5,6 +5,7 @@ import AuditLog
 import Protocol
 package import Session
 import TextFormats
+import VerifiedLog
 
 /// Decides whether logs may begin in the middle, and from which time they are complete. It takes verified entries only.
 ///

@@ -4,7 +4,9 @@
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import Session
+import VerifiedLog
 
 // The parts of an installation that one lost machine would take with it.
 

@@ -6,6 +6,7 @@ import GatewayAPI
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import RuleAnalysis
 import Rules
 import Session

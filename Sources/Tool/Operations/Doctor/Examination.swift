@@ -6,6 +6,7 @@ import Contract
 package import GatewayAccess
 package import Members
 import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

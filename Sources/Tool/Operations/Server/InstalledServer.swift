@@ -8,6 +8,7 @@ import Glibc
 import Members
 import Primitives
 package import Quorum
+import QuotedText
 package import Session
 import TAPNetwork
 package import TextFormats

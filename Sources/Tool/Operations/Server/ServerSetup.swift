@@ -4,6 +4,7 @@
 package import Contract
 package import GatewayAccess
 import Glibc
+import QuotedText
 package import Session
 
 /// Turns the installed services into those of a server.

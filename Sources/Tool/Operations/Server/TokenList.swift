@@ -4,6 +4,7 @@
 package import Contract
 import Glibc
 import Primitives
+import QuotedText
 import ServerCredentials
 package import Session
 import TextFormats

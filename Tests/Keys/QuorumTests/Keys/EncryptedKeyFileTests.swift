@@ -7,6 +7,7 @@ import Testing
 import TextFormats
 
 @testable import MemberFormats
+@testable import PassphraseHash
 @testable import Quorum
 
 /// A file created by another implementation of Argon2id and AES-GCM.

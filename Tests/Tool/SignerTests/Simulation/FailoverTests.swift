@@ -4,6 +4,8 @@
 import Testing
 import TextFormats
 
+@testable import PaymentEngine
+@testable import PaymentJournal
 @testable import Signer
 
 /// Two signers with one chain and one gateway. The second has a replica of the first one's journal.

@@ -3,7 +3,8 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import PaymentEngine
+@testable import SignerAPI
 
 /// A broken promise.
 struct Violation: Error, CustomStringConvertible {

@@ -5,7 +5,9 @@ import Testing
 import TextFormats
 import VectorKit
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import SignerAPI
 
 /// All times are those of the simulated clock.
 @Suite("A long list that waits for people")

@@ -4,7 +4,9 @@
 import Testing
 import TextFormats
 
+@testable import PaymentEngine
 @testable import Signer
+@testable import SignerAPI
 
 @Suite("The screening of payments")
 struct ScreeningSimulationTests {

@@ -3,7 +3,8 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import PaymentEngine
+@testable import SignerAPI
 
 // Cases that random runs have found. `test_payment_engine.py` plants the fault of each, and checks that it is caught.
 

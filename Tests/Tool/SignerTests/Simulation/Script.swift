@@ -3,7 +3,10 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import PaymentJournal
+@testable import SignerAPI
 
 /// A script has not reached the situation that it is about, so it proves nothing.
 struct MissedCase: Error, CustomStringConvertible {

@@ -6,7 +6,7 @@ import Intent
 import TextFormats
 import VectorKit
 
-@testable import Signer
+@testable import PaymentEngine
 
 /// The seeded choices of one simulation.
 struct Dice {

@@ -6,7 +6,9 @@ import Intent
 import Primitives
 import TextFormats
 
+@testable import PaymentEngine
 @testable import Signer
+@testable import SignerAPI
 
 /// An EVM chain.
 enum SimulatedEVM: SimulatedWorld {

@@ -5,7 +5,11 @@ import Contract
 import GatewayAccess
 import TextFormats
 
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import PaymentJournal
 @testable import Signer
+@testable import SignerAPI
 
 /// An enclave with its audit log, behind a gateway that can fail, or keep a signature and claim a refusal.
 final class SimulatedGateway<World: SimulatedWorld> {

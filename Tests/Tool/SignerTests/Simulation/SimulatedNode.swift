@@ -5,7 +5,11 @@ import Contract
 import Synchronization
 import TextFormats
 
+@testable import NodeAccess
+@testable import NodeCache
+@testable import PaymentEngine
 @testable import Signer
+@testable import SignerAPI
 
 /// A load balancer before nodes of the simulated chain. Each call can reach a node that lags, is on a stale fork, has
 /// pruned its receipts or limits its rate. None of them lies about a final block.

@@ -4,7 +4,7 @@
 import Contract
 import TextFormats
 
-@testable import Signer
+@testable import PaymentEngine
 
 /// A budget that runs out and refills, rules that change, and the approvers behind an honest gateway's inbox.
 final class SimulatedPeople {

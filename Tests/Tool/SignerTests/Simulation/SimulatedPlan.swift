@@ -4,7 +4,7 @@
 import Synchronization
 import TextFormats
 
-@testable import Signer
+@testable import NodeAccess
 
 /// A provider's limit, with the refusal that it sends.
 struct SimulatedPlan: Sendable, CustomStringConvertible {

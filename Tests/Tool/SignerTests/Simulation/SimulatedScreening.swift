@@ -3,7 +3,8 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
 
 /// A screening program that remembers what it has allowed.
 final class SimulatedScreening {

@@ -3,7 +3,9 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import PaymentEngine
+@testable import PaymentJournal
+@testable import SignerAPI
 
 /// The shell of the simulation: the real engine and the real journal, in a process that can crash at any write.
 final class SimulatedSigner<World: SimulatedWorld> {

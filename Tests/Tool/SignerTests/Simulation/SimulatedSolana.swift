@@ -7,7 +7,8 @@ import Networks
 import Primitives
 import TextFormats
 
-@testable import Signer
+@testable import PaymentEngine
+@testable import SignerAPI
 
 /// Solana, with real signatures. Every second slot is skipped.
 enum SimulatedSolana: SimulatedWorld {

@@ -5,7 +5,8 @@ import Intent
 import Primitives
 import TextFormats
 
-@testable import Signer
+@testable import PaymentEngine
+@testable import SignerAPI
 
 /// Tron.
 enum SimulatedTron: SimulatedWorld {

@@ -3,7 +3,9 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import SignerAPI
 
 // A story about people: they reject payments while budgets refill, rules change, lists are repeated and the signer is
 // down. The gateway is honest, because a hostile one can withhold a rejection.

@@ -3,7 +3,9 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import SignerAPI
 
 // Stories about a long list that waits for people. Nothing fails in them, and each call takes 10 ms.
 

@@ -3,7 +3,10 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import PaymentJournal
+@testable import SignerAPI
 
 // What the client, the operator, the chain and the faults do, tick by tick.
 

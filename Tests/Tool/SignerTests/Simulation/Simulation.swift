@@ -3,7 +3,10 @@
 
 import TextFormats
 
-@testable import Signer
+@testable import NodeCache
+@testable import PaymentEngine
+@testable import PaymentJournal
+@testable import SignerAPI
 
 /// The times of a chain without nonces.
 struct BlockPace {

@@ -9,6 +9,7 @@ import Quorum
 import Testing
 
 @testable import CommandKit
+@testable import QuotedText
 @testable import Session
 
 @Suite("files that --force never replaces")

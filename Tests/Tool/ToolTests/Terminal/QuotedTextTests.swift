@@ -3,6 +3,7 @@
 
 import Testing
 
+@testable import QuotedText
 @testable import Session
 
 @Suite("Quoted text")

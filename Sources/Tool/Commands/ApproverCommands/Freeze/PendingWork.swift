@@ -7,6 +7,7 @@ import GatewayAPI
 import GatewayAccess
 import InboxLists
 import Members
+import QuotedText
 import Session
 import TextFormats
 

@@ -9,6 +9,7 @@ import GatewayAccess
 import MemberCommands
 import Members
 import Quorum
+import QuotedText
 import Rules
 import Session
 import TextFormats

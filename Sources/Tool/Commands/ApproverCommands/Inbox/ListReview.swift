@@ -8,6 +8,7 @@ import GatewayAccess
 import InboxLists
 import Members
 import Quorum
+import QuotedText
 import Session
 
 /// Shows a list to one person, and sends their decisions on it.

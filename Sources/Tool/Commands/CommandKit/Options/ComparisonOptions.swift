@@ -3,6 +3,7 @@
 
 package import ArgumentParser
 package import GatewayAccess
+import QuotedText
 package import Session
 
 /// How a person confirms something that came through the gateway: by comparing it with its owner.

@@ -4,6 +4,7 @@
 package import ArgumentParser
 package import Members
 package import Quorum
+import QuotedText
 package import Session
 
 /// A member's secret key and name. Every command that signs has the same options.

@@ -3,6 +3,7 @@
 
 package import ArgumentParser
 import Members
+import QuotedText
 package import SecretMemory
 package import Session
 

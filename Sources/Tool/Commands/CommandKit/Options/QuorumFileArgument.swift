@@ -4,6 +4,7 @@
 package import ArgumentParser
 package import GatewayAccess
 package import Members
+import QuotedText
 package import Session
 
 /// The quorum file of a member's command. A file that is named travels by hand. The member's own copy travels through

@@ -5,6 +5,7 @@ package import ArgumentParser
 import Primitives
 package import Protocol
 import Quorum
+import QuotedText
 package import Session
 import TextFormats
 import Wallets

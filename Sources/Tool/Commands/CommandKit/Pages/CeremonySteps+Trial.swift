@@ -6,6 +6,7 @@ package import GatewayAccess
 package import Members
 import Protocol
 package import Quorum
+import QuotedText
 import Session
 package import TextFormats
 

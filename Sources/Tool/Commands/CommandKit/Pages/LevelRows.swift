@@ -5,6 +5,7 @@ import Attestation
 package import GatewayAccess
 import Members
 package import Quorum
+import QuotedText
 import Session
 import TextFormats
 

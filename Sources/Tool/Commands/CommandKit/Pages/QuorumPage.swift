@@ -5,6 +5,7 @@ import Attestation
 package import GatewayAccess
 package import Members
 package import Quorum
+import QuotedText
 package import Session
 import TextFormats
 

@@ -4,6 +4,7 @@
 import Contract
 import Members
 import Protocol
+import QuotedText
 import Session
 import TextFormats
 

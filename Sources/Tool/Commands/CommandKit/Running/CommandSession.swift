@@ -5,6 +5,7 @@ import CLinux
 import GatewayAPI
 package import GatewayAccess
 import Glibc
+import QuotedText
 package import SecretMemory
 package import Session
 package import TAPNetwork

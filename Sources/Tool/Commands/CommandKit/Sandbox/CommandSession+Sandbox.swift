@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import QuotedText
 package import Session
 
 /// A command that starts a new sandbox, whatever `RENCLAVE_SANDBOX` says.

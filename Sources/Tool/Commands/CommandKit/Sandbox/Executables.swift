@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import FoundationEssentials
+import QuotedText
 package import Session
 
 /// Finds programs on this machine.

@@ -3,6 +3,7 @@
 
 import FoundationEssentials
 import Glibc
+import QuotedText
 package import Session
 import TextFormats
 

@@ -7,6 +7,7 @@ import FoundationEssentials
 import GatewayAccess
 import Primitives
 import Quorum
+import QuotedText
 import Session
 import SwiftASN1
 import TextFormats

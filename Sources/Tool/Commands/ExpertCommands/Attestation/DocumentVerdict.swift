@@ -5,6 +5,7 @@ import Attestation
 import CommandKit
 import GatewayAccess
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

@@ -6,6 +6,7 @@ import CommandKit
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import Session
 
 /// The options for the members' keys of a trial, the same on every command.

@@ -5,6 +5,7 @@ import CommandKit
 import Members
 import Primitives
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

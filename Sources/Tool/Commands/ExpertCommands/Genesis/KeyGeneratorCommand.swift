@@ -6,6 +6,7 @@ package import CommandKit
 import Members
 import Protocol
 import Quorum
+import QuotedText
 import SecretMemory
 package import Session
 import TextFormats

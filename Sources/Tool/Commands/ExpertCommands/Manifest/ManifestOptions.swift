@@ -5,6 +5,7 @@ import ArgumentParser
 import CommandKit
 import Members
 import Quorum
+import QuotedText
 import Session
 
 /// The argument for the file of a manifest.

@@ -5,6 +5,7 @@ import ArgumentParser
 import CommandKit
 import Members
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

@@ -9,6 +9,7 @@ import Members
 import Primitives
 import Protocol
 import Quorum
+import QuotedText
 import Rules
 import Session
 import TextFormats

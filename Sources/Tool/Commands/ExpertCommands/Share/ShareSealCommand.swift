@@ -9,6 +9,7 @@ import GatewayAccess
 import Members
 import Protocol
 import Quorum
+import QuotedText
 import SecretMemory
 import Session
 import TextFormats

@@ -8,6 +8,7 @@ import Intent
 import Members
 import Protocol
 import Quorum
+import QuotedText
 import Rules
 import Session
 import TextFormats

@@ -8,6 +8,7 @@ import Quorum
 import Rules
 import Session
 import TextFormats
+import VerifiedLog
 
 /// Where a new grant's figures come from, without a question.
 struct SpentOptions: ParsableArguments {

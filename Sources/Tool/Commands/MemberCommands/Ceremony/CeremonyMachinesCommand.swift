@@ -6,6 +6,7 @@ import CommandKit
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

@@ -7,6 +7,7 @@ import GatewayAccess
 import Members
 import Protocol
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

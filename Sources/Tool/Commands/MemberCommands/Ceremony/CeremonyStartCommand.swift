@@ -10,6 +10,7 @@ import GatewayAccess
 import Members
 import Protocol
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

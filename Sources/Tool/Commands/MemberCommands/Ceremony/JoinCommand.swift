@@ -8,6 +8,7 @@ import GatewayAPI
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

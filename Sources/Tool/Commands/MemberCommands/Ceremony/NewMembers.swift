@@ -6,6 +6,7 @@ import GatewayAPI
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import Session
 
 /// The people whom a command makes members: by the files of their public keys, or by their names at the gateway.

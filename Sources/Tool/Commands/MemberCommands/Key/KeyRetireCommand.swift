@@ -7,6 +7,7 @@ import GatewayAccess
 import Glibc
 import Members
 import Quorum
+import QuotedText
 import Session
 
 /// `renclave key retire`

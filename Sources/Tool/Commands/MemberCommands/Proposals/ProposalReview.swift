@@ -8,6 +8,7 @@ package import GatewayAPI
 import GatewayAccess
 package import Members
 import Quorum
+import QuotedText
 package import Rules
 package import Session
 import TextFormats

@@ -8,6 +8,7 @@ import Networks
 import Primitives
 import Protocol
 import Quorum
+import QuotedText
 import RuleAnalysis
 import RuleEditing
 import Rules

@@ -3,11 +3,10 @@
 
 import ArgumentParser
 import CommandKit
-import PaymentCommands
 import RuleAnalysis
 import RuleEditing
 import Session
-import Signer
+import Tables
 
 /// `renclave rules add recipient`
 struct RulesAddRecipientCommand: ToolCommand {

@@ -6,6 +6,7 @@ import CommandKit
 import GatewayAccess
 import Intent
 import Members
+import QuotedText
 import RuleAnalysis
 import RuleEditing
 import Rules

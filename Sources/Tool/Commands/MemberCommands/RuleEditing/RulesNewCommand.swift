@@ -8,6 +8,7 @@ import Members
 import Networks
 import Primitives
 import Quorum
+import QuotedText
 import RuleAnalysis
 import RuleEditing
 import Rules

@@ -9,6 +9,7 @@ import Intent
 import Members
 import Primitives
 import Quorum
+import QuotedText
 import Rules
 import Session
 import TextFormats

@@ -11,6 +11,7 @@ import Intent
 import Members
 import Protocol
 import Quorum
+import QuotedText
 import RuleAnalysis
 import Rules
 import Session

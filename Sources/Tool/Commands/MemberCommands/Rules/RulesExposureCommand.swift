@@ -7,6 +7,7 @@ import Contract
 import Intent
 import Members
 import Networks
+import QuotedText
 import RuleAnalysis
 import Rules
 import Session

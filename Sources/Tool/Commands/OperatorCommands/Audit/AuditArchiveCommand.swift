@@ -9,6 +9,7 @@ import Operations
 import Quorum
 import Session
 import TextFormats
+import VerifiedLog
 
 /// `renclave audit archive`
 struct AuditArchiveCommand: ToolCommand {

@@ -12,6 +12,7 @@ import Protocol
 import Quorum
 import Rules
 import Session
+import VerifiedLog
 
 /// The files of an audit log, and the enclaves that may have written them.
 struct AuditOptions: ParsableArguments {

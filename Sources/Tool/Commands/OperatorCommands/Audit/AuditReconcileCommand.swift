@@ -8,9 +8,11 @@ import CommandKit
 import Contract
 import GatewayAccess
 import Members
+import NodeAccess
 import Operations
 import PaymentCommands
 import Quorum
+import QuotedText
 import Session
 import Signer
 import TextFormats

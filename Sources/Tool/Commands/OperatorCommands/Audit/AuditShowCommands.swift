@@ -12,6 +12,7 @@ import Protocol
 import Session
 import SignedOperations
 package import TextFormats
+import VerifiedLog
 
 /// `renclave audit show`
 struct AuditShowCommand: ToolCommand {

@@ -14,6 +14,7 @@ import Quorum
 import Rules
 import Session
 import TextFormats
+import VerifiedLog
 
 /// `renclave audit verify`
 struct AuditVerifyCommand: ToolCommand {

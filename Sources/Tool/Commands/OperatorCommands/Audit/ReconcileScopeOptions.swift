@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Books
+import ChainNaming
 import CommandKit
 import Intent
 import Networks

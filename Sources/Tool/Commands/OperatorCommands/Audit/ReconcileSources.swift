@@ -13,10 +13,12 @@ import Networks
 import Operations
 import Protocol
 import Quorum
+import QuotedText
 import Rules
 import Session
 import Signer
 import TextFormats
+import VerifiedLog
 
 /// Gives a reconciliation the logs, the rules and the scope. A gateway that withholds them can't make the
 /// result clean, and can't keep it from being reported.

@@ -6,6 +6,8 @@ import Books
 import CommandKit
 import GatewayAccess
 import PaymentCommands
+import PaymentLists
+import QuotedText
 import Session
 import Signer
 

@@ -8,6 +8,7 @@ import Contract
 import GatewayAPI
 import Operations
 import Quorum
+import QuotedText
 import SecretMemory
 import Session
 import TextFormats

@@ -7,6 +7,7 @@ import Contract
 import GatewayAccess
 import Operations
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import ChainNaming
 import CommandKit
 import Contract
 import GatewayAccess

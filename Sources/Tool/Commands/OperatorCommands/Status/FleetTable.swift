@@ -5,6 +5,7 @@ import CommandKit
 import Contract
 import GatewayAccess
 import Operations
+import QuotedText
 import Session
 import TextFormats
 

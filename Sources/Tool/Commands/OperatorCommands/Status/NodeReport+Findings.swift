@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Networks
+import NodeAccess
 import Operations
 import Signer
 import TextFormats

@@ -8,6 +8,7 @@ import Members
 import Operations
 import Protocol
 import Quorum
+import QuotedText
 import Session
 import TextFormats
 

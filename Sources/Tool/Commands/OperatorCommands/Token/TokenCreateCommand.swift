@@ -6,6 +6,7 @@ import CommandKit
 import Contract
 import Operations
 import Primitives
+import QuotedText
 import SecretMemory
 import ServerCredentials
 import Session

@@ -2,9 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import ChainNaming
 import CommandKit
 import GatewayAccess
 import Intent
+import NodeAccess
+import PaymentJournal
+import PaymentLists
+import QuotedText
 import Rules
 import Session
 import Signer

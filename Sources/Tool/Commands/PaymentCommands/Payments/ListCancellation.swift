@@ -3,8 +3,11 @@
 
 import CommandKit
 import Intent
+import PaymentLists
 import Session
 import Signer
+import SignerAPI
+import Tables
 import TextFormats
 
 /// Cancels the rows of a list that aren't signed yet.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Signer
+import SignerAPI
 
 /// Decides what `send` says while it pays a list, so that a thousand rows take a few lines.
 struct ListNews {

@@ -4,6 +4,8 @@
 import ArgumentParser
 import CommandKit
 import Members
+import PaymentJournal
+import QuotedText
 import Session
 import Signer
 import TextFormats

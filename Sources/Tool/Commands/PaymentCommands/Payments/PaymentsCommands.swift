@@ -3,8 +3,11 @@
 
 import ArgumentParser
 import CommandKit
+import PaymentJournal
+import QuotedText
 import Session
 import Signer
+import SignerAPI
 import TextFormats
 
 /// `renclave payments`

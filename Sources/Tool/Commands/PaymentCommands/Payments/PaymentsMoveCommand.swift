@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import CommandKit
+import PaymentJournal
 import Session
 import Signer
 

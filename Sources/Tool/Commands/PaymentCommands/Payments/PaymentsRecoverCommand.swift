@@ -7,9 +7,12 @@ import Contract
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import Session
 import Signer
+import SignerAPI
 import TextFormats
+import VerifiedLog
 
 /// `renclave payments recover`
 struct PaymentsRecoverCommand: ToolCommand {

@@ -3,8 +3,12 @@
 
 import CommandKit
 import Contract
+import NodeAccess
+import PaymentLists
+import QuotedText
 import Session
 import Signer
+import SignerAPI
 import TextFormats
 
 /// Asks a signer for the payments of a plan, and follows them to their end. It keeps nothing: after a crash, the

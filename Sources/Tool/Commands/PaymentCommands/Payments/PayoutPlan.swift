@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import CommandKit
 import Contract
 import InboxLists
 import Networks
+import PaymentLists
+import QuotedText
 import Session
 import Signer
+import SignerAPI
+import Tables
 import TextFormats
 
 /// A list as the signer has checked it: what is wrong with it, and what a person must see before it is paid.

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import CommandKit
 import Contract
 import Networks
+import QuotedText
 import Session
 import Signer
+import SignerAPI
 import TextFormats
 
 extension ReportedPayment {

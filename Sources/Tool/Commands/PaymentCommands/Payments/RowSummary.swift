@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import CommandKit
+import QuotedText
 import Session
 import Signer
 import TextFormats

@@ -4,8 +4,12 @@
 import ArgumentParser
 import CommandKit
 import Contract
+import NodeAccess
+import PaymentLists
+import QuotedText
 import Session
 import Signer
+import Tables
 import TextFormats
 
 /// `renclave send`

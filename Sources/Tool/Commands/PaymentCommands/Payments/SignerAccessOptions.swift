@@ -4,7 +4,10 @@
 import ArgumentParser
 import CommandKit
 import Logging
+import NodeAccess
+import PaymentJournal
 import Protocol
+import QuotedText
 import Session
 import Signer
 import TextFormats

@@ -2,14 +2,19 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import ChainNaming
 import CommandKit
 import GatewayAccess
 import Intent
 import Networks
+import NodeAccess
+import PaymentLists
 import Protocol
+import QuotedText
 import Rules
 import Session
 import Signer
+import SignerAPI
 import TextFormats
 
 /// `renclave sweep`
@@ -258,5 +263,17 @@ struct SweepCommand: ToolCommand {
         // Reading a long file can take all the time, and a repeat would only read it again.
         let advice = file == nil ? "" : " A long file may need a higher --timeout."
         output.remark("Timed out. To keep waiting, run the same command again.\(advice)")
+    }
+}
+
+extension TableOptions {
+    /// Reads a file of deposit wallets.
+    ///
+    /// - Parameter terms: what other columns may repeat.
+    func deposits(in file: String, terms: [String], in session: CommandSession) throws(CommandFailure) -> [Deposit] {
+        let list = try DepositList(file: contents(of: file, in: session), choices: choices(), terms: terms)
+        if let heading = list.heading { session.output.remark("Reading seed data from the column \(heading.shown).") }
+        if list.deposits.isEmpty { session.output.remark("Warning: \(file.quoted) lists no deposits.") }
+        return list.deposits
     }
 }

@@ -3,6 +3,8 @@
 
 import ArgumentParser
 import CommandKit
+import PaymentEngine
+import PaymentJournal
 import Session
 import Signer
 

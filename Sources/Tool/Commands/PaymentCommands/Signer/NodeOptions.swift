@@ -2,11 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import ChainNaming
 package import CommandKit
 import Intent
 import Networks
+package import NodeAccess
+import QuotedText
 package import Session
-package import Signer
+import Signer
 import TextFormats
 
 /// The nodes of a signer, and their chains.

@@ -2,12 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import ChainNaming
 import CommandKit
 import GatewayAccess
 import Logging
 import Members
 import Networks
+import NodeAccess
+import PaymentJournal
+import PaymentLists
 import Protocol
+import QuotedText
 import Session
 import Settings
 import Signer

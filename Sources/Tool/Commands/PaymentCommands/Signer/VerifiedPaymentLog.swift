@@ -3,6 +3,7 @@
 
 import AuditLog
 import AuditReader
+import ChainNaming
 import CommandKit
 import GatewayAccess
 import Members
@@ -12,6 +13,7 @@ import Quorum
 import Session
 import Signer
 import TextFormats
+import VerifiedLog
 
 /// The audit log of a fleet, or copies of it, verified against the quorum file.
 struct VerifiedPaymentLog: PaymentLog {

@@ -7,6 +7,7 @@ import Contract
 import GatewayAccess
 import Members
 import Protocol
+import QuotedText
 import Session
 import TextFormats
 

@@ -12,6 +12,7 @@ import Networks
 import Primitives
 import Protocol
 import Quorum
+import QuotedText
 import SecretMemory
 import SeedWords
 import Session

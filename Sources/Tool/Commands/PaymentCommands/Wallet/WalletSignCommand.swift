@@ -10,6 +10,7 @@ import Intent
 import Networks
 import Protocol
 import Quorum
+import QuotedText
 import Rules
 import Session
 import TextFormats

@@ -6,6 +6,7 @@ import CommandKit
 import GatewayAPI
 import GatewayAccess
 import Members
+import QuotedText
 import Session
 import TextFormats
 

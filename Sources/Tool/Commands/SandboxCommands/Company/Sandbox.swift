@@ -7,6 +7,7 @@ import GatewayAPI
 import GatewayAccess
 import Members
 import Quorum
+import QuotedText
 import SandboxChain
 import Session
 import TextFormats

@@ -6,6 +6,7 @@ import Contract
 import GatewayAPI
 import GatewayAccess
 import Members
+import QuotedText
 import Session
 
 /// The steps of the demo. Each is done by the commands that it shows.

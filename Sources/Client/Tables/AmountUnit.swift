@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// The unit in the heading of a column of amounts, such as `Amount ($)`. The signer never converts an amount.
+package struct AmountUnit {
+    private static let fiat: Set<String> = [
+        "USD", "EUR", "GBP", "JPY", "CHF", "CAD", "AUD", "SGD", "HKD", "CNY", "INR", "BRL", "MXN",
+    ]
+    /// Common currencies, coins and tokens.
+    package static let symbols = fiat.union([
+        "USDC", "USDT", "PYUSD", "DAI", "EURC", "BTC", "WBTC", "ETH", "WETH", "SOL", "TRX", "BNB", "POL", "MATIC",
+        "AVAX",
+    ])
+    private static let fractions = ["CENTS", "WEI", "GWEI", "LAMPORTS", "SUN"]
+    private static let signs: [Character: String] = ["$": "USD", "€": "EUR", "£": "GBP", "¥": "JPY"]
+
+    private let code: String
+
+    /// nil if the heading names no unit.
+    package init?(heading: String) {
+        let words = heading.lowercaseWords.map { $0.uppercased() }
+        if let word = words.first(where: Self.fractions.contains) ?? words.first(where: Self.symbols.contains) {
+            code = word
+        } else if let sign = heading.first(where: { $0.isCurrencySymbol || $0 == "%" }) {
+            code = Self.signs[sign] ?? String(sign)
+        } else {
+            return nil
+        }
+    }
+
+    /// Whether it counts this asset. Dollars also count a dollar stablecoin, such as USDC.
+    package func counts(_ symbol: String) -> Bool {
+        let symbol = symbol.uppercased()
+        guard Self.fiat.contains(code) else { return symbol == code }
+        return symbol.contains(code) || code == "USD" && symbol == "DAI"
+    }
+}

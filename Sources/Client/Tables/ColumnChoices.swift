@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import QuotedText
+package import Session
+
+/// What a person has said about the columns of a table, with `--ignore` and `--column`.
+package struct ColumnChoices: Sendable {
+    package enum Choice: Equatable {
+        case ignored
+        /// In lower case, without punctuation.
+        case meaning(String)
+    }
+
+    private var choices: [(heading: String, choice: Choice)] = []
+
+    /// No choices.
+    package init() {}
+
+    /// - Parameter meanings: each as `HEADING=MEANING`.
+    package init(ignoring ignored: [String], meanings: [String]) throws(CommandFailure) {
+        choices = ignored.map { ($0.trimmed, .ignored) }
+        for text in meanings {
+            guard let mark = text.lastIndex(of: "=") else { throw .misuse("--column must be HEADING=MEANING.") }
+            choices.append((String(text[..<mark]).trimmed, .meaning(String(text[mark...]).lettersAndDigits)))
+        }
+    }
+
+    package var isEmpty: Bool { choices.isEmpty }
+
+    /// How options and messages name each column. One without a heading is, for example, `column 4`.
+    package static func names(in header: SavedTable.Row) -> [String] {
+        header.cells.enumerated().map { $1.isEmpty ? "column \($0 + 1)" : $1 }
+    }
+
+    /// By the place of the column.
+    package func applied(to header: SavedTable.Row) -> [Int: Choice] {
+        var applied: [Int: Choice] = [:]
+        for (heading, choice) in choices {
+            for place in Self.places(of: heading, in: header) { applied[place] = choice }
+        }
+        return applied
+    }
+
+    /// - Parameter listed: the meanings, for the error.
+    package func requireMeanings(among known: [String], listed: String) throws(CommandFailure) {
+        for case (let heading, .meaning(let meaning)) in choices where !known.contains(meaning) {
+            throw .misuse("In --column, the meaning of \(heading.shown) must be \(listed).")
+        }
+    }
+
+    /// Refuses a header that can't be read, and a choice that would have no effect on it.
+    package func requireApplicable(to header: SavedTable.Row) throws(CommandFailure) {
+        if let flaw = header.flaw { throw .failed("The header in row \(header.number) cannot be read. \(flaw)") }
+        let applied = applied(to: header)
+        for (heading, choice) in choices {
+            let places = Self.places(of: heading, in: header)
+            guard !places.isEmpty else {
+                throw .misuse("The list has no column \(heading.shown). Its headings are \(header.listed).")
+            }
+            guard places.allSatisfy({ applied[$0] == choice }) else {
+                throw .misuse("The options give the column \(heading.shown) two meanings. Remove one of them.")
+            }
+        }
+    }
+
+    /// The exact spelling tells `Amount` from `Amount ($)`.
+    private static func places(of heading: String, in header: SavedTable.Row) -> [Int] {
+        let (names, plain) = (names(in: header), heading.lettersAndDigits)
+        let exact = names.indices.filter { names[$0] == heading }
+        guard exact.isEmpty, !plain.isEmpty else { return exact }
+        return names.indices.filter { names[$0].lettersAndDigits == plain }
+    }
+}
+
+extension SavedTable.Row {
+    /// Its first cells, for a message.
+    package var listed: String { cells.filter { !$0.isEmpty }.prefix(20).map(\.shown).joined(separator: ", ") }
+}

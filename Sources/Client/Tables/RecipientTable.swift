@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Networks
+import QuotedText
+package import RuleAnalysis
+package import Session
+import TextFormats
+
+/// The recipients in a file with the columns `name` and `address`, and perhaps `chain` and `memo`.
+package struct RecipientTable {
+    /// One recipient. Its name and address aren't validated yet.
+    package struct Row {
+        /// As a spreadsheet counts.
+        package let number: Int
+        package let name: String
+        package let address: String
+        package let chain: ChainWord?
+        package let memo: String?
+    }
+
+    private enum Column: String, CaseIterable {
+        case name, address, chain, memo
+
+        /// In lower case, without spaces and punctuation.
+        var headings: [String] {
+            switch self {
+            case .name: ["name", "recipientname", "suppliername", "vendorname"]
+            case .address: ["address", "walletaddress", "recipientaddress"]
+            case .chain: ["chain", "chainid", "network", "blockchain"]
+            case .memo: ["memo", "destinationtag"]
+            }
+        }
+    }
+
+    /// A column of assets suggests that a recipient accepts only one, which an allowlist entry can't enforce.
+    private static let decidingKinds: [UnknownColumn.Kind] = [.state, .memo, .chain, .symbol, .wallet]
+
+    package private(set) var rows: [Row] = []
+    /// If there is any, no one may be added.
+    package private(set) var faults: [RowFault] = []
+    private let start: SavedTable.Start
+    private let places: [Column: Int]
+
+    /// - Parameter chain: for rows that don't name one. A row that names another is a fault.
+    /// - Throws: if the file has no clear header, or no rows.
+    package init(file: [UInt8], choices: ColumnChoices, chain: ChainWord?) throws(CommandFailure) {
+        (start, places) = try Self.header(in: SavedTable.utf8(of: file), choices: choices)
+        for row in start.above where row.cells.contains(where: Self.resemblesAddress) {
+            faults.append(.init(row: row.number, "This row looks like a recipient, but it is above the header."))
+        }
+        let written = Array(start.table)
+        guard !written.isEmpty else { throw .failed("The table has no recipients below its header.") }
+        let doubts = doubts(in: written, choices: choices)
+        faults += doubts.map { .init(row: $0.row, "\($0.finding) \(Self.advice(for: $0))") }
+        // Until the columns are clear, each row could repeat the same fault.
+        guard doubts.isEmpty else { return }
+        let namesChains = written.contains {
+            cell(.chain, in: $0) != nil && cell(.address, in: $0)?.hasPrefix("0x") == true
+        }
+        for row in written {
+            do throws(RowFault) {
+                let recipient = try read(row, on: chain)
+                if namesChains, recipient.chain == nil, recipient.address.hasPrefix("0x") {
+                    throw RowFault(
+                        row: row.number, "The chain column is empty, unlike in other rows. Fill it in.")
+                }
+                rows.append(recipient)
+            } catch {
+                faults.append(error)
+            }
+        }
+    }
+
+    // MARK: Columns
+
+    private static func header(
+        in text: [UInt8], choices: ColumnChoices
+    ) throws(CommandFailure) -> (SavedTable.Start, [Column: Int]) {
+        try choices.requireMeanings(among: Column.allCases.map(\.rawValue), listed: "name, address, chain or memo")
+        for start in SavedTable.possibleStarts(of: text) {
+            let (applied, plain) = (choices.applied(to: start.header), start.header.cells.map(\.lettersAndDigits))
+            func candidates(_ column: Column) -> [Int] {
+                let chosen = plain.indices.filter { applied[$0] == .meaning(column.rawValue) }
+                guard chosen.isEmpty else { return chosen }
+                return plain.indices.filter { applied[$0] == nil && column.headings.contains(plain[$0]) }
+            }
+            guard !candidates(.name).isEmpty, !candidates(.address).isEmpty else { continue }
+            try choices.requireApplicable(to: start.header)
+            var places: [Column: Int] = [:]
+            for column in Column.allCases {
+                let found = candidates(column)
+                guard found.count < 2 else {
+                    throw .failed(
+                        "Both \(start.header[found[0]].shown) and \(start.header[found[1]].shown) could be the "
+                            + "\(column.rawValue) column.",
+                        hint: "Remove one of them, or name it with --ignore HEADING.")
+                }
+                places[column] = found.first
+            }
+            return (start, places)
+        }
+        throw .failed(
+            "The table has no header row with the columns name and address.",
+            hint: "Add name,address as the first row, or name your own headings with --column HEADING=name and "
+                + "--column HEADING=address.")
+    }
+
+    private func doubts(in rows: [SavedTable.Row], choices: ColumnChoices) -> [UnknownColumn.Doubt] {
+        let (names, applied) = (ColumnChoices.names(in: start.header), choices.applied(to: start.header))
+        let sound = rows.filter { start.flaw(of: $0) == nil }
+        return names.indices.filter { applied[$0] == nil && !places.values.contains($0) }.compactMap { place in
+            let column = UnknownColumn(names[place], at: place, in: sound) { text, row in
+                Column.allCases.contains { cell($0, in: row) == text }
+            }
+            return column.doubt(among: Self.decidingKinds)
+        }
+    }
+
+    private static func advice(for doubt: UnknownColumn.Doubt) -> String {
+        let otherwise = "If it doesn't affect who is paid, add \(doubt.ignoreOption)"
+        return switch doubt.kind {
+        case .state: "Delete the rows that must not be added, then add \(doubt.ignoreOption)"
+        case .memo: "To store it with the name, add \(doubt.option(meaning: "memo")). \(otherwise)"
+        case .chain: "To use it, add \(doubt.option(meaning: "chain")). \(otherwise)"
+        case .wallet: "To use it, add \(doubt.option(meaning: "address")). \(otherwise)"
+        case .symbol: "A recipient can be paid in any asset of its rules. To accept that, add \(doubt.ignoreOption)"
+        case .hash, .setting: otherwise
+        }
+    }
+
+    // MARK: Rows
+
+    private static func resemblesAddress(_ cell: String) -> Bool {
+        cell.split { !$0.isLetter && !$0.isNumber }.contains { $0.count >= 25 && $0.contains(where: \.isNumber) }
+    }
+
+    /// An exchange wouldn't credit `104,577` or `104577.0` to the customer `104577`.
+    private static func isFormattedNumber(_ memo: String) -> Bool {
+        if memo.isInScientificNotation { return true }
+        let isNumeric = memo.allSatisfy { $0.isNumber || $0.isWhitespace || ".,'’".contains($0) }
+        return isNumeric && !memo.allSatisfy { $0.isASCII && $0.isNumber }
+    }
+
+    /// nil if it is empty.
+    private func cell(_ column: Column, in row: SavedTable.Row) -> String? {
+        guard let text = places[column].map({ row[$0].withoutTextFormula }), !text.isEmpty else { return nil }
+        return text
+    }
+
+    private func read(_ row: SavedTable.Row, on given: ChainWord?) throws(RowFault) -> Row {
+        func fault(_ sentence: String) -> RowFault { RowFault(row: row.number, sentence) }
+        if let flaw = start.flaw(of: row) { throw fault(flaw) }
+        if row.innerLines.contains(where: { Self.resemblesAddress(String($0)) }) { throw fault(SavedTable.mergedRows) }
+        let marks = row[0].comment.marks
+        guard marks.isEmpty else {
+            throw fault("This row begins with \(marks.shown), so it may be commented out. Delete the row or the mark.")
+        }
+        guard let name = cell(.name, in: row) else { throw fault("The name column is empty.") }
+        guard let address = cell(.address, in: row) else { throw fault("The address column is empty.") }
+        let memo = cell(.memo, in: row)
+        if let memo, Self.isFormattedNumber(memo) {
+            throw fault("A spreadsheet may have reformatted the memo \(memo.shown). Format the column as text.")
+        }
+        var chain = given
+        if let word = cell(.chain, in: row) {
+            guard let own = Self.chain(named: word) else {
+                throw fault("renclave doesn't recognize the chain \(word.shown). Use a name such as base, or an ID.")
+            }
+            if let given, !given.agrees(with: own) { throw fault("This row is for \(own), but --chain is \(given).") }
+            chain = own
+        }
+        // No one could type a name with a no-break space.
+        let spaced = name.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        return Row(number: row.number, name: spaced, address: address, chain: chain, memo: memo)
+    }
+
+    /// Beside other chains in a column, `Ethereum` means that one chain, and not every EVM chain.
+    private static func chain(named word: String) -> ChainWord? {
+        let plain = word.lettersAndDigits
+        let known = EVMChain.all.first { $0.word.lettersAndDigits == plain || $0.name.lettersAndDigits == plain }
+        return ChainWord(known.map { "\($0.identifier)" } ?? word)
+    }
+}

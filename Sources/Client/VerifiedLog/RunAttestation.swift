@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+package import AuditLog
+package import GatewayAccess
+package import Quorum
+import Session
+
+/// Verifies the attestation with which a run begins in an audit log.
+package struct RunAttestation: Sendable {
+    private let vouching: EnclaveVouching
+    private let manifests: [CheckedManifest]
+
+    /// - Parameter manifests: all that the members have stood behind, the present one last. Each names its own build.
+    package init(_ vouching: EnclaveVouching, under manifests: [CheckedManifest]) {
+        self.vouching = vouching
+        self.manifests = manifests
+    }
+
+    /// The live key in the entry's document; nil without one, or if it is not of this quorum.
+    package func liveKey(in entry: AuditEntry) async -> QuorumPublicKey? {
+        guard entry.hasSignature, let document = entry.event.document else { return nil }
+        for manifest in manifests {
+            // A run on a machine that was removed later is a part of the history too.
+            let machines = manifest.machines
+            let vouching = machines.isEmpty ? vouching : EnclaveVouching(machines: machines, clock: vouching.clock)
+            if let vouched = try? await vouching.liveKey(in: document, under: manifest) { return vouched.key }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import HTTPClient
+import NIOHTTP1
+import SignerAPI
+import Synchronization
+import TextFormats
+
+/// How long a call waits while its node refuses calls.
+package struct NodeWaiting: Sendable {
+    /// The default is short, because a payment that fails a call says why it waits, and tries again.
+    package var patience = Duration.seconds(5)
+    /// Gets a sentence for the user when a pause begins, at most twice a minute.
+    package var notify: (@Sendable (String) -> Void)?
+
+    package init() {}
+}
+
+/// The shell around the ``NodeQueue`` of one URL. Every call to a node passes through it.
+final class NodeGate: Sendable {
+    /// How a call has ended.
+    enum Outcome {
+        case response(HTTPReply, isLimited: Bool)
+        /// It wasn't sent, because it would have had to wait for this long.
+        case withheld(Duration)
+    }
+
+    /// Bounds the queue, because more calls can arrive than the limit lets through.
+    private static let longestQueue = Duration.seconds(120)
+    private static let timeBetweenNotices = Duration.seconds(30)
+
+    private let origin: String
+    private let queue: Mutex<NodeQueue>
+    private let nextNotice = Mutex(Duration.zero)
+    private let epoch = ContinuousClock.now
+
+    init(of origin: String, rate: Double? = nil) {
+        self.origin = origin
+        queue = Mutex(NodeQueue(rate: rate))
+    }
+
+    /// The limit that the operator or the node has stated, in calls a second.
+    var statedRate: Double? { queue.withLock { $0.statedRate } }
+
+    private var now: Duration { .now - epoch }
+
+    func send(
+        _ method: String, as purpose: NodeQueue.Purpose, _ waiting: NodeWaiting,
+        _ call: () async throws(SignerError) -> HTTPReply
+    ) async throws(SignerError) -> Outcome {
+        let ticket = queue.withLock { $0.ticket(for: method, as: purpose) }
+        defer { queue.withLock { $0.leave(ticket) } }
+        var patience = waiting.patience
+        var refusal: Outcome?
+        while true {
+            if let rest = await wait(for: ticket, &patience, waiting) { return refusal ?? .withheld(rest) }
+            let start = now
+            let reply = try await call()
+            let limit = RateLimit(
+                status: reply.status, retryAfter: reply.headers.first(name: "Retry-After"), body: reply.body, at: .now)
+            if purpose != .client { queue.withLock { $0.record(limit, for: ticket, startedAt: start, at: now) } }
+            guard limit != nil, purpose == .read else { return .response(reply, isLimited: limit != nil) }
+            refusal = .response(reply, isLimited: true)
+            patience -= now - start
+        }
+    }
+
+    /// - Returns: nil if the call may start, and otherwise how much longer it would have to wait.
+    private func wait(
+        for ticket: NodeQueue.Ticket, _ patience: inout Duration, _ waiting: NodeWaiting
+    ) async -> Duration? {
+        while true {
+            let rest: Duration
+            switch queue.withLock({ $0.turn(of: ticket, at: now) }) {
+            case .start: return nil
+            case .spaced(let end):
+                guard end - now < Self.longestQueue else { return end - now }
+                // Calls ahead of it can leave.
+                rest = min(end - now, .seconds(1))
+            case .paused(let end):
+                rest = end - now
+                guard rest <= patience else { return rest }
+                patience -= rest
+                notify(waiting)
+            }
+            guard (try? await Task.sleep(for: rest)) != nil else { return rest }
+        }
+    }
+
+    private func notify(_ waiting: NodeWaiting) {
+        let isDue = nextNotice.withLock { next in
+            guard now >= next else { return false }
+            next = now + Self.timeBetweenNotices
+            return true
+        }
+        if isDue { waiting.notify?("Waiting for the node at \(origin), which is rate limiting requests.") }
+    }
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Chains
+package import Intent
+import NodeCache
+import SignerAPI
+package import TextFormats
+
+/// One address on an EVM chain. A slot is a nonce: two transactions with one nonce conflict, and an attempt is dead
+/// once another transaction of the journal has its nonce in a finalized block.
+package struct EVMFamily: ChainFamily {
+    package typealias Transfer = EVMTransfer
+    package typealias Transaction = EVMTransaction
+
+    package struct Settings: Sendable {
+        /// The origins of the signer's nodes.
+        var nodes: [String]
+        /// How many blocks make a transaction final, its own included; nil if the node's `finalized` decides.
+        var confirmations: Int64?
+        var stuckAfter = Duration.seconds(600)
+        /// nil if the approvals of `eth_sendTransaction` cover the exact bytes.
+        var maxFee: FeeCap?
+
+        package init(
+            nodes: [String], confirmations: Int64? = nil, stuckAfter: Duration = .seconds(600), maxFee: FeeCap? = nil
+        ) {
+            self.nodes = nodes
+            self.confirmations = confirmations
+            self.stuckAfter = stuckAfter
+            self.maxFee = maxFee
+        }
+    }
+
+    /// So many payments must follow each other closely before they count as a burst.
+    private static let shortestBurst = 8
+    /// The longer a list is, the less often it reads the account.
+    private static let paymentsPerSecondOfLifetime = 100
+
+    let address: EthereumAddress
+    let chainID: Amount
+    let settings: Settings
+    package var stored: NonceLedger
+    /// Whether this process has seen the journal explain all that the node counts.
+    var hasAgreed = false
+    /// Whether the last reading showed a pending transaction that the journal doesn't have.
+    var hasUnknownInPool = false
+    /// Since when the chain counts a nonce, although none of its transactions has a receipt.
+    var absences: [Slot: Absence] = [:]
+    /// When to look again for the transactions of an unexplained nonce.
+    var nextLookups: [Slot: (due: Moment, pause: Duration)] = [:]
+    /// The last survey that was complete.
+    var lastSurvey: SurveyMark?
+    /// Since when the node's chain has ended below a block that it had shown.
+    var shorterSince: Moment?
+    /// Since when every survey has shown an unexplained nonce as unused.
+    var unusedSince: [Slot: Moment] = [:]
+    /// The one that was requested last.
+    private(set) var newestReading: AccountReading?
+    private var hasAskedForGenesis = false
+    private var burst: (length: Int, last: Moment)?
+
+    package init(address: EthereumAddress, chainID: Amount, settings: Settings, stored: NonceLedger) {
+        self.address = address
+        self.chainID = chainID
+        self.settings = settings
+        self.stored = stored
+    }
+
+    package static var transactionsExpire: Bool { false }
+    package static var finalityPause: Duration { .seconds(30) }
+    package var awaitsExpiry: Bool { false }
+    package var accountDescription: String { "\(address) on chain \(chainID)" }
+
+    package func beginRecovery(at now: Moment) {}
+
+    package static func slot(namedIn transfer: EVMTransfer) -> Slot? { transfer.nonce }
+
+    package func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot { attempt.slot }
+
+    package func isCancellation(_ transfer: EVMTransfer) -> Bool { transfer.template.cancels(for: address) }
+
+    mutating func forgetChain() {
+        absences = [:]
+        nextLookups = [:]
+        lastSurvey = nil
+        shorterSince = nil
+        unusedSince = [:]
+        newestReading = nil
+    }
+
+    // MARK: Quotes
+
+    package mutating func quoteRequest(for goal: Goal<Self>?, in book: Book<Self>, at now: Moment) -> EVMQuoteRequest {
+        var request = EVMQuoteRequest(
+            address: address, time: now,
+            expectedCount: firstFreeNonce(from: max(stored.explainedCount, stored.minedCount), in: book),
+            minedCount: stored.minedCount, finalCount: stored.finalCount)
+        request.wantsGenesis = goal == nil || !isOnKnownNode || stored.genesis == nil && !hasAskedForGenesis
+        var mayShare = false
+        switch goal {
+        case .pay(let order, let earlier, _):
+            request.price(order.transfer)
+            if order.id != nil {
+                request.assets = [nil] + (order.transfer.template.tokenTransfer.map { [$0.token] } ?? [])
+            }
+            mayShare =
+                order.transfer.nonce == nil && earlier?.permittedSlots ?? .any == .any
+                && !seemsShort(for: order.transfer.template, at: request.expectedCount, in: book)
+        case .replace(let order, _):
+            request.price(order.transfer)
+        case .bump(_, let slot):
+            request.pricing = sentTransactions(in: slot, book).last
+            // A rollup's data fee is part of the gas, and can have risen.
+            request.estimate = .optional
+            mayShare = true
+        case .cancel:
+            request.pricing = cancellation?.template
+            request.estimate = .required
+        case nil: break
+        }
+        if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool,
+            let reading = newestReading, reading.serves(request),
+            !now.hasReached(reading.time.adding(readingLifetime))
+        {
+            request.sharedReading = reading
+        }
+        return request
+    }
+
+    package mutating func record(quote: EVMQuote, in book: Book<Self>) -> [Finding] {
+        let reading = quote.reading
+        // A shared reading can be older than those of the jobs that were queued ahead.
+        guard reading.time.hasReached(newestReading?.time ?? reading.time) else { return [] }
+        hasAskedForGenesis = true
+        if let genesis = reading.genesis {
+            let abandoned = record(genesis: genesis, in: book)
+            guard abandoned.isEmpty else { return abandoned }
+        }
+        compare(
+            pendingCount: reading.pendingCount, minedCount: reading.minedCount, finalCount: reading.finalCountBefore,
+            in: book)
+        newestReading = reading
+        // Without a transaction ID there is nothing to look up, so a used nonce is unexplained at once.
+        return book.undecided.filter {
+            $0 < reading.minedCount && book.occupants(of: $0).isEmpty && book.hasAttempt(.open, in: $0)
+        }
+        .sorted().map { Finding(slot: $0, status: .unexplained) }
+    }
+
+    /// The payments of a burst share one reading of the account for this long, so that readings take little of a slow
+    /// node's time. Safety never rests on its age, because any node can lag.
+    private var readingLifetime: Duration {
+        let shortest = Duration.seconds(max(1, (burst?.length ?? 0) / Self.paymentsPerSecondOfLifetime))
+        return min(max((newestReading?.duration ?? .zero) * 10, shortest), .seconds(10))
+    }
+
+    /// A wallet that is short may have been funded since. A template has no fee yet, so the previous payment stands in.
+    private func seemsShort(for template: EthereumTransaction, at nonce: Slot, in book: Book<Self>) -> Bool {
+        guard let newestReading else { return false }
+        return ([EVMTransaction(template)] + book.newestTransactions(in: nonce - 1..<nonce)).contains {
+            (try? requireFunds(for: $0, at: nonce, newestReading, book)) == nil
+        }
+    }
+
+    private mutating func isInBurst(at now: Moment) -> Bool {
+        let continues = burst.map { !now.hasReached($0.last.adding(readingLifetime)) } ?? false
+        let length = continues ? (burst?.length ?? 0) + 1 : 1
+        burst = (length, now)
+        return length > Self.shortestBurst
+    }
+
+    /// A transaction that pays nothing to the sender itself.
+    var cancellation: EVMTransfer? { try? EVMTransfer(chainID: chainID, paying: .zero, of: nil, to: address) }
+
+    /// The newest is last.
+    func sentTransactions(in slot: Slot, _ book: Book<Self>) -> [EthereumTransaction] {
+        book.occupants(of: slot).filter(\.attempt.isSent).compactMap(\.attempt.transaction?.unsigned)
+    }
+
+    // MARK: The node's reply
+
+    package mutating func classify(_ reply: BroadcastReply, in slot: Slot, isNewPayment: Bool) -> Delivery {
+        guard let error = reply.error else { return reply.nodeHasIt ? .alreadyKnown : .accepted }
+        if reply.nodeHasIt { return .alreadyKnown }
+        guard let rejection = error.nodeRejection else { return .unclear(error) }
+        if rejection == .alreadyKnown { return .alreadyKnown }
+        if rejection == .nonceTooLow {
+            // A forwarder may have repeated our own broadcast. Then its receipt clears the suspicion.
+            if isNewPayment, slot >= max(stored.confirmedCount, stored.minedCount) { stored.suspects.insert(slot) }
+            lastSurvey = nil
+            return .slotUsed(error)
+        }
+        guard !reply.mayHaveSpread else { return .unclear(error) }
+        if rejection == .poolFull { return .poolFull(error) }
+        return .refused(error, higherFeeHelps: rejection == .underpriced || rejection == .gasTooLow)
+    }
+}
+
+/// The value of `--max-fee`.
+package struct FeeCap: Sendable {
+    package static let rule = #"must be an amount such as "0.02 ETH", or a whole number of wei"#
+    /// Of the coin of every EVM chain.
+    private static let decimals = 18
+
+    /// As it was written. Only the enclave knows the symbol of the chain's coin.
+    let text: String
+    let wei: Amount
+
+    /// nil if the text breaks ``rule``.
+    package init?(_ text: String) {
+        let words = text.split(separator: " ")
+        guard let number = words.first, words.count <= 2,
+            let wei = Amount(String(number), decimals: words.count == 2 ? Self.decimals : 0)
+        else { return nil }
+        self.text = text
+        self.wei = wei
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import SignerAPI
+import TextFormats
+
+// Bumps and cancellations. Each takes the slot of its payment, so at most one of them is mined.
+
+extension Engine {
+    // MARK: By a client that names the slot
+
+    /// The sent payment that an order repeats, bumps or cancels; nil if the order is a payment of its own.
+    func paymentReplaced(by order: Order<Family>) throws(SignerError) -> Payment<Family>? {
+        guard let slot = Family.slot(namedIn: order.transfer) else { return nil }
+        let sent = book.occupants(of: slot).filter(\.attempt.isSent).compactMap { book[$0.key] }
+        let cancelled = order.id == nil && family.isCancellation(order.transfer) ? sent.last : nil
+        guard let replaced = sent.last(where: { $0.effect == order.effect }) ?? cancelled else { return nil }
+        guard order.id == nil else {
+            // One transaction would count for both.
+            throw SignerError(
+                .idConflict, "An identical payment without this ID is already using nonce \(slot).",
+                hint: "omit the nonce; or, to replace that payment, omit the ID")
+        }
+        return replaced
+    }
+
+    mutating func replace(_ payment: Payment<Family>, as order: Order<Family>) throws(SignerError) {
+        jobs[0].key = payment.key
+        if case .mined(let receipt) = payment.state, payment.effect == order.effect {
+            return finish(.success(.transaction(receipt.transaction)))
+        }
+        try signReplacement(for: .replace(order, payment))
+    }
+
+    // MARK: By the signer
+
+    mutating func bump(_ key: PaymentKey, in slot: Slot) throws(SignerError) {
+        guard let payment = book[key], book.unmined.contains(slot), book.occupants(of: slot).last?.key == key else {
+            return finish(.success(.recorded))
+        }
+        let waiting = payment.refusal?.request == nil ? nil : payment.attempts.last?.transaction
+        broadcaster.postponeBump(in: slot, by: waiting == nil ? settings.bumpAfter : settings.resendAfter, at: now)
+        if let waiting, !jobs[0].hasPolled {
+            let cancels = payment.attempts.last?.isCancellation == true
+            return poll(payment.order(for: waiting, in: slot, maxFee: nil, isCancellation: cancels), of: key)
+        }
+        try signReplacement(for: .bump(payment, slot))
+    }
+
+    mutating func cancel(_ key: PaymentKey) throws(SignerError) {
+        guard let payment = book[key] else { throw .tooLate }
+        try requireCompleteJournal()
+        switch payment.state {
+        case .cancelled, .withdrawn:
+            finish(.success(.recorded))
+        case .waiting where Family.transactionsExpire, .rejected where Family.transactionsExpire,
+            .sent where Family.transactionsExpire:
+            try letExpire(payment)
+        case .waiting, .rejected:
+            try withdraw(key)
+        case .sent:
+            if case .cancelled = payment.phase { return finish(.success(.recorded)) }
+            guard let slot = payment.attempts.last(where: \.isSent)?.slot, book.unmined.contains(slot) else {
+                throw .cannotCancel("A transaction with this payment's nonce has already been mined")
+            }
+            guard book.occupants(of: slot).last?.key == key else {
+                throw .cannotCancel("Another payment is taking over this payment's nonce")
+            }
+            try signReplacement(for: .cancel(payment, slot, isPooled: broadcaster.isPooled(slot)))
+        case .mined, .failed, .replaced, .outcomeUnknown:
+            throw .cannotCancel("This payment's state is \(payment.state.name.rawValue)")
+        }
+    }
+
+    /// `cancelled` leads people to pay again, so the node must first show that no attempt has been mined.
+    private mutating func withdraw(_ key: PaymentKey) throws(SignerError) {
+        guard let quote = try quote(for: nil), let payment = book[key] else { return }
+        guard [.waiting, .rejected].contains(payment.state.name) else { throw .mayBePaid(payment) }
+        let open = payment.attempts.filter { $0.status == .open }
+        for attempt in open { try family.requireUnused(attempt.slot, by: quote, in: book) }
+        try family.requireMatchingChain(forID: true)
+        stop(payment, "The signer has not sent this payment.")
+    }
+
+    /// The signer stops sending and rebuilding it. Its state is `cancelled` only once every attempt has expired.
+    private mutating func letExpire(_ payment: Payment<Family>) throws(SignerError) {
+        guard !payment.attempts.contains(where: { $0.receipt != nil }) else {
+            throw .cannotCancel("This payment's transaction has already been mined")
+        }
+        if payment.isCancelRequested { return finish(.success(.recorded)) }
+        stop(payment, "No transaction was mined for this payment.")
+    }
+
+    private mutating func stop(_ payment: Payment<Family>, _ explanation: String) {
+        let inbox = payment.adviceOnRequest(reason: "cancelled")
+        book.update(payment.key) { $0.phase = .cancelled(explanation: explanation + inbox) }
+        schedule.forget(payment.key)
+        finish(.success(.recorded))
+    }
+
+    // MARK: For all of them
+
+    private mutating func signReplacement(for goal: Goal<Family>) throws(SignerError) {
+        guard let quote = try quote(for: goal) else { return }
+        try family.requireMatchingChain(forID: false)
+        let key: PaymentKey
+        switch goal {
+        case .replace(_, let payment), .bump(let payment, _), .cancel(let payment, _, _): key = payment.key
+        case .pay: throw .tooLate
+        }
+        guard let draft = try family.build(goal, from: quote, in: book, at: now), let payment = book[key] else {
+            return finish(.success(.recorded))
+        }
+        try signReplacement(draft, of: payment)
+    }
+
+    mutating func signReplacement(_ draft: Draft<Family>, of payment: Payment<Family>) throws(SignerError) {
+        guard payment.permittedSlots == .only(draft.slot) else { throw .slotUsed(draft.slot) }
+        var signing = Job<Family>.Signing(key: payment.key, draft: draft, phaseBefore: nil)
+        signing.draft.maxFee = draft.isCancellation ? nil : payment.maxFee
+        guard let maxFee = signing.draft.maxFee else { return try requestSignature(signing, of: payment) }
+        jobs[0].stage = .checkingApprovals(signing)
+        perform(.dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: maxFee)))
+    }
+
+    mutating func noteRefusal(ofReplacement signing: Job<Family>.Signing, _ error: SignerError) {
+        guard let payment = book[signing.key], case .sent(var sending) = payment.state else { return }
+        let kind = signing.draft.isCancellation ? "cancellation" : "bump"
+        let request = error.setback == .outage ? sending.replacement?.request : error.openRequest
+        sending.replacement = Refusal(
+            reason: error.reason, explanation: "Its \(kind) hasn't been signed. \(error.sentence)", request: request)
+        book.update(signing.key) { $0.phase = .sending(sending) }
+    }
+}
+
+extension Payment {
+    /// Follows another sentence, once the payment has ended; empty unless it has a request in the inbox.
+    func adviceOnRequest(reason: String) -> String {
+        guard let request = refusal?.request else { return "" }
+        return " To remove it from the inbox, an approver can run: renclave inbox reject \(request) --reason \(reason)"
+    }
+}

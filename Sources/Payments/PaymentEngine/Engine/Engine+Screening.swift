@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import NodeCache
+import QuotedText
+package import SignerAPI
+import TextFormats
+
+// Why a signer with a screening program pays nothing that the program has not just allowed.
+//
+// 1. Only `Engine.pay` requests a payment's first signature, or a new one after an expiry. It starts from the top after
+//    each wait for I/O, and passes `startScreening` each time.
+// 2. A verdict belongs to one job, and lasts a minute. A payment that waits ends its job, so it is screened again.
+// 3. The journal marks each payment that such a signer has received or taken over, and no other signer continues it.
+//
+// A bump pays what is signed already, and a cancellation pays nothing, so neither is screened.
+
+/// What the company's own program says about a payment.
+package enum ScreeningVerdict: Equatable, Sendable {
+    case allow
+    /// - Parameter reason: foreign text.
+    case deny(reason: String)
+    /// - Parameter failure: why there is no decision; nil if the program itself has said so.
+    case later(failure: String?)
+}
+
+extension Engine {
+    private static var verdictLifetime: Duration { .seconds(60) }
+    private static var mostScreeningsAtOnce: Int { 16 }
+
+    /// Whether the engine may start another payment by itself.
+    var canScreenMore: Bool { jobsInScreening.count < Self.mostScreeningsAtOnce }
+
+    /// For the payments from before the signer had the program. Even a sent one can expire and be rebuilt.
+    mutating func markOpenPaymentsForScreening() {
+        for payment in book.payments.values where !payment.needsScreening {
+            guard payment.caller == nil || payment.caller == settings.caller else { continue }
+            book.update(payment.key) { $0.needsScreening = true }
+        }
+    }
+
+    /// Whether only a signer with a screening program may continue the payment.
+    func lacksScreening(for payment: Payment<Family>, _ order: Order<Family>) -> Bool {
+        payment.needsScreening && !settings.screens && !paysNothing(order)
+    }
+
+    /// A transaction from JSON-RPC can do anything, so no recipient and amount describe it.
+    func cannotScreen(_ order: Order<Family>) -> Bool { settings.screens && !order.continues && !paysNothing(order) }
+
+    private func paysNothing(_ order: Order<Family>) -> Bool {
+        !order.continues && family.isCancellation(order.transfer)
+    }
+
+    /// While the program decides, the job leaves the queue, so a program that hangs holds up no other job.
+    ///
+    /// - Returns: false if the job may continue now.
+    mutating func startScreening(of order: Order<Family>) -> Bool {
+        guard settings.screens, !paysNothing(order) else { return false }
+        if let (verdict, time) = jobs[0].screening, verdict == .allow,
+            !now.hasReached(time.adding(Self.verdictLifetime))
+        {
+            return false
+        }
+        let job = jobs.removeFirst()
+        jobsInScreening[job.number] = job
+        perform(.screen(job: job.number, order))
+        return true
+    }
+
+    /// Ends a job that has returned from the program without its consent.
+    mutating func requireNoObjection(to order: Order<Family>) throws(SignerError) {
+        switch jobs[0].screening?.verdict {
+        case .allow, nil: return
+        case .later(let failure): throw .screeningPending(failure)
+        case .deny(let reason):
+            // Without a row, a process that doesn't screen could pay this ID.
+            let earlier = jobs[0].key.flatMap { book[$0] }
+            let payment = earlier ?? newPayment(for: order)
+            book.save(payment)
+            throw .screeningDenied(reason, of: payment)
+        }
+    }
+
+    mutating func screeningEnded(ofJob number: Int, with verdict: ScreeningVerdict) {
+        guard var job = jobsInScreening.removeValue(forKey: number) else { return }
+        if case .deny = job.screening?.verdict { return jobs.append(job) }
+        job.screening = (verdict, now)
+        if verdict == .allow, let key = job.key { schedule.recordConsent(for: key) }
+        if case .deny = verdict {
+            // A concurrent repeat must not be signed on an older verdict.
+            for place in jobs.indices where jobs[place].paymentID == job.paymentID {
+                jobs[place].screening = job.screening
+            }
+            for (number, other) in jobsInScreening where other.paymentID == job.paymentID {
+                jobsInScreening[number]?.screening = job.screening
+            }
+        }
+        jobs.append(job)
+    }
+}
+
+extension Job {
+    fileprivate var paymentID: String? { if case .pay(let order, _) = task { order.id } else { nil } }
+}
+
+extension SignerError {
+    package static let cannotBeScreened = SignerError(
+        .screeningRequired,
+        "The signer was started with --screening-url, and it can't screen this call, so nothing was signed.",
+        hint: "pay with POST payments or renclave send; for other signatures, run a second signer with its own caller")
+
+    static let lacksScreening = SignerError(
+        .screeningRequired, "This payment must be screened, so only a signer with --screening-url can continue it.",
+        hint: "start that signer, and pass its URL to renclave send with --signer")
+
+    fileprivate static func screeningPending(_ failure: String?) -> SignerError {
+        let cause = failure.map { "The screening program gave no decision: \($0)." }
+        return SignerError(
+            .screeningPending, "\(cause ?? "The screening program hasn't decided yet.") The signer will ask it again.")
+    }
+
+    fileprivate static func screeningDenied(_ reason: String, of payment: Payment<some ChainTypes>) -> SignerError {
+        var sentence = "The screening program denied this payment: \(reason.cut(toScalars: 200).quoted)."
+        // For any other live attempt, the payment's state says so.
+        if let attempt = payment.attempts.last(where: { $0.status == .open && !$0.expires && $0.id == nil }) {
+            sentence +=
+                " A signature was requested earlier. If the gateway kept it, it can be mined until another payment "
+                + "uses nonce \(attempt.slot)."
+        }
+        return SignerError(
+            .screeningDenied, sentence + payment.adviceOnRequest(reason: "denied"),
+            hint: "to have it screened again, send it again with the same ID")
+    }
+}

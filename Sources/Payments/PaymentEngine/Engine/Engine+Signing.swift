@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import SignerAPI
+import TextFormats
+
+// From a draft to the node's first reply. Payments, bumps and cancellations all take this way.
+
+extension Engine {
+    /// The attempt reaches the journal in the same step, so before the request leaves.
+    mutating func requestSignature(_ signing: Job<Family>.Signing, of payment: Payment<Family>) throws(SignerError) {
+        // A recovery can begin while a job waits for a node or for the gateway.
+        try requireCompleteJournal()
+        var payment = payment
+        let draft = signing.draft
+        let attempt = Attempt<Family>(
+            slot: draft.slot, transaction: draft.transaction, isCancellation: draft.isCancellation,
+            lifetime: Family.transactionsExpire ? .expires(requested: now) : .untilSlotIsUsed)
+        guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "still has an unresolved transaction") }
+        book.save(payment)
+        jobs[0].stage = .signing(signing)
+        var order = payment.order(
+            for: draft.transaction, in: draft.slot, maxFee: draft.maxFee, isCancellation: draft.isCancellation)
+        // A budget can run out after the dry run. A replacement is no row of the list.
+        if signing.phaseBefore != nil { order.list = payment.summary.list }
+        perform(.sign(order))
+    }
+
+    /// - Parameter key: nil for a new payment.
+    mutating func poll(_ order: SignatureOrder<Family>, of key: PaymentKey?) {
+        jobs[0].hasPolled = true
+        jobs[0].stage = .polling(key)
+        perform(.dryRun(order))
+    }
+
+    mutating func dryRunEnded(_ result: Result<DryRun, SignerError>) throws(SignerError) {
+        switch jobs[0].stage {
+        case .polling(let key):
+            if case .failure(let error) = result { return try offerLowerFee(after: error) }
+            let run = try result.get()
+            try review(run)
+            if case .refused(let error) = run.verdict { return try offerLowerFee(after: error) }
+            jobs[0].mustOpenRequest = if case .needsApprovals = run.verdict { true } else { false }
+            if !endsAsStillWaiting(key, after: run) { jobs[0].stage = .ready }
+        case .probing: try probeEnded(result)
+        case .opening(let signing): try openingEnded(result, signing)
+        case .reviewing:
+            let run = try result.get()
+            try review(run)
+            if case .refused(let error) = run.verdict, error.setback == .outage { throw error }
+            let isPoll = jobs[0].call == nil && jobs[0].draft?.maxFee != nil
+            if isPoll, endsAsStillWaiting(jobs[0].key, after: run) { return }
+            if case .needsApprovals = run.verdict { jobs[0].mustOpenRequest = true }
+            jobs[0].stage = .ready
+        case .checkingApprovals(var signing):
+            // New flexible approvals could pay once more, in another slot. So a replacement is flexible only while
+            // the payment's own approvals still cover it.
+            switch result.map(\.verdict) {
+            case .success(.wouldSign): break
+            case .success(.needsApprovals): signing.draft.maxFee = nil
+            case .success(.refused(let error)), .failure(let error):
+                if error.setback == .outage { throw error }
+                signing.draft.maxFee = nil
+            }
+            guard let payment = book[signing.key] else { throw .tooLate }
+            try requestSignature(signing, of: payment)
+        case .ready, .detectingDrops, .quoting, .signing, .broadcasting: return
+        }
+    }
+
+    /// - Throws: the refusal, unless the rules may permit a cheaper transaction.
+    private mutating func offerLowerFee(after error: SignerError) throws(SignerError) {
+        // The polled transaction has an earlier fee, which may have fallen since.
+        if jobs[0].draft == nil, error.setback == .declined, let key = jobs[0].key, lastRequests[key] != nil {
+            jobs[0].stage = .ready
+            return
+        }
+        guard error.isOfLimit, jobs[0].draft?.fallbacks.isEmpty == false else { throw error }
+        jobs[0].refusedFees += 1
+        jobs[0].hasPolled = false
+        jobs[0].stage = .ready
+    }
+
+    /// Ends the job if the payment's request is still in the inbox. Otherwise, that must be opened again.
+    private mutating func endsAsStillWaiting(_ key: PaymentKey?, after run: DryRun) -> Bool {
+        // A dry run can name a stale request that the same text would renew.
+        guard case .needsApprovals(var entry?) = run.verdict, let key, entry.request == book[key]?.refusal?.request,
+            jobs[0].hint != .gone
+        else { return false }
+        // A client's repeat must also make the payment continue by itself again.
+        if case .pay(let order, _) = jobs[0].task, order.continues, book[key]?.continues(as: settings.caller) != true {
+            return false
+        }
+        if let status = run.status { entry.explanation = status.words(needed: approvalsNeeded[key]) }
+        noteProgress(entry, of: key)
+        finish(.success(.stillAwaitsApprovals))
+        return true
+    }
+
+    private mutating func noteProgress(_ entry: Refusal, of key: PaymentKey) {
+        rememberRequest(of: key)
+        guard let payment = book[key], case .waiting(let known, let continues) = payment.state else { return }
+        if known != entry { book.update(key) { $0.phase = .waiting(entry, continues: continues) } }
+        if payment.continues(as: settings.caller) { schedule.retry(payment, after: .needsApprovals, at: now) }
+    }
+
+    // MARK: The signature
+
+    mutating func signingEnded(
+        _ result: Result<SignedBytes, SignerError>, _ rejections: [Rejection]
+    ) throws(SignerError) {
+        guard case .signing(var signing) = jobs[0].stage else { return }
+        try review(result, rejections, of: signing)
+        if case .failure(let error) = result, error.isOfLimit, signing.phaseBefore == nil,
+            let cheaper = signing.draft.fallbacks.popLast(),
+            let payment = book[signing.key]
+        {
+            signing.draft.transaction = cheaper
+            return try signReplacement(signing.draft, of: payment)
+        }
+        let signed = try result.get()
+        noteFreeze(false)
+        // A client without an id that has left believes that nothing was sent.
+        if jobs[0].hasClientLeft, case .pay(let order, _) = jobs[0].task, order.id == nil { throw .clientLeft }
+        signing.isRepeat = try store(signed, for: signing)
+        jobs[0].stage = .broadcasting(signing, signed)
+        watch.noteActivity(at: now)
+        broadcaster.beginFirstBroadcast(in: signing.draft.slot, at: now, settings)
+        perform(.broadcast(Broadcast(signed: signed, transaction: signing.draft.transaction, mode: .first)))
+    }
+
+    /// - Returns: whether the payment has sent these bytes before.
+    private mutating func store(_ signed: SignedBytes, for signing: Job<Family>.Signing) throws(SignerError) -> Bool {
+        let slot = signing.draft.slot
+        guard var payment = book[signing.key], let place = payment.attempts.lastIndex(where: signing.isUnsigned),
+            [.open, .unexplained].contains(payment.attempts[place].status)
+        else { throw .slotTaken }
+        let occupants = book.occupants(of: slot)
+        let same = occupants.first { $0.attempt.id == signed.id }
+        if let same, same.attempt.isSent {
+            guard same.key == payment.key else { throw .slotTaken }
+            book.update(payment.key) { $0.attempts.remove(at: place) }
+            return true
+        }
+        // Two equal payments can get the same bytes, and these must count for only one of them.
+        if let same, same.key != payment.key { book.update(same.key) { $0.forgetSignature(signed.id) } }
+        payment.attempts[place].signature = .sent(signed.id, bytes: signed.bytes)
+        payment.attempts[place].rank = (occupants.last?.attempt.rank ?? 0) + 1
+        payment.attempts.removeAll { $0.signature == .logged(signed.id) && $0.status.isWatched }
+        if signing.phaseBefore == nil {
+            payment.phase = .sending(Sending(isStuck: payment.sending.isStuck, problem: payment.sending.problem))
+            perform(
+                .notify(
+                    .replacementSigned(id: payment.id, slot, signed.id, isCancellation: signing.draft.isCancellation)))
+        } else {
+            payment.phase = .sending(Sending())
+            payment.since = now
+            payment.repeatMark = payment.isProtectedByRepeatMark ? .undelivered : nil
+            schedule.forget(payment.key)
+            for next in book.payments(in: slot + 1) { schedule.wake(next.key) }
+        }
+        book.save(payment)
+        return false
+    }
+
+    // MARK: The node's reply
+
+    mutating func broadcastEnded(_ reply: BroadcastReply) throws(SignerError) {
+        guard case .broadcasting(let signing, let signed) = jobs[0].stage else { return }
+        let slot = signing.draft.slot
+        var order: Order<Family>?
+        if case .pay(let given, _) = jobs[0].task { order = given }
+        let isNewPayment = signing.phaseBefore != nil && order.flatMap { Family.slot(namedIn: $0.transfer) } == nil
+        let delivery = family.classify(reply, in: slot, isNewPayment: isNewPayment)
+        broadcaster.record(delivery, in: slot, at: now, settings)
+        if case .slotUsed = delivery { watch.hurry() }
+        if let order, order.id == nil {
+            return try endOrderWithoutID(after: delivery, signing, signed.id, isNewPayment: isNewPayment)
+        }
+        // With an id, no reply of the node fails a payment. The signer keeps sending it, so the client gets its ID.
+        describeDelay(in: slot)
+        finish(.success(order == nil ? .recorded : .transaction(signed.id)))
+    }
+
+    /// Such a client has only the node's reply, so nothing is sent behind its back after a certain refusal.
+    private mutating func endOrderWithoutID(
+        after delivery: Delivery, _ signing: Job<Family>.Signing, _ id: TransactionID, isNewPayment: Bool
+    ) throws(SignerError) {
+        switch delivery {
+        case .accepted, .alreadyKnown:
+            finish(.success(.transaction(id)), delivering: isNewPayment ? signing.key : nil)
+        case .unclear(let error):
+            finish(.failure(.mayBeSent(id, after: error)))
+        case .slotUsed(let error) where isNewPayment:
+            book.update(signing.key) { $0.wasDropped = true }
+            finish(.failure(.mayBeSent(id, after: error)))
+        case .slotUsed(let error), .poolFull(let error), .refused(let error, _):
+            withdraw(id, signing)
+            throw error
+        }
+    }
+
+    /// The attempt stays, like one that the gateway has refused.
+    private mutating func withdraw(_ id: TransactionID, _ signing: Job<Family>.Signing) {
+        guard !signing.isRepeat, book.mined[signing.draft.slot]?.transaction != id else { return }
+        broadcaster.forget(signing.draft.slot)
+        book.update(signing.key) { payment in
+            guard payment.attempts.contains(where: { $0.id == id && $0.status.isWatched }) else { return }
+            payment.forgetSignature(id)
+            guard let phase = signing.phaseBefore else { return }
+            payment.phase = phase
+            payment.repeatMark = nil
+        }
+    }
+
+    // MARK: Failures
+
+    /// Ends the active job.
+    mutating func fail(with error: SignerError) {
+        if error.reason == Reason.frozen.rawValue { noteFreeze(true) }
+        switch (jobs[0].task, jobs[0].stage) {
+        case (_, .signing(let signing)) where signing.phaseBefore == nil:
+            noteRefusal(ofReplacement: signing, error)
+        case (.bump(_, let slot), _) where error.circumstance == .feeLimitReached:
+            broadcaster.noteFeeLimit(error.sentence, in: slot)
+            describeDelay(in: slot)
+        case (.pay(let order, _), _):
+            guard let payment = jobs[0].key.flatMap({ book[$0] }) else { return hold(order, after: error) }
+            let isDecision = error.reason == Reason.rejected.rawValue || error.isOf(.screeningDenied)
+            let endsStuckState = payment.hasExpiredTooOften && (isDecision || error.isOf(.screeningPending))
+            if [.waiting, .rejected].contains(payment.state.name) || endsStuckState {
+                return hold(order, after: error)
+            }
+            if let id = order.id, id == payment.id, let first = payment.firstTransaction {
+                return finish(.success(.transaction(first)))
+            }
+        case (.bump, _), (.cancel, _), (.check, _), (.compareWithChain, _), (.confirm, _): break
+        }
+        finish(.failure(error))
+    }
+}
+
+extension Job.Signing {
+    fileprivate func isUnsigned(_ attempt: Attempt<Family>) -> Bool {
+        attempt.signature == .requested && attempt.slot == draft.slot && attempt.transaction == draft.transaction
+    }
+}
+
+extension Payment {
+    func order(
+        for transaction: Chain.Transaction, in slot: Slot, maxFee: String?, isCancellation: Bool = false
+    ) -> SignatureOrder<Chain> {
+        SignatureOrder(
+            slot: slot, transaction: transaction, id: id, note: marked(note), maxFee: maxFee,
+            toWallet: isCancellation ? nil : summary.toWallet,
+            requiresApprovals: review.requiresApprovals && firstTransaction == nil)
+    }
+
+    /// Tells approvers why they see a payment again that they have approved before.
+    package func marked(_ note: String?) -> String? {
+        guard expiredSignatures > 0 else { return note }
+        var text = "Replaces an expired transaction that was never mined (attempt \(expiredSignatures + 1))."
+        if let note { text += " \(note)" }
+        while text.utf8.count > SignatureOrder<Chain>.mostNoteBytes { text.removeLast() }
+        return text
+    }
+
+    fileprivate mutating func forgetSignature(_ id: TransactionID) {
+        for place in attempts.indices where attempts[place].id == id && attempts[place].status.isWatched {
+            attempts[place].signature = .requested
+        }
+    }
+}

@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NodeCache
+import SignerAPI
+package import TextFormats
+
+/// The settings that decide what the engine does.
+package struct EngineSettings: Sendable {
+    /// The name under which the signer calls the enclave.
+    var caller = ""
+    var requiresID = false
+    /// Whether the fee of a transaction that is not mined is raised.
+    var bumps = false
+    package var resendAfter = Duration.seconds(10)
+    package var bumpAfter = Duration.seconds(60)
+    package var stuckAfter = Duration.seconds(600)
+    /// How far the signer signs ahead of the chain. Besu's pool takes 200 transactions from one sender.
+    var mostUnmined = 128
+    /// Whether a screening program must allow each payment.
+    var screens = false
+
+    package init(
+        caller: String = "", requiresID: Bool = false, bumps: Bool = false, resendAfter: Duration = .seconds(10),
+        bumpAfter: Duration = .seconds(60), stuckAfter: Duration = .seconds(600), mostUnmined: Int = 128,
+        screens: Bool = false
+    ) {
+        self.caller = caller
+        self.requiresID = requiresID
+        self.bumps = bumps
+        self.resendAfter = resendAfter
+        self.bumpAfter = bumpAfter
+        self.stuckAfter = stuckAfter
+        self.mostUnmined = mostUnmined
+        self.screens = screens
+    }
+}
+
+/// Pays from one account. It is a pure state machine: each event gives changes for the journal, and actions.
+///
+/// Everything that leads to a signature is a ``Job``, and jobs run one at a time in their order. Beside them, surveys
+/// follow the chain, and the ``Broadcaster`` sends again what is not mined. `AtMostOnce.swift` has the safety argument.
+package struct Engine<Family: ChainFamily>: Sendable {
+    let settings: EngineSettings
+    package var family: Family
+    var book: Book<Family>
+    package var head: Int64
+    package var isRestored: Bool
+    /// The first is the active one.
+    var jobs: [Job<Family>] = []
+    /// Those that wait for the screening program, by their numbers.
+    var jobsInScreening: [Int: Job<Family>] = [:]
+    var schedule = Schedule()
+    var broadcaster = Broadcaster()
+    var watch: Watch
+    /// The payments without an id whose client is about to get its response.
+    var deliveries: [CallID: PaymentKey] = [:]
+    /// For each waiting payment, the last request that the gateway has seen.
+    var lastRequests: [PaymentKey: LastRequest<Family>] = [:]
+    /// For explanations. Only the refusal that opens a request has this number, and the journal doesn't keep it.
+    var approvalsNeeded: [PaymentKey: Int] = [:]
+    package private(set) var isStarted = false
+    private(set) var now: Moment
+    private var saved: AccountState<Family.Stored>
+    private var actions: [EngineAction<Family>] = []
+    private var lastJob = 0
+
+    /// Continues from the journal. Whatever was under way before is forgotten, as after a crash.
+    package init(
+        _ settings: EngineSettings, family: Family, account: AccountState<Family.Stored>, book: Book<Family>,
+        at now: Moment
+    ) {
+        self.settings = settings
+        self.family = family
+        self.book = book
+        self.now = now
+        head = account.head
+        isRestored = account.isRestored
+        saved = account
+        watch = Watch(at: now)
+        if settings.screens { markOpenPaymentsForScreening() }
+        for payment in book.payments.values where payment.continues(as: settings.caller) {
+            schedule.resume(payment, at: now)
+        }
+    }
+
+    /// Whether the passing of time alone can lead to an action.
+    package var needsTicks: Bool { !book.payments.isEmpty }
+
+    package mutating func step(_ event: Event<Family>, at now: Moment) -> Step<Family> {
+        self.now = now
+        handle(event)
+        runJobs()
+        surveyIfDue()
+        let account = AccountState(head: head, isRestored: isRestored, family: family.stored)
+        let changes = book.takeChanges { [jobs, jobsInScreening] payment in
+            jobs.contains { $0.concerns(payment) } || jobsInScreening.values.contains { $0.concerns(payment) }
+        }
+        for change in changes where change.payment.state.name != .waiting {
+            lastRequests[change.payment.key] = nil
+            approvalsNeeded[change.payment.key] = nil
+            schedule.forget(change.payment.key)
+        }
+        defer {
+            saved = account
+            actions = []
+        }
+        return Step(account: account == saved ? nil : account, payments: changes, actions: actions)
+    }
+
+    private mutating func handle(_ event: Event<Family>) {
+        switch event {
+        case .request(let call, let request): accept(request, from: call)
+        case .clientLeft(let call):
+            deliveries[call] = nil
+            for place in jobs.indices where jobs[place].call == call { jobs[place].hasClientLeft = true }
+        case .delivered(let call):
+            if let key = deliveries.removeValue(forKey: call) { book.update(key) { $0.repeatMark = nil } }
+        case .quoted(let number, let quote):
+            guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
+            jobs[place].quote = .received(quote, at: now)
+            if case .quoting = jobs[place].stage { jobs[place].stage = .ready }
+        case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
+        case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
+        case .signed(let result, let rejections):
+            continueJob { engine throws(SignerError) in try engine.signingEnded(result, rejections) }
+        case .broadcastEnded(let reply): continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
+        case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
+        case .surveyed(let survey): surveyEnded(survey)
+        case .freezeChecked(let isFrozen): freezeChecked(isFrozen)
+        case .started: isStarted = true
+        case .inboxChecked(let hints): schedule.endInboxCheck(with: hints, at: now)
+        case .tick:
+            rejectOldPayments()
+            if isStarted, let requests = schedule.beginInboxCheck(at: now) { perform(.checkInbox(requests: requests)) }
+        }
+    }
+
+    private mutating func accept(_ request: EngineRequest<Family>, from call: CallID) {
+        switch request {
+        case .pay(let order, let earlier, let retry): submit(order, after: earlier, retry, from: call)
+        case .cancel(let payment):
+            book.adopt(payment)
+            enqueue(.cancel(payment.key), from: call)
+        case .compareWithChain: enqueue(.compareWithChain, from: call)
+        case .check: enqueue(.check, from: call)
+        case .confirm(let confirmation): enqueue(.confirm(confirmation), from: call)
+        case .recover(let payments, let slots):
+            recover(payments, loggedSlots: slots)
+            reply(.success(.recorded), to: call)
+        case .restartRecovery:
+            family.beginRecovery(at: now)
+            reply(.success(.recorded), to: call)
+        case .survey: watch.nextListeners.append(call)
+        }
+    }
+
+    // MARK: Jobs
+
+    mutating func enqueue(_ task: Job<Family>.Task, from call: CallID?, hint: InboxHint? = nil) {
+        lastJob += 1
+        jobs.append(Job(number: lastJob, task: task, call: call, hint: hint))
+    }
+
+    private mutating func runJobs() {
+        while true {
+            if isStarted, !isRestored, !jobs.contains(where: { $0.call == nil }) { enqueueOwnJob() }
+            guard let job = jobs.first, case .ready = job.stage else { return }
+            continueJob { engine throws(SignerError) in
+                switch job.task {
+                case .pay(let order, let retry): try engine.pay(order, retry)
+                case .bump(let key, let slot): try engine.bump(key, in: slot)
+                case .cancel(let key): try engine.cancel(key)
+                case .compareWithChain: try engine.compareWithChain()
+                case .check: try engine.check()
+                case .confirm(let confirmation): try engine.confirm(confirmation)
+                }
+            }
+        }
+    }
+
+    /// Does the active job's next piece of work, which either ends the job or makes it wait for an event.
+    private mutating func continueJob(_ work: (inout Self) throws(SignerError) -> Void) {
+        guard !jobs.isEmpty else { return }
+        do {
+            try work(&self)
+        } catch {
+            fail(with: error)
+        }
+    }
+
+    /// Ends the active job.
+    ///
+    /// - Parameter delivering: a payment without an id whose repeat mark ends once the client has this reply.
+    mutating func finish(_ result: Result<Reply, SignerError>, delivering key: PaymentKey? = nil) {
+        let job = jobs.removeFirst()
+        guard let call = job.call else { return }
+        let awaitsDelivery = key != nil && !job.hasClientLeft
+        if awaitsDelivery { deliveries[call] = key }
+        perform(.reply(call, result, awaitsDelivery: awaitsDelivery))
+    }
+
+    /// The active job's quote, after the family has compared it with the journal.
+    ///
+    /// - Returns: nil if the job must wait for it.
+    mutating func quote(for goal: Goal<Family>?) throws(SignerError) -> Family.Quote? {
+        // A quote can wait behind other jobs or for the gateway, while the transaction's time runs out.
+        if Family.transactionsExpire, case .received(.success, let time) = jobs[0].quote,
+            now.hasReached(time.adding(.seconds(10)))
+        {
+            jobs[0].quote = .missing
+        }
+        guard case .received(let result, _) = jobs[0].quote else {
+            requestQuote(for: goal, at: 0)
+            jobs[0].stage = .quoting
+            return nil
+        }
+        let quote = try result.get()
+        apply(family.record(quote: quote, in: book))
+        return quote
+    }
+
+    mutating func requestQuote(for goal: Goal<Family>?, at place: Int) {
+        guard case .missing = jobs[place].quote else { return }
+        jobs[place].quote = .requested
+        let (number, request) = (jobs[place].number, family.quoteRequest(for: goal, in: book, at: now))
+        guard case .pay(let order, let earlier, _) = goal, order.continues else {
+            return perform(.quote(job: number, request, order: nil, wasAccepted: false))
+        }
+        let wasAccepted =
+            jobs[place].call == nil && earlier?.attempts.isEmpty == true && earlier?.isKnownToApprovers == false
+        perform(.quote(job: number, request, order: order, wasAccepted: wasAccepted))
+    }
+
+    mutating func reply(_ result: Result<Reply, SignerError>, to call: CallID) {
+        perform(.reply(call, result, awaitsDelivery: false))
+    }
+
+    mutating func perform(_ action: EngineAction<Family>) { actions.append(action) }
+}
+
+/// One piece of work that may lead to a signature.
+struct Job<Family: ChainFamily>: Sendable {
+    enum Task: Sendable {
+        case pay(Order<Family>, EngineRequest<Family>.Retry)
+        case bump(PaymentKey, Slot)
+        case cancel(PaymentKey)
+        case check
+        case compareWithChain
+        case confirm(Confirmation)
+    }
+
+    /// What the job waits for.
+    enum Stage: Sendable {
+        case ready
+        /// For the broadcaster, which finds out whether the node has dropped an equal payment.
+        case detectingDrops
+        /// For a dry run that shows whether a real request is of any use.
+        case polling(PaymentKey?)
+        /// For a dry run that shows what people have decided since the last request.
+        case reviewing
+        /// For a dry run that shows whether the gateway's outage has ended.
+        case probing
+        /// For a dry run that puts the payment into the inbox.
+        case opening(Signing)
+        case quoting
+        /// For a dry run that shows whether the payment's flexible approvals cover this replacement.
+        case checkingApprovals(Signing)
+        case signing(Signing)
+        case broadcasting(Signing, SignedBytes)
+    }
+
+    enum PendingQuote: Sendable {
+        case missing
+        case requested
+        case received(Result<Family.Quote, SignerError>, at: Moment)
+    }
+
+    /// A draft on its way to the chain.
+    struct Signing: Sendable {
+        let key: PaymentKey
+        var draft: Draft<Family>
+        /// The phase to return to if the node refuses the first transaction; nil for a replacement.
+        let phaseBefore: PaymentPhase?
+        /// Whether the signer has sent these very bytes before.
+        var isRepeat = false
+        /// When a first signature was requested; nil for a replacement.
+        var requested: Moment?
+    }
+
+    let number: Int
+    let task: Task
+    /// nil if the engine has started the job by itself.
+    let call: CallID?
+    /// What has woken its payment.
+    let hint: InboxHint?
+    var stage = Stage.ready
+    var quote = PendingQuote.missing
+    /// The earlier or new payment of an order.
+    var key: PaymentKey?
+    var hasClientLeft = false
+    var hasDetectedDrops = false
+    var hasPolled = false
+    var hasProbed = false
+    var screening: (verdict: ScreeningVerdict, time: Moment)?
+    /// Whether a dry run has shown that the payment needs approvals, and isn't in the inbox.
+    var mustOpenRequest = false
+    /// The last draft that the job has built, and how many of the dearer ones the rules have refused.
+    var draft: Draft<Family>?
+    var refusedFees = 0
+
+    var hasAskedNode: Bool { if case .missing = quote { false } else { true } }
+
+    func concerns(_ payment: Payment<Family>) -> Bool {
+        switch task {
+        case .pay(let order, _): key == payment.key || order.id != nil && order.id == payment.id
+        case .bump(let key, _), .cancel(let key): key == payment.key
+        case .check, .compareWithChain, .confirm: false
+        }
+    }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+package import SignerAPI
+import TextFormats
+
+/// Names a client's request until the engine has replied to it.
+package typealias CallID = Int
+
+/// Everything that can happen to an account.
+package enum Event<Family: ChainFamily>: Sendable {
+    case request(CallID, EngineRequest<Family>)
+    /// The client has gone without its response.
+    case clientLeft(CallID)
+    /// The client has its response, for a reply with `awaitsDelivery`.
+    case delivered(CallID)
+    case quoted(job: Int, Result<Family.Quote, SignerError>)
+    case screened(job: Int, ScreeningVerdict)
+    case dryRunEnded(Result<DryRun, SignerError>)
+    /// - Parameter rejections: those that the gateway has reported with the signature.
+    case signed(Result<SignedBytes, SignerError>, rejections: [Rejection] = [])
+    case broadcastEnded(BroadcastReply)
+    case rebroadcastEnded(BroadcastReply)
+    case surveyed(Family.Survey)
+    /// nil if the gateway could not tell.
+    case freezeChecked(isFrozen: Bool?)
+    /// By request, without those that still wait; nil if the gateway could not tell.
+    case inboxChecked([String: InboxHint]?)
+    /// From now on, the engine also works on payments that no client has just requested.
+    case started
+    /// Time has passed.
+    case tick
+}
+
+/// What a client wants. A payment in it is the journal's present row, because the engine forgets those that have ended.
+package enum EngineRequest<Family: ChainFamily>: Sendable {
+    /// - Parameter earlier: the payment with its id. Without an id, the equal one that is final in the slot it names.
+    case pay(Order<Family>, earlier: Payment<Family>?, Retry)
+    case cancel(Payment<Family>)
+    /// Fails with the error that a new id would get.
+    case check
+    /// Fails with the error that a confirmation by the audit log would get.
+    case compareWithChain
+    case confirm(Confirmation)
+    case recover([RecoveredPayment<Family>], loggedSlots: Set<Slot>)
+    /// Another signer may have been sending until now, so the wait for the expiry begins again.
+    case restartRecovery
+    /// Replies after the next survey.
+    case survey
+
+    /// Where a request stands among those of one client call.
+    package struct Retry: Sendable {
+        /// How long the call has lasted.
+        var age = Duration.zero
+        /// Whether the call has already been told that approvals are missing.
+        var awaitsApprovals = false
+
+        package init(age: Duration = .zero, awaitsApprovals: Bool = false) {
+            self.age = age
+            self.awaitsApprovals = awaitsApprovals
+        }
+    }
+}
+
+/// The I/O that the engine wants done. Each action but a reply and a notice ends with one event.
+package enum EngineAction<Family: ChainFamily>: Sendable {
+    /// - Parameter awaitsDelivery: whether the engine needs `delivered` or `clientLeft` afterwards.
+    case reply(CallID, Result<Reply, SignerError>, awaitsDelivery: Bool)
+    /// - Parameters:
+    ///   - order: set for a payment in people's terms, which the chain must confirm.
+    ///   - wasAccepted: whether it was accepted earlier, under rules that may have changed since.
+    case quote(job: Int, Family.QuoteRequest, order: Order<Family>?, wasAccepted: Bool)
+    case screen(job: Int, Order<Family>)
+    case dryRun(SignatureOrder<Family>)
+    case sign(SignatureOrder<Family>)
+    case broadcast(Broadcast<Family>)
+    case rebroadcast(Broadcast<Family>)
+    case survey(Family.SurveyRequest)
+    case checkFreeze
+    case checkInbox(requests: [String])
+    case notify(Notice)
+}
+
+/// The successful end of a request.
+package enum Reply: Equatable, Sendable {
+    /// The payment is signed.
+    case transaction(TransactionID)
+    /// The journal shows the result.
+    case recorded
+    /// The payment's entry in the inbox is unchanged.
+    case stillAwaitsApprovals
+    /// - Parameter ended: the discrepancy that has ended; nil if there was none.
+    case confirmed(ended: String?)
+    /// - Parameter isUpToDate: whether another survey would find nothing new.
+    case surveyed(isUpToDate: Bool)
+    /// A survey has ended, and transactions from before a restore can still be mined.
+    case awaitsExpiry
+}
+
+/// What operators should read in the log, apart from changes of state.
+package enum Notice: Equatable, Sendable {
+    case replacementSigned(id: String?, Slot, TransactionID, isCancellation: Bool)
+    /// - Parameter outstanding: the signed transactions that can still be mined.
+    case frozen(outstanding: [TransactionID])
+    case unfrozen
+    case surveyFailed(String)
+}
+
+/// A transaction, with what the enclave is told beside it.
+package struct SignatureOrder<Chain: ChainTypes>: Sendable {
+    /// The enclave's limit.
+    package static var mostNoteBytes: Int { 256 }
+
+    package let slot: Slot
+    package let transaction: Chain.Transaction
+    package let id: String?
+    package let note: String?
+    /// Makes the approvals flexible.
+    package let maxFee: String?
+    package var toWallet: OwnWallet?
+    package var requiresApprovals = false
+    /// Makes a dry run enter the inbox if it needs approvals.
+    package var opensRequest = false
+    /// Set only if the request can enter the inbox as a row of that list.
+    package var list: String?
+}
+
+/// What the enclave would do with a transaction, by the gateway's word.
+package struct DryRun: Sendable {
+    package enum Verdict: Sendable {
+        case wouldSign
+        /// - Parameter entry: nil if the inbox has no open entry for it.
+        case needsApprovals(entry: Refusal?)
+        case refused(SignerError)
+    }
+
+    package let verdict: Verdict
+    /// The inbox's requests with the same payment ID; nil from an earlier release.
+    var requests: [PaymentRequest]?
+    /// The name of the rule that would decide.
+    package var rule: String?
+    /// Explains an open entry.
+    var status: ApprovalStatus?
+
+    package init(
+        verdict: Verdict, requests: [PaymentRequest]? = nil, rule: String? = nil, status: ApprovalStatus? = nil
+    ) {
+        self.verdict = verdict
+        self.requests = requests
+        self.rule = rule
+        self.status = status
+    }
+}
+
+/// A signed transaction.
+package struct SignedBytes: Equatable, Sendable {
+    package let id: TransactionID
+    /// As a node takes them.
+    package let bytes: [UInt8]
+
+    package init(id: TransactionID, bytes: [UInt8]) {
+        self.id = id
+        self.bytes = bytes
+    }
+}
+
+/// Signed bytes on their way to a node.
+package struct Broadcast<Chain: ChainTypes>: Sendable {
+    package enum Mode: Sendable {
+        /// If the node doesn't accept them, ask whether it has them all the same.
+        case first
+        case again
+        /// Also find out whether the node had dropped them.
+        case detectingDrop
+        /// The same, but send nothing if the node has them.
+        case onlyIfDropped
+    }
+
+    package let signed: SignedBytes
+    package let transaction: Chain.Transaction?
+    package let mode: Mode
+}
+
+/// What the journal keeps of an account.
+package struct AccountState<Stored: Equatable & Sendable>: Equatable, Sendable {
+    /// The newest block at the last survey.
+    package var head: Int64 = 0
+    /// Whether the journal is a backup or is being rebuilt, so that it may lack payments.
+    package var isRestored = false
+    package var family: Stored
+
+    package init(head: Int64 = 0, isRestored: Bool = false, family: Stored) {
+        self.head = head
+        self.isRestored = isRestored
+        self.family = family
+    }
+}
+
+/// The result of one event. The shell must commit the changes before it performs any of the actions.
+package struct Step<Family: ChainFamily>: Sendable {
+    /// nil if it is unchanged.
+    package let account: AccountState<Family.Stored>?
+    package let payments: [Book<Family>.Change]
+    package let actions: [EngineAction<Family>]
+
+    package var hasChanges: Bool { account != nil || !payments.isEmpty }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import NodeCache
+package import SignerAPI
+package import TextFormats
+
+/// The calls of a Solana node that payments need. Behind a load balancer, each call can reach another node.
+package protocol SolanaCalls: ViewedNode {
+    func finalizedBlockhash() async throws(SignerError) -> SolanaBlockhash
+    /// The newest finalized block's.
+    func finalizedPosition() async throws(SignerError) -> (slot: Int64, height: Int64)
+    /// In the newest confirmed block. An account that doesn't exist is nil.
+    func accounts(_ keys: [[UInt8]]) async throws(SignerError) -> (slot: Int64, accounts: [SolanaAccountState?])
+    func recentPrices(for keys: [[UInt8]]) async throws(SignerError) -> [UInt64]
+    /// nil if the message would succeed.
+    func failure(simulating message: [UInt8]) async throws(SignerError) -> String?
+    /// - Returns: nil for a transaction that is not confirmed, which proves nothing.
+    func statuses(of ids: [TransactionID]) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?])
+    /// The same from the status cache alone, which has every transaction of the node's last 300 blocks.
+    func cachedStatuses(of ids: [TransactionID]) async throws(SignerError) -> [SolanaInclusion?]
+    /// An account's newest finalized transactions. It fails unless the node has reached `slot`.
+    ///
+    /// - Returns: nil if the node keeps no history.
+    func history(of key: [UInt8], reaching slot: Int64) async throws(SignerError) -> [SolanaInclusion]?
+    /// The slots of the finalized blocks that the node has, from this one on.
+    func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64]
+    /// nil if the node doesn't have the block, or hasn't indexed its transactions yet.
+    func height(ofSlot slot: Int64) async throws(SignerError) -> Int64?
+    /// nil in the same cases.
+    func block(inSlot slot: Int64) async throws(SignerError) -> SolanaBlock?
+    func time(ofSlot slot: Int64) async throws(SignerError) -> Moment?
+    func firstAvailableSlot() async throws(SignerError) -> Int64
+}
+
+/// A blockhash, with the slot in which the node has given it.
+package struct SolanaBlockhash: Sendable {
+    let hash: [UInt8]
+    let slot: Int64
+    let lastValidHeight: Int64
+
+    package init(hash: [UInt8], slot: Int64, lastValidHeight: Int64) {
+        self.hash = hash
+        self.slot = slot
+        self.lastValidHeight = lastValidHeight
+    }
+}
+
+/// A finalized block.
+package struct SolanaBlock: Sendable {
+    let slot: Int64
+    /// The slot of the block before it.
+    let parent: Int64
+    let height: Int64
+    /// The IDs of its transactions, in base58.
+    package let signatures: Set<String>
+    var time: Moment?
+
+    package init(slot: Int64, parent: Int64, height: Int64, signatures: Set<String>, time: Moment? = nil) {
+        self.slot = slot
+        self.parent = parent
+        self.height = height
+        self.signatures = signatures
+        self.time = time
+    }
+}
+
+/// A transaction in a block.
+package struct SolanaInclusion: Sendable {
+    let id: TransactionID
+    let slot: Int64
+    let succeeded: Bool
+    let isFinal: Bool
+
+    package init(id: TransactionID, slot: Int64, succeeded: Bool, isFinal: Bool) {
+        self.id = id
+        self.slot = slot
+        self.succeeded = succeeded
+        self.isFinal = isFinal
+    }
+
+    /// The token programs can't report success without moving the tokens, so success means paid.
+    var sighting: Sighting {
+        let receipt = Receipt(transaction: id, block: slot, blockHash: [], result: succeeded ? .paid : .reverted)
+        return isFinal ? .final(receipt) : .mined(receipt)
+    }
+}
+
+/// What a payer has, and in which slot.
+private struct SolanaFunds: Sendable {
+    let slot: Int64
+    let lamports: UInt64
+    let tokens: UInt64
+}
+
+/// Asks a node about the payments of one address.
+package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
+    typealias Lookup = ExpiringLookup<SolanaChain>
+
+    private static var mostStatuses: Int { 256 }
+    /// Bounds one survey, because each proof for an attempt from the audit log takes dozens of calls.
+    private static var mostHistories: Int { 4 }
+
+    /// Covers the fee and the rent of any payment.
+    private static var ampleLamports: UInt64 { 10_000_000 }
+
+    let calls: Calls
+    let chain: SolanaChain
+
+    package init(calls: Calls, chain: SolanaChain) {
+        self.calls = calls
+        self.chain = chain
+    }
+
+    package func terms(for transfer: SolanaTransfer, paymentID: String) async throws(SignerError) -> SolanaChain.Terms {
+        let (view, own) = (calls.shared, [chain.address] + [transfer.token?.source].compactMap(\.self))
+        let ages = view.beginQuote(of: chain.address)
+        defer { view.endQuote(of: chain.address) }
+        let (funds, hasDestination) = try await funds(in: own, for: transfer, youngerThan: ages.account)
+        let prices = try await view.read(.prices(of: own.flatMap(\.self)), youngerThan: ages.account) {
+            () throws(SignerError) in try await calls.recentPrices(for: own + [transfer.creditedAccount]).sorted()
+        }
+        let trial = transfer.message(
+            from: chain.address, reference: chain.reference(for: paymentID),
+            blockhash: [UInt8](repeating: 0, count: 32), price: 0)
+        let failure = try await calls.failure(simulating: trial)
+        // Last, so that it is as fresh as it can be.
+        let blockhash = try await view.read(.anchor, youngerThan: ages.chain) { () throws(SignerError) in
+            let blockhash = try await calls.finalizedBlockhash()
+            try SolanaChain.requireFresh(await calls.time(ofSlot: blockhash.slot), at: view.now)
+            return blockhash
+        }
+        return SolanaChain.Terms(
+            blockhash: blockhash, block: funds.slot, lamports: funds.lamports, tokens: funds.tokens,
+            isDestinationMissing: !hasDestination, price: prices.isEmpty ? 0 : prices[prices.count / 2],
+            failure: failure)
+    }
+
+    private func funds(
+        in own: [[UInt8]], for transfer: SolanaTransfer, youngerThan age: Duration
+    ) async throws(SignerError) -> (SolanaFunds, hasDestination: Bool) {
+        let (view, fact) = (calls.shared, NodeView.Fact.account(own.flatMap(\.self)))
+        // A wallet that is short may have been funded since.
+        if let funds: SolanaFunds = view.known(fact, youngerThan: age), funds.lamports >= Self.ampleLamports,
+            (transfer.token == nil ? funds.lamports : funds.tokens) >= transfer.amount,
+            let exists: Bool = view.known(.existence(transfer.creditedAccount), youngerThan: .seconds(60))
+        {
+            return (funds, exists)
+        }
+        let (slot, accounts) = try await calls.accounts(own + [transfer.creditedAccount])
+        let funds = SolanaFunds(
+            slot: slot, lamports: accounts[0]?.lamports ?? 0,
+            tokens: transfer.token == nil ? 0 : accounts[1]?.tokenBalance ?? 0)
+        view.record(funds, as: fact)
+        return (funds, accounts[own.count] != nil)
+    }
+
+    package func finality(withTime: Bool) async throws(SignerError) -> Finality {
+        let position = try await calls.shared.read(.finality, youngerThan: .sameSurvey) { () throws(SignerError) in
+            let (slot, height) = try await calls.finalizedPosition()
+            return Finality(mark: height, block: slot, time: nil)
+        }
+        calls.shared.checkAnchor { (anchor: SolanaBlockhash) in
+            position.mark > anchor.lastValidHeight - SolanaChain.blockhashLifetime / 2
+        }
+        guard withTime else { return position }
+        return Finality(mark: position.mark, block: position.block, time: try await calls.time(ofSlot: position.block))
+    }
+
+    package func examine(
+        _ request: ExpiringSurveyRequest<SolanaChain>, into survey: inout ExpiringSurvey
+    ) async throws(SignerError) {
+        survey.examined = request.lookups.map(\.slot)
+        let unsigned = request.lookups.filter { $0.id == nil }
+        var unseen = try await readStatuses(of: request.lookups.filter { $0.id != nil }, into: &survey)
+        unseen.removeAll { lookup, slot in
+            // A slot has at most one block, so such a transaction can't have expired.
+            lookup.receipt == nil
+                && lookup.transaction.map { slot <= $0.firstSlot + SolanaChain.blockhashLifetime } == true
+        }
+        guard request.needsFinality || !unsigned.isEmpty || !unseen.isEmpty else { return }
+        let finality = try await finality(withTime: request.wantsTime)
+        survey.finality = finality
+        var expired = unsigned.filter { $0.hasExpired(by: finality) }
+        for (lookup, slot) in unseen {
+            if lookup.hasExpired(by: finality) {
+                expired.append(lookup)
+            } else if let receipt = lookup.receipt, min(slot, finality.block) >= receipt.block {
+                // Any earlier, another node behind the same URL may just not have seen the block confirmed.
+                survey.sightings[lookup.slot] = .reorged
+            }
+        }
+        // Searches that are behind go first, so they catch up with the others, and then share their blocks.
+        expired.sort { $0.searchedBlock ?? 0 < $1.searchedBlock ?? 0 }
+        var (scan, historyCount) = (SolanaScan(), 0)
+        await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
+            if let transaction = lookup.transaction {
+                return try await outcome(of: lookup, transaction, at: finality, &scan)
+            }
+            if let searched = lookup.searchedBlock, !lookup.hasFinalSibling {
+                return try await search(for: lookup, after: searched, &scan)
+            }
+            historyCount += 1
+            return historyCount > Self.mostHistories ? nil : try await beginProof(ofLogged: lookup, at: finality)
+        }
+    }
+
+    /// - Returns: those without a status, each with the newest slot of the node that said so.
+    private func readStatuses(
+        of lookups: [Lookup], into survey: inout ExpiringSurvey
+    ) async throws(SignerError) -> [(Lookup, Int64)] {
+        var unseen: [(Lookup, Int64)] = []
+        for start in stride(from: 0, to: lookups.count, by: Self.mostStatuses) {
+            let page = lookups[start...].prefix(Self.mostStatuses)
+            let (slot, statuses) = try await calls.statuses(of: page.compactMap(\.id))
+            survey.head = slot
+            for (lookup, status) in zip(page, statuses) {
+                if let status { survey.sightings[lookup.slot] = status.sighting } else { unseen.append((lookup, slot)) }
+            }
+        }
+        return unseen
+    }
+}

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import PaymentEngine
+package import SignerAPI
+package import TextFormats
+
+/// A change of a payment, as `GET events` and the webhook deliver it.
+package struct PaymentEvent: Sendable {
+    package let number: Int64
+    /// Its number and random digits, so that no journal mistakes another one's cursor for its own.
+    package let id: String
+    package let json: WrittenJSON
+}
+
+extension Records {
+    /// Belongs in the transaction that commits the changes.
+    package func addEvents<Chain: ChainTypes>(
+        for changes: [Book<Chain>.Change], of account: AccountRow, head: Int64, isRestored: Bool, at now: Moment
+    ) throws {
+        for change in changes where change.isNews {
+            let payment = change.payment
+            let sql = "SELECT number FROM payments WHERE account = ? AND key = ?"
+            guard let number: Int64 = try database.run(sql, [account.number, payment.key]).first?["number"] else {
+                throw JournalFault.damaged("a payment has no number")
+            }
+            let entry = JournalEntry(number: number, account: account.number, payment: payment.withoutContent)
+            var report = PaymentReport(entry, of: account, caller: nil)
+            report.head = head
+            report.isRestored = isRestored
+            try addEvent(report, at: now)
+        }
+    }
+
+    /// Announces the payments that have ended unpaid while the account was restored, now that this is final.
+    package func addEventsAfterRecovery(of account: Int64, at now: Moment) throws {
+        guard try !database.run("SELECT 1 FROM payments WHERE account = ? LIMIT 1", [account]).isEmpty else { return }
+        for payment in try paymentsLastReportedAsUnpaidButNotFinal().sorted() {
+            let found: [JournalEntry<UnreadChain>] = try entries("WHERE number = ?", payment)
+            for entry in found where entry.account == account && entry.payment.isFinal {
+                guard entry.payment.state.name != .mined else { continue }
+                try addEvent(report(on: entry, caller: nil), at: now)
+            }
+        }
+    }
+
+    private func paymentsLastReportedAsUnpaidButNotFinal() throws -> Set<Int64> {
+        var payments: Set<Int64> = []
+        try forEachEvent(in: [.failed, .replaced, .cancelled], after: lastEventBeforeFailover() ?? 0) {
+            payment, report in
+            if report.member("final") == .bool(true) { payments.remove(payment) } else { payments.insert(payment) }
+        }
+        return payments
+    }
+
+    /// 0 without events.
+    package func lastEvent() throws -> Int64 {
+        let last: Int64? = try database.run("SELECT max(number) AS last FROM events").first?["last"]
+        return last ?? 0
+    }
+
+    /// Reads the events in pages, because a statement has a time limit in PostgreSQL.
+    func forEachEvent(
+        in states: [StateName], after first: Int64 = 0, _ read: (_ payment: Int64, _ report: JSONValue) throws -> Void
+    ) throws {
+        let names = states.map { "'\($0.rawValue)'" }.joined(separator: ", ")
+        let sql =
+            "SELECT payment, body FROM events WHERE number > ? AND number <= ? AND state IN (\(names)) ORDER BY number"
+        let pageSize: Int64 = 50_000
+        for start in stride(from: first, to: try lastEvent(), by: Int(pageSize)) {
+            for row in try database.run(sql, [start, start + pageSize]) {
+                let (payment, body): (Int64, [UInt8]) = try (row["payment"], row["body"])
+                guard let report = try? JSONValue(parsing: body), report.member("final") != nil else {
+                    throw JournalFault.damaged("an event is not valid JSON")
+                }
+                try read(payment, report)
+            }
+        }
+    }
+
+    private func addEvent(_ report: PaymentReport, at now: Moment) throws {
+        let tag = (0..<8).map { _ in UInt8.random(in: 0...255) }
+        try database.run(
+            "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (?, ?, ?, ?, ?)",
+            [tag, report.number, now, report.payment.state.name, report.json.bytes])
+    }
+
+    /// The oldest first.
+    package func events(after number: Int64, limit: Int64) throws -> [PaymentEvent] {
+        try database.run("SELECT * FROM events WHERE number > ? ORDER BY number LIMIT ?", [number, limit]).map { row in
+            let (number, body): (Int64, [UInt8]) = try (row["number"], row["body"])
+            guard (try? JSONNode(parsing: body)) != nil else {
+                throw JournalFault.damaged("an event is not valid JSON")
+            }
+            let id = "\(number)-\(Hex.encode(try row["tag"] as [UInt8]))"
+            let json = WrittenJSON.object([
+                ("id", .text(id)), ("type", .text("payment.\((try row["state"] as StateName).rawValue)")),
+                ("timestamp", .text((try row["time_ms"] as Moment).rfc3339)), ("data", WrittenJSON(valid: body)),
+            ])
+            return PaymentEvent(number: number, id: id, json: json)
+        }
+    }
+
+    /// - Throws: unless this journal has written an event with this id.
+    package func number(ofEvent id: String) throws -> Int64 {
+        if let number = Int64(id.prefix { $0 != "-" }), number > 0,
+            try events(after: number - 1, limit: 1).first?.id == id
+        {
+            return number
+        }
+        throw SignerError(
+            .unknownCursor,
+            """
+            The journal has no event with this cursor. The journal may have been lost or restored since the cursor \
+            was issued.
+            """,
+            hint: "start again without the after parameter, and handle each payment state only once")
+    }
+
+    // MARK: The webhook
+
+    /// The last event that a URL has acknowledged. A new URL continues where the others are, or else at the end.
+    package func lastDelivered(to url: [UInt8]) throws -> Int64 {
+        try database.run(
+            """
+            INSERT INTO webhooks SELECT ?, coalesce(
+                (SELECT max(delivered) FROM webhooks), (SELECT max(number) FROM events), 0)
+            WHERE true ON CONFLICT DO NOTHING
+            """, [url])
+        guard let row = try database.run("SELECT delivered FROM webhooks WHERE url = ?", [url]).first else {
+            throw JournalFault.damaged("a webhook cannot be added")
+        }
+        return try row["delivered"]
+    }
+
+    package func noteDelivery(of event: Int64, to url: [UInt8]) throws {
+        try database.run("UPDATE webhooks SET delivered = ? WHERE url = ?", [event, url])
+    }
+
+    /// - Returns: also the time of the oldest.
+    package func undelivered(to url: [UInt8]) throws -> (count: Int64, since: Moment?) {
+        let rest = "FROM events WHERE number > (SELECT delivered FROM webhooks WHERE url = ?1)"
+        let sql = "SELECT count(*) AS count, (SELECT time_ms \(rest) ORDER BY number LIMIT 1) AS since \(rest)"
+        guard let row = try database.run(sql, [url]).first else { return (0, nil) }
+        return try (row["count"], row.added("since"))
+    }
+}
+
+extension Payment {
+    /// As a report reads it from the journal.
+    fileprivate var withoutContent: Payment<UnreadChain> {
+        let attempts = attempts.map { attempt in
+            let signature: Attempt<UnreadChain>.Signature =
+                switch attempt.signature {
+                case .requested: .requested
+                case .logged(let id): .logged(id)
+                case .sent(let id, _): .sent(id, bytes: nil)
+                }
+            return Attempt<UnreadChain>(
+                slot: attempt.slot, transaction: nil, isCancellation: attempt.isCancellation, signature: signature,
+                status: attempt.status, lifetime: attempt.lifetime)
+        }
+        return Payment<UnreadChain>(
+            key: key, id: id, effect: effect, created: created, note: note, summary: summary, caller: caller,
+            phase: phase, since: since, attempts: attempts, review: review)
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import PaymentEngine
+import SignerAPI
+import TextFormats
+
+/// What the journal has about some entries of the audit log. It takes one statement for each hundred of them.
+package struct KnownPayments: Sendable {
+    private struct Entry: Sendable {
+        let state: StateName
+        let isOpen: Bool
+        let wasInInbox: Bool
+        var attempts: [(slot: Slot, transaction: TransactionID?)] = []
+    }
+
+    private static let pageSize = 100
+
+    private var payments: [String: Entry] = [:]
+    /// Of the signatures without an ID.
+    private var transactions: Set<TransactionID> = []
+
+    package init(ids: [String], transactions wanted: [TransactionID], in records: Records) throws {
+        let sql = """
+            SELECT id, state, is_open, review, slot, hash FROM payments LEFT JOIN attempts ON payment = number WHERE id
+            """
+        for row in try Self.rows(sql, among: Array(Set(ids)), in: records) {
+            let (id, review, slot): (String, Review?, Slot?) = try (row["id"], row["review"], row["slot"])
+            var entry =
+                try payments[id]
+                ?? Entry(
+                    state: row["state"], isOpen: row["is_open"], wasInInbox: review?.exposure ?? .unseen != .unseen)
+            if let slot { entry.attempts.append((slot, try row["hash"])) }
+            payments[id] = entry
+        }
+        let hashes = "SELECT hash FROM attempts INDEXED BY attempts_by_hash WHERE hash IS NOT NULL AND hash"
+        for row in try Self.rows(hashes, among: wanted, in: records) { transactions.insert(try row["hash"]) }
+    }
+
+    /// A short page repeats its last value, so that one prepared statement serves all.
+    private static func rows(_ sql: String, among values: [some ColumnValue], in records: Records) throws -> [Row] {
+        let marks = Array(repeating: "?", count: pageSize).joined(separator: ", ")
+        return try values.pages(of: pageSize).flatMap { page in
+            try records.database.run("\(sql) IN (\(marks))", (0..<pageSize).map { page[min($0, page.count - 1)] })
+        }
+    }
+
+    func has(_ transaction: TransactionID, for id: String?) -> Bool {
+        guard let id else { return transactions.contains(transaction) }
+        return payments[id]?.attempts.contains { $0.transaction == transaction } == true
+    }
+
+    package func isPaid(_ id: String) -> Bool { payments[id].map { $0.state == .mined && !$0.isOpen } ?? false }
+
+    package func wasInInbox(_ id: String) -> Bool { payments[id]?.wasInInbox == true }
+
+    package func hasAttempt(for id: String) -> Bool { payments[id]?.attempts.isEmpty == false }
+
+    /// Whether no recovery will need this signature.
+    package func matches(_ transaction: TransactionID, for id: String?, nonce: Slot?) -> Bool {
+        if has(transaction, for: id) { return true }
+        // Its response was lost, and another attempt has paid the ID for good.
+        guard let id, isPaid(id), let attempts = payments[id]?.attempts else { return false }
+        return attempts.contains { nonce == nil ? $0.transaction == nil : $0.slot == nonce }
+    }
+}

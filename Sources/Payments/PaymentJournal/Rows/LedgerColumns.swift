@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import PaymentEngine
+import SignerAPI
+import TextFormats
+
+/// What the journal keeps of an account, beside its payments.
+package protocol StoredLedger: ColumnValue, Equatable, Sendable {
+    /// The origins of the nodes that its transactions have gone to, if the family keeps them.
+    var nodes: [String] { get }
+    /// Each lower slot is final.
+    var finalCount: Int64 { get }
+
+    /// Whether it disagrees with the chain, so that payments are refused.
+    func blocksPayments(withIDs: Bool) -> Bool
+}
+
+/// A value that the journal stores as a JSON object.
+protocol JSONColumn: ColumnValue {
+    init(_ fields: JSONBody) throws
+    var json: JSONValue { get }
+}
+
+extension JSONColumn {
+    package init?(column: Column) {
+        guard let bytes = column.bytes, let read = try? Self(JSONNode(parsing: bytes).object()) else { return nil }
+        self = read
+    }
+
+    package var column: Column { .blob(json.compact()) }
+}
+
+extension ExpiringFamily: StoredChain where Chain.Transfer: ColumnValue, Chain.Transaction: ColumnValue {}
+
+extension ExpiryLedger: StoredLedger, JSONColumn {
+    var nodes: [String] { [] }
+    var finalCount: Int64 { 0 }
+
+    func blocksPayments(withIDs: Bool) -> Bool { false }
+
+    init(_ fields: JSONBody) throws { self.init(lastSlot: try fields.count("last_slot")) }
+
+    var json: JSONValue { .fields(["last_slot": .number(lastSlot)]) }
+}
+
+extension OwnWallet: ColumnValue {
+    init?(column: Column) {
+        guard let bytes = column.bytes, let wallet = try? OwnWallet(JSONNode(parsing: bytes)) else { return nil }
+        self = wallet
+    }
+
+    var column: Column { .text(String(decoding: json.compact(), as: UTF8.self)) }
+}
+
+extension ReceiptDetails: JSONColumn {
+    init(_ fields: JSONBody) throws {
+        try self.init(
+            fee: fields["fee"]?.amount(), blockTime: fields["time_ms"].map { Moment(milliseconds: try $0.count()) },
+            withheld: fields["withheld"]?.amount())
+    }
+
+    var json: JSONValue {
+        .fields([
+            "fee": fee.map { .string("\($0)") }, "time_ms": blockTime.map { .number($0.milliseconds) },
+            "withheld": withheld.map { .string("\($0)") },
+        ])
+    }
+}

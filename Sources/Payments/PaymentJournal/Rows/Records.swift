@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import ChainNaming
+package import Intent
+package import PaymentEngine
+
+/// The tables of the journal, within one of its transactions.
+package struct Records {
+    package let database: any Database
+}
+
+/// A family whose payments and accounts the journal can store.
+package protocol StoredChain: ChainTypes where Transfer: ColumnValue, Transaction: ColumnValue {}
+
+/// Leaves transfers and transactions as bytes, for readers that need only the state of a payment.
+package enum UnreadChain: StoredChain {
+    package typealias Transfer = [UInt8]
+    package typealias Transaction = [UInt8]
+}
+
+/// One address on one chain.
+package struct AccountRow: Sendable {
+    package let number: Int64
+    package let chain: ChainName
+    package let sender: Address
+    let head: Int64
+    package let isRestored: Bool
+    private let family: Column
+
+    fileprivate init(_ row: Row) throws {
+        number = try row["number"]
+        guard let chain = ChainName(try row["chain_id"] as String) else {
+            throw JournalFault.damaged("the column chain_id has an invalid value")
+        }
+        self.chain = chain
+        sender = chain.address(try row["address"])
+        head = try row["head"]
+        isRestored = try row["is_restored"]
+        family = row.column("family") ?? .null
+    }
+
+    package func state<Stored: ColumnValue>() throws(JournalFault) -> AccountState<Stored> {
+        guard let stored = Stored(column: family) else { throw .damaged("the column family has an invalid value") }
+        return AccountState(head: head, isRestored: isRestored, family: stored)
+    }
+}
+
+extension Records {
+    package func accounts() throws -> [AccountRow] {
+        try database.run("SELECT * FROM accounts ORDER BY number").map(AccountRow.init)
+    }
+
+    package func accountsWithOpenPayments() throws -> [AccountRow] {
+        let open = "SELECT account FROM payments INDEXED BY open_payments WHERE is_open"
+        return try database.run("SELECT * FROM accounts WHERE number IN (\(open)) ORDER BY number").map(AccountRow.init)
+    }
+
+    /// Those with an unmined transaction whose bytes the journal doesn't have.
+    package func accountsWithOnlyLoggedAttempts() throws -> [AccountRow] {
+        let logged = """
+            SELECT attempts.account FROM payments INDEXED BY open_payments JOIN attempts ON payment = number
+            WHERE is_open AND status = 'open' AND hash IS NOT NULL AND NOT is_sent
+            """
+        return try database.run("SELECT * FROM accounts WHERE number IN (\(logged))").map(AccountRow.init)
+    }
+
+    package func account(numbered number: Int64) throws -> AccountRow {
+        guard let row = try database.run("SELECT * FROM accounts WHERE number = ?", [number]).first else {
+            throw JournalFault.damaged("row \(number) of accounts is missing")
+        }
+        return try AccountRow(row)
+    }
+
+    /// Adds the row if the journal doesn't have it.
+    package func account(
+        _ address: [UInt8], on chainID: String, startingWith family: some ColumnValue
+    ) throws -> AccountRow {
+        let sql = "SELECT * FROM accounts WHERE chain_id = ? AND address = ?"
+        if let row = try database.run(sql, [chainID, address]).first { return try AccountRow(row) }
+        let added = try database.run(
+            "INSERT INTO accounts (chain_id, address, head, is_restored, family) VALUES (?, ?, 0, ?, ?) RETURNING *",
+            [chainID, address, stopsNewAccounts(), family])
+        guard let row = added.first else { throw JournalFault.damaged("an account cannot be added") }
+        return try AccountRow(row)
+    }
+
+    /// All that an engine needs to continue.
+    package func book<Chain: StoredChain>(of account: Int64) throws -> Book<Chain> {
+        let last: Int64? = try database.run("SELECT max(key) AS last FROM payments WHERE account = ?", [account])
+            .first?["last"]
+        return Book(try openPayments(of: account), nextKey: (last ?? 0) + 1)
+    }
+
+    package func commit<Family: StoredChain>(_ step: Step<Family>, of account: Int64) throws
+    where Family.Stored: ColumnValue {
+        if let state = step.account {
+            try database.run(
+                "UPDATE accounts SET head = ?, is_restored = ?, family = ? WHERE number = ?",
+                [state.head, state.isRestored, state.family, account])
+        }
+        for change in step.payments { try save(change.payment, of: account) }
+    }
+
+    /// Makes every signer that opens this journal wait for a recovery or a confirmation.
+    func markAsRestored() throws {
+        try database.run("UPDATE accounts SET is_restored = true")
+        // A backup can be of an earlier version.
+        if try database.hasTable("failovers") { try database.run("DELETE FROM failovers") }
+        try stopNewAccounts()
+    }
+
+    /// Like ``markAsRestored()``, but a signer then catches up with the audit log by itself.
+    package func markAsFailedOver() throws {
+        let wasRestored = try accounts().contains(where: \.isRestored)
+        let event = try wasRestored ? lastEventBeforeFailover() ?? 0 : lastEvent()
+        try markAsRestored()
+        try database.run("INSERT INTO failovers VALUES (?)", [event])
+    }
+
+    /// nil unless a failover is the last thing that has stopped the accounts.
+    package func lastEventBeforeFailover() throws -> Int64? {
+        try database.run("SELECT number FROM failovers ORDER BY number LIMIT 1").first.map { try $0["number"] }
+    }
+
+    /// The journal may also lack payments on chains that the recovering signer has no node for. Without a nonce,
+    /// nothing would show that later. Only the first recovery stops those, or two signers could never finish.
+    package func markAsRecovered() throws {
+        try database.run("DELETE FROM failovers")
+        guard try !stopsNewAccounts() else { return }
+        for account in try accounts() where account.chain.evmID == nil {
+            try database.run("UPDATE accounts SET is_restored = true WHERE number = ?", [account.number])
+        }
+        try stopNewAccounts()
+    }
+
+    /// They can have made payments that the journal doesn't have. In PostgreSQL, a row is the mark, because logical
+    /// replication doesn't carry a new table. In a file, and before version 8, an empty table is the mark.
+    func stopNewAccounts() throws {
+        if try database.hasTable("restorations") {
+            try database.run("INSERT INTO restorations VALUES (1) ON CONFLICT DO NOTHING")
+        } else {
+            try database.execute(script: "CREATE TABLE IF NOT EXISTS is_backup (unused INTEGER PRIMARY KEY)")
+        }
+    }
+
+    package func stopsNewAccounts() throws -> Bool {
+        if try database.hasTable("is_backup") { return true }
+        return try database.hasTable("restorations") && !database.run("SELECT 1 FROM restorations").isEmpty
+    }
+}

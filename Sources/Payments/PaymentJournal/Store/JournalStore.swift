@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// A period in which this process may send, and in which no other one has sent for its addresses. What an engine
+/// remembers is valid for one term.
+package typealias Term = Int64
+
+/// What a store knows about the time before its present term.
+package enum Continuity: Equatable {
+    /// What a failover has lost.
+    package enum Loss {
+        /// The signers have found all of their commits.
+        case nothing
+        /// The same, except that a standby hasn't reconnected yet.
+        case awaitsStandbys
+        case unknown
+    }
+
+    /// Nothing shows that the journal has gone back in time.
+    case intact
+    /// The server hides its write-ahead log, but it's the same server process as in the last term.
+    case unverified
+    /// This term began on another server or timeline.
+    case failedOver(Loss)
+}
+
+/// Where a ``Journal`` keeps its tables. All calls block, and come from one thread at a time.
+protocol JournalStore: AnyObject {
+    /// nil while this process must not write.
+    var term: Term? { get }
+    var continuity: Continuity { get }
+    /// While this is false, the store leaves its lock to any standby for which it's true.
+    var reachesGateway: Bool { get set }
+
+    func transaction<Value>(writes: Bool, _ work: (Records) throws -> Value) throws -> Value
+    /// Runs every second. If it returns, a fault has passed.
+    func check(afterFault: Bool) throws
+}
+
+/// A file in a folder, or a journal in memory. Each address has a lock file that lasts as long as the process, so
+/// there is only one term.
+final class SQLiteStore: JournalStore {
+    let term: Term? = 0
+    let continuity = Continuity.intact
+    var reachesGateway = true
+    private let folder: JournalFolder?
+    private var database: SQLiteDatabase?
+
+    /// - Parameter folder: nil for a journal in memory.
+    init(in folder: JournalFolder?) {
+        self.folder = folder
+    }
+
+    func transaction<Value>(writes: Bool, _ work: (Records) throws -> Value) throws -> Value {
+        // Each time, because a move doesn't notice a signer that hasn't sent anything yet.
+        try folder?.requireNotMoved()
+        let database = try database ?? open()
+        self.database = database
+        return try database.transaction(writes: writes) { try work(Records(database: database)) }
+    }
+
+    /// A full journal can still change a row, so this writes new pages.
+    func check(afterFault: Bool) throws {
+        guard afterFault || database == nil else { return }
+        for sql in afterFault ? JournalSchema.testOfRoom : ["SELECT 1"] {
+            try transaction(writes: true) { _ = try $0.database.run(sql) }
+        }
+    }
+
+    private func open() throws(JournalFault) -> SQLiteDatabase {
+        try folder?.createFileIfMissing()
+        let database = try SQLiteDatabase(folder?.file)
+        try folder == nil ? JournalSchema.create(in: database) : JournalSchema.prepareToSend(database)
+        return database
+    }
+}

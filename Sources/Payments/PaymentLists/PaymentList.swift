@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ChainNaming
+import QuotedText
+package import Session
+package import Tables
+import TextFormats
+
+/// The payments in a file with the columns `id`, `to`, `amount` and perhaps `note`, under any usual heading.
+package struct PaymentList: Sendable {
+    package typealias Fault = RowFault
+
+    /// One payment, as `POST payments` takes it.
+    package struct Row: Equatable, Sendable {
+        /// As a spreadsheet counts.
+        package let number: Int
+        package let id: String
+        /// A name, or an address without its chain's prefix.
+        package internal(set) var to: String
+        package let amount: String
+        package let note: String?
+        /// The chain, if the list names one. It must be one of the signer's.
+        package var network: String?
+        /// The paying address, if the list names one.
+        package var sender: String?
+        /// The token's contract, if the list names one. It must be that of the amount's symbol.
+        package var token: String?
+
+        package init(number: Int, id: String, to: String, amount: String, note: String?) {
+            self.number = number
+            self.id = id
+            self.to = to
+            self.amount = amount
+            self.note = note
+        }
+    }
+
+    /// The most payments in a list. With the longest ids and notes, they fit into one request to the signer.
+    package static let mostRows = 10_000
+
+    package private(set) var rows: [Row] = []
+    /// If there is any, nothing may be paid.
+    package var faults: [Fault] = []
+    /// The headings of the columns that are not read. None of them decides a payment.
+    package private(set) var otherColumns: [String] = []
+    /// By row number. Only the journal can tell whether these may be paid.
+    package private(set) var markedRows: [Int: MarkedRow] = [:]
+
+    /// A list of one, from the command line.
+    package init(id: String, to: String, amount: String, note: String?) {
+        // The signer trims the id, after it has looked this spelling up: earlier releases stored it as given.
+        var row = Row(number: 1, id: id, to: to.trimmed, amount: amount, note: note)
+        do {
+            try row.readChainPrefixes()
+            rows = [row]
+        } catch {
+            faults = [error]
+        }
+    }
+
+    /// Gives a chain to each row. A row that names another one is a fault.
+    package mutating func require(chain: String) {
+        for place in rows.indices {
+            if let own = rows[place].network, ChainName(own) != ChainName(chain) {
+                faults.append(
+                    Fault(
+                        row: rows[place].number,
+                        "This row is for the chain \(own.shown), but --chain specifies a different one."))
+            }
+            rows[place].network = chain
+        }
+    }
+
+    /// Reads a file.
+    ///
+    /// - Throws: if it has no header, no payments, or too many.
+    package init(file: [UInt8], choices: ColumnChoices = ColumnChoices()) throws(CommandFailure) {
+        let header = try ListHeader.find(in: SavedTable.utf8(of: file), choices: choices)
+        otherColumns = header.others
+        for row in header.start.above where header.holdsPayment(row.cells) || header.hidesPayment(row) {
+            faults.append(Fault(row: row.number, "This row looks like a payment, but it is above the header."))
+        }
+        let written = Array(header.start.table.prefix(Self.mostRows + 1))
+        guard written.count <= Self.mostRows else {
+            throw .failed("The list has more than \(Self.mostRows) payments.", hint: "Split it into several files.")
+        }
+        guard !written.isEmpty else { throw .failed("The list has no payments below its header.") }
+        let doubts = header.doubts(in: written)
+        faults += doubts.map { Fault(row: $0.row, "\($0.finding) \(Self.advice(for: $0))") }
+        // Until the columns are clear, each row could repeat the same fault.
+        if doubts.isEmpty { read(written, under: header) }
+    }
+
+    private static func advice(for doubt: UnknownColumn.Doubt) -> String {
+        let otherwise = "If it doesn't affect the payments, add \(doubt.ignoreOption)"
+        return switch doubt.kind {
+        case .hash, .state: "Delete the rows that must not be paid, then add \(doubt.ignoreOption)"
+        case .memo:
+            "A name in the rules can carry a memo; pay such a recipient with renclave wallet sign. If the column is "
+                + "only for your records, add \(doubt.option(meaning: "note")) or \(doubt.ignoreOption)"
+        case .chain: "To use it, add \(doubt.option(meaning: "chain")). \(otherwise)"
+        case .symbol: "To use it, add \(doubt.option(meaning: "currency")). \(otherwise)"
+        case .wallet:
+            "To use its addresses, add \(doubt.option(meaning: "to")) or \(doubt.option(meaning: "from")). \(otherwise)"
+        case .setting: otherwise
+        }
+    }
+
+    private mutating func read(_ written: [SavedTable.Row], under header: ListHeader) {
+        markedRows = MarkedRow.find(in: written, under: header)
+        let splitAmounts = header.flawsOfSplitAmounts(in: written)
+        // `1.500` is clear only where other amounts have a decimal point, and none a decimal comma. Spreadsheets
+        // separate cells with semicolons in just those countries where it means 1500.
+        let marks = Set(written.compactMap { try? TypedAmount(header.amount(in: $0.cells)).decimalMark })
+        let pointIsDecimal = marks == ["."] && header.start.separator != ";"
+        var firstRows: [String: Int] = [:]
+        for row in written {
+            let identifier = header.cell(.id, in: row.cells)
+            do throws(Fault) {
+                if let first = firstRows[identifier], !identifier.isEmpty {
+                    throw Fault(row: row.number, "The ID \(identifier.shown) is already used in row \(first).")
+                }
+                firstRows[identifier] = row.number
+                if let flaw = splitAmounts[row.number] { throw Fault(row: row.number, flaw) }
+                rows.append(try header.read(row, pointIsDecimal: pointIsDecimal))
+            } catch {
+                faults.append(error)
+            }
+        }
+    }
+
+    /// Why an id may not be the one that a person means.
+    static func flaw(ofID id: String) -> String? {
+        if id.isInScientificNotation {
+            return "The ID \(id.shown) is a number that a spreadsheet has shortened. Format the ID column as text."
+        }
+        // With an invisible character or an unusual space, an id looks like one that was paid, but is a new one.
+        guard id.unicodeScalars.contains(where: { !$0.isVisible || $0.properties.isWhitespace && $0 != " " }) else {
+            return nil
+        }
+        return "The ID \(id.shown) contains an invisible character. Retype the ID."
+    }
+}
