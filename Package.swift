@@ -242,6 +242,12 @@ let payments: [Target] = [
         ], optimized: .keepingActorHops),
     .system("Payments/CMalloc"),
     .module(
+        "Payments/SignerClient",
+        [
+            "ChainNaming", "Contract", "GatewayAccess", "HTTPClient", "NodeAccess", "NodeCache", "PaymentLists",
+            "ServerCredentials", "Session", "SignerAPI", "TextFormats", .nioHTTP1, .nioSSL,
+        ]),
+    .module(
         "Payments/PaymentEngine",
         [
             "Chains", "Contract", "Intent", "Networks", "NodeCache", "Primitives", "Protocol", "QuotedText", "Rules",
@@ -258,11 +264,12 @@ let payments: [Target] = [
     .module(
         "Payments/Signer",
         [
-            "CRecovery", "ChainNaming", "Chains", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient", "Intent",
-            "LocalServer", "Networks", "NodeAccess", "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists",
-            "Primitives", "Prometheus", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory",
-            "ServerCredentials", "Session", "SignerAPI", "Tables", "TextFormats", "Wallets", "WebhookSigning",
-            .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
+            "AuditLog", "AuditReader", "CRecovery", "ChainNaming", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
+            "HTTPClient", "Intent", "LocalServer", "Networks", "NodeAccess", "NodeCache", "PaymentEngine",
+            "PaymentJournal", "PaymentLists", "Primitives", "Prometheus", "Protocol", "Quorum", "QuotedText",
+            "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "SignerAPI",
+            "SignerClient", "Tables", "TextFormats", "VerifiedLog", "Wallets", "WebhookSigning", .coreMetrics, .logging,
+            .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
         ], optimized: .keepingActorHops),
 ]
 
@@ -314,10 +321,10 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/PaymentCommands",
         [
-            "AuditLog", "AuditReader", "ChainNaming", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess",
-            "InboxLists", "Intent", "KeyImport", "Members", "Networks", "NodeAccess", "Operations", "PaymentEngine",
-            "PaymentJournal", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
-            "SecretMemory", "SeedWords", "Session", "Settings", "Signer", "SignerAPI", "StructuredLog", "Tables",
+            "AuditLog", "ChainNaming", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
+            "Intent", "KeyImport", "Members", "Networks", "NodeAccess", "Operations", "PaymentEngine", "PaymentJournal",
+            "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory",
+            "SeedWords", "Session", "Settings", "Signer", "SignerAPI", "SignerClient", "StructuredLog", "Tables",
             "TextFormats", "VerifiedLog", "Wallets", .argumentParser, .logging,
         ], optimized: .never),
     .module(
@@ -341,8 +348,8 @@ let tool: [Target] = [
             "Attestation", "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "CommandKit", "Console",
             "Contract", "GatewayAPI", "GatewayAccess", "Intent", "Members", "Networks", "NodeAccess", "Operations",
             "PaymentCommands", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "Rules",
-            "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer", "TextFormats", "VerifiedLog",
-            .argumentParser,
+            "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "Signer", "SignerAPI", "TextFormats",
+            "VerifiedLog", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/ExpertCommands",
@@ -485,8 +492,8 @@ let tests: [Target] = [
         "Tool/BooksTests",
         [
             "AuditLog", "AuditReader", "AuditReports", "Books", "ChainNaming", "Contract", "Intent", "Networks",
-            "NodeAccess", "Operations", "Protocol", "RuleAnalysis", "Rules", "SignedOperations", "TextFormats",
-            "VectorKit", "VerifiedLog",
+            "NodeAccess", "Operations", "Protocol", "RuleAnalysis", "Rules", "SignedOperations", "Signer", "SignerAPI",
+            "TextFormats", "VectorKit", "VerifiedLog",
         ]),
     .tests(
         "Tool/SandboxChainTests",

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 //
-// Payments (Sources/Payments/PaymentEngine/Engine/AtMostOnce.swift): an id is mined at most once, and no final state is false.
+// Payments (AtMostOnce.swift in PaymentEngine): an id is mined at most once, and no final state is false.
 //
 // One account pays several ids. The gateway may keep any signature and broadcast it at any time. Blocks that are not
 // finalized are reorged, the node lags or shows an abandoned fork, and the signer crashes between any two steps.

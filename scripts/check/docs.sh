@@ -17,11 +17,13 @@ undocumented=$(awk '
     }
     # Identifies a member by its name, and a function also by its first parameter.
     function member(line) {
+        if (sub(/.*(typealias|associatedtype) /, "", line) && match(line, /^[A-Za-z]+/)) return substr(line, 1, RLENGTH)
+        if (match(line, /init\?\([^:)]*/)) return substr(line, RSTART, RLENGTH)
         return match(line, /(func|var|let) [A-Za-z]+(\([^:)]*)?/) ? substr(line, RSTART + 4, RLENGTH - 4) : ""
     }
     function declares(line) {
         gsub(/@[A-Za-z_]+(\([^)]*\))? */, "", line)
-        if (line !~ /static/ && line ~ /package ((private\(set\) )?(let|var) |init\()/) return 0
+        if (line !~ /static/ && line ~ /package (((file)?private\(set\) )?(let|var) |init\()/) return 0
         return line ~ declaration && line !~ /import /
     }
     /^(package |public )?protocol / { inProtocol = 1 }

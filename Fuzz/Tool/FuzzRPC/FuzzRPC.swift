@@ -53,7 +53,10 @@ private func readAsNodeReply(_ bytes: [UInt8]) {
 }
 
 private func readAsSolanaOrTronReply(_ node: JSONNode) {
-    _ = try? ImportedSignature(node)
+    _ = try? ImportedSignature(RecoveredSignature(node))
+    for case .object(let type) in SignerCall.allCases.flatMap({ [$0.declaration.request, $0.declaration.response] }) {
+        _ = try? type.init(node).written
+    }
     _ = try? Node.account(node)?.tokenBalance
     _ = try? Node.tronAccount(node)
     let limit = RateLimit(status: 429, retryAfter: try? node.string(), body: Array(node.written), at: .now)

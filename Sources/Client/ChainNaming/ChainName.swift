@@ -81,6 +81,7 @@ package struct ChainName: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// A transaction ID as the chain's explorers write it.
     package func text(of transaction: [UInt8]) -> String {
         switch network.family {
         case .solana: Base58.usual.encode(transaction)
@@ -120,7 +121,7 @@ extension Network {
 extension ChainName {
     /// The usual form of an address on this chain; nil if the text is none.
     package func address(written text: String) -> Address? {
-        try? network.address(in: JSONNode(parsing: JSONValue.string(text).compact(), name: "address"))
+        try? network.address(in: JSONNode(text: text, named: "address"))
     }
 }
 
@@ -132,5 +133,15 @@ extension JSONNode {
     package func short() throws(RequestError) -> JSONNode {
         guard byteCount <= Self.longestTerm else { throw refusal(.outOfRange, "is too long") }
         return self
+    }
+}
+
+extension JSONNode {
+    /// A text as the value of a field, for the readers that name that field in their errors.
+    package init(text: String, named name: String) throws(RequestError) {
+        guard let node = try? JSONNode(parsing: JSONValue.string(text).compact(), name: name) else {
+            throw RequestError(.badEncoding, name, "is not valid text")
+        }
+        self = node
     }
 }

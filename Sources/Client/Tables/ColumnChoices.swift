@@ -6,6 +6,7 @@ package import Session
 
 /// What a person has said about the columns of a table, with `--ignore` and `--column`.
 package struct ColumnChoices: Sendable {
+    /// What to do with one column.
     package enum Choice: Equatable {
         case ignored
         /// In lower case, without punctuation.

@@ -45,7 +45,9 @@ package struct SavedTable: Sequence, IteratorProtocol {
         }
     }
 
+    /// The characters that can separate cells.
     package static let separators = ",;\t|"
+    /// The error for a quotation mark that is never closed in its row.
     package static let mergedRows =
         "A quotation mark merges this row with the rows below it. Remove the quotation mark."
     /// A title, or Excel's `sep=;`, may stand above the header.

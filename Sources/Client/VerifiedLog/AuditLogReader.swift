@@ -44,6 +44,7 @@ package struct AuditLogReader {
         try await endFile(path, take)
     }
 
+    /// Verifies the next lines of a log, and passes each verified one to `take`.
     package mutating func verify(_ lines: [LogLine], of path: String, _ take: (AuditLine) throws -> Void) async throws {
         var lines = lines
         if mayBeginAnywhere, lines.first?.number == 1 { lines[0].beginsStretch = true }

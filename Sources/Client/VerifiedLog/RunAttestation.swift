@@ -18,6 +18,9 @@ package struct RunAttestation: Sendable {
         self.manifests = manifests
     }
 
+    /// Of the present manifest.
+    package var quorumKey: QuorumPublicKey? { manifests.last?.quorumKey }
+
     /// The live key in the entry's document; nil without one, or if it is not of this quorum.
     package func liveKey(in entry: AuditEntry) async -> QuorumPublicKey? {
         guard entry.hasSignature, let document = entry.event.document else { return nil }
@@ -29,4 +32,12 @@ package struct RunAttestation: Sendable {
         }
         return nil
     }
+}
+
+/// Which runs a reader of the audit log trusts. That depends on the user's quorum file and options.
+package protocol LogTrust: Sendable {
+    /// Under the quorum file as it is saved.
+    func attestation() throws -> RunAttestation
+    /// Like ``RunAttestation/liveKey(in:)``, but also under the changes that the members have approved since.
+    func liveKey(in entry: AuditEntry, at gateway: GatewayClient) async throws -> QuorumPublicKey?
 }

@@ -24,6 +24,7 @@ package struct StoredLog: Comparable {
         }.sorted()
     }
 
+    /// The log that begins earlier comes first.
     package static func < (left: StoredLog, right: StoredLog) -> Bool {
         (left.beginsAt, left.path) < (right.beginsAt, right.path)
     }

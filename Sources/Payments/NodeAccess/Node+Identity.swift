@@ -61,6 +61,7 @@ extension Node {
 }
 
 extension JSONNode {
+    /// Exactly `count` bytes.
     package func base58(count: Int) throws(RequestError) -> [UInt8] {
         guard let bytes = Base58.usual.decode(try string()), bytes.count == count else {
             throw refusal(.badEncoding, "must be \(count) bytes in base58")

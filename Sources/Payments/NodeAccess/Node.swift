@@ -66,6 +66,7 @@ package struct Node: Sendable {
         try number(in: await call(method, .list(parameters)), of: method, bits: bits)
     }
 
+    /// A result that must be a number. The method is for the error.
     package func number(in result: JSONNode?, of method: String, bits: Int) throws(SignerError) -> Amount {
         guard let number = try? result?.amount(bits: bits) else {
             throw unavailable("returned something other than a number of up to \(bits) bits for \(method)")
@@ -207,6 +208,7 @@ package struct Node: Sendable {
         return "sent a response that is not JSON-RPC \(status)"
     }
 
+    /// - Parameter what: the rest of a sentence that begins with the node.
     package func unavailable(_ what: String) -> SignerError {
         SignerError(.nodeUnavailable, "The node at \(address.server.text) \(what).")
     }

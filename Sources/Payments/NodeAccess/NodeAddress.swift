@@ -64,6 +64,7 @@ package struct NodeAddress: Sendable {
         return words.filter { $0.count >= ($0.allSatisfy(\.isLowercase) ? 12 : 6) }.map { String($0) }
     }
 
+    /// Hides the API keys of this URL in a text, such as a node's error.
     package func withoutKeys(_ text: String) -> String { keys.reduce(text) { $0.replacing($1, with: "***") } }
 
     /// States the provider's limit, before the first call.

@@ -19,6 +19,7 @@ package enum NodeMethod {
         "eth_syncing", "net_version", "web3_clientVersion",
     ]
 
+    /// Whether the signer passes a client's call on to the node.
     package static func isPassed(_ method: String) -> Bool {
         guard method.utf8.count <= 128, method.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") })
         else { return false }

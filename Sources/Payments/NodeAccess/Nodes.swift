@@ -109,6 +109,7 @@ package final class Nodes: Sendable {
         if let place = all.firstIndex(where: { $0.isSame(as: node) }) { passOver(place) }
     }
 
+    /// Records a node's newest block, to notice when it stops advancing.
     package func note(head: Int64, of node: Node) {
         let isStanding = state.withLock { state in
             guard let last = state.head, last.number == head else {

@@ -10,7 +10,9 @@ extension Moment {
         return Moment(milliseconds: milliseconds + seconds * 1000 + attoseconds / 1_000_000_000_000_000)
     }
 
+    /// Whether this is the other moment, or later.
     package func hasReached(_ other: Moment) -> Bool { milliseconds >= other.milliseconds }
 
+    /// Negative if that moment is later.
     package func time(since earlier: Moment) -> Duration { .milliseconds(milliseconds - earlier.milliseconds) }
 }

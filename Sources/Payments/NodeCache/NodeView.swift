@@ -111,10 +111,12 @@ package final class SharedView: Sendable {
 
     package var now: Moment { clock() }
 
+    /// nil if it's missing or too old.
     package func known<Value: Sendable>(_ fact: NodeView.Fact, youngerThan age: Duration) -> Value? {
         view.withLock { $0.value(of: fact, youngerThan: age, at: now) }
     }
 
+    /// Remembers what the node has just said.
     package func record(_ value: some Sendable, as fact: NodeView.Fact) {
         view.withLock { $0.record(value, as: fact, at: now) }
     }
@@ -149,6 +151,7 @@ package final class SharedView: Sendable {
         }
     }
 
+    /// Ends what `beginQuote` has begun.
     package func endQuote(of payer: [UInt8]) {
         view.withLock { view in
             view.end(.allQuotes, at: now)

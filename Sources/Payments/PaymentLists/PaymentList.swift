@@ -4,11 +4,13 @@
 import ChainNaming
 import QuotedText
 package import Session
+package import SignerAPI
 package import Tables
 import TextFormats
 
 /// The payments in a file with the columns `id`, `to`, `amount` and perhaps `note`, under any usual heading.
 package struct PaymentList: Sendable {
+    /// What is wrong with a row.
     package typealias Fault = RowFault
 
     /// One payment, as `POST payments` takes it.
@@ -37,11 +39,11 @@ package struct PaymentList: Sendable {
     }
 
     /// The most payments in a list. With the longest ids and notes, they fit into one request to the signer.
-    package static let mostRows = 10_000
+    package static let mostRows = ListToCheck.mostRows
 
     package private(set) var rows: [Row] = []
     /// If there is any, nothing may be paid.
-    package var faults: [Fault] = []
+    package private(set) var faults: [Fault] = []
     /// The headings of the columns that are not read. None of them decides a payment.
     package private(set) var otherColumns: [String] = []
     /// By row number. Only the journal can tell whether these may be paid.
@@ -56,6 +58,16 @@ package struct PaymentList: Sendable {
             rows = [row]
         } catch {
             faults = [error]
+        }
+    }
+
+    /// Adds a fault for each row that looks commented out. Call this before paying.
+    ///
+    /// - Parameter checked: the signer's response for ``rows``.
+    package mutating func refuseMarkedRows(given checked: CheckedList) {
+        for (row, entry) in zip(rows, checked.payments) where entry.error == nil {
+            let flaw = markedRows[row.number]?.flaw(isJournaled: entry.payment != nil, isSettled: entry.forecast == nil)
+            if let flaw { faults.append(Fault(row: row.number, flaw)) }
         }
     }
 

@@ -46,6 +46,7 @@ package struct SimilarIDs: Sendable {
 
     package var isEmpty: Bool { ids.isEmpty }
 
+    /// A known ID that differs from this one only as a spreadsheet would change it.
     package func first(like id: String) -> String? {
         guard !isEmpty else { return nil }
         let id = Self.bare(id)

@@ -45,7 +45,7 @@ struct ApprovalWaiter: Sendable {
         let request = lack.refusal?.inboxRequest
         let isFirst = wait.request == nil
         do {
-            try wait.note(inboxRequest: request, error: lack.text("error") ?? "", sentence: lack.sentence)
+            try wait.note(inboxRequest: request, error: lack.fields.sentence, sentence: lack.sentence)
         } catch {
             throw SignerError(endingWait: error.sentence, hint: error.hint, request: request)
         }

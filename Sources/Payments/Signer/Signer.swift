@@ -15,7 +15,7 @@ import PaymentLists
 import Protocol
 import ServiceLifecycle
 import Session
-import SignerAPI
+package import SignerAPI
 import TextFormats
 import UnixSignals
 import Wallets
@@ -105,11 +105,11 @@ package struct Signer: Sendable {
     ///
     /// - Parameter announce: gets the URL without its path, once requests are accepted.
     package static func run(
-        _ options: SignerOptions, client: WalletClient, reloader: Reloader, logger: Logger,
+        _ options: SignerOptions, on address: ListenAddress, client: WalletClient, reloader: Reloader, logger: Logger,
         announce: @escaping @Sendable (String) throws -> Void
     ) async throws {
         let signer = try await Signer(options, client: client, logger: logger)
-        let (listener, url) = try await signer.listen(on: options.address)
+        let (listener, url) = try await signer.listen(on: address)
         let others = (signer.paymentCalls?.payments.accounts ?? []).map(\.payer).filter { $0.network != .ethereum }
         for payer in signer.rpc.methods.accounts.all.map(\.payer) + others {
             var facts: Logger.Metadata = ["address": "\(payer.address)"]
@@ -121,7 +121,9 @@ package struct Signer: Sendable {
         let service = ClosureService {
             logger.info("listening", metadata: ["url": "\(url)"])
             try announce(url)
-            let reporter = signer.newReporter(on: signer.health)
+            let reporter = signer.paymentCalls.map {
+                Reporter(terms: $0.terms, gateway: client.gateway, health: signer.health, logger: logger)
+            }
             try await signer.lookingAfterPayments(with: reporter) { try await listener.run() }
             await reporter?.signOff()
         }
@@ -135,27 +137,25 @@ package struct Signer: Sendable {
         logger.info("stopped")
     }
 
-    /// Serves while a command runs. It handles no signal: the journal makes it safe to end at any time.
-    ///
-    /// - Parameter body: gets the URL with its token, and a slash at its end.
+    /// Pays while a command runs. It has no listener, and handles no signal: the journal makes it safe to end at any
+    /// time.
     package static func withRunning<Value>(
-        _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (String) async throws -> Value
+        _ options: SignerOptions, client: WalletClient, logger: Logger,
+        _ body: (any PaymentService) async throws -> Value
     ) async throws -> Value {
-        try await withSigner(options, client: client, logger: logger) { signer, url in
-            guard let reporter = signer.newReporter() else { return try await body(url) }
-            return try await reporter.reporting(after: options.sending.gate) { try await body(url) }
+        try await withSigner(options, client: client, logger: logger) { own in
+            let reporter = Reporter(terms: own.calls.terms, gateway: client.gateway, health: nil, logger: logger)
+            return try await reporter.reporting(after: options.sending.gate) { try await body(own) }
         }
     }
 
     static func withSigner<Value>(
-        _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (Signer, String) async throws -> Value
+        _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (OwnSigner) async throws -> Value
     ) async throws -> Value {
         let signer = try await Signer(options, client: client, logger: logger)
-        let (listener, url) = try await signer.listen(on: options.address)
-        return try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await signer.lookingAfterPayments { try await listener.run() } }
-            defer { group.cancelAll() }
-            return try await body(signer, "\(url)/\(options.token.map { "\($0)/" } ?? "")")
+        guard let calls = signer.paymentCalls else { throw CommandFailure.misuse("This command requires --node.") }
+        return try await signer.lookingAfterPayments {
+            try await body(OwnSigner(calls: calls, monitor: signer.monitor))
         }
     }
 
@@ -171,21 +171,18 @@ package struct Signer: Sendable {
         }
     }
 
-    private func newReporter(on health: HealthWatch? = nil) -> Reporter? {
-        paymentCalls.map { Reporter(terms: $0.terms, gateway: gateway, health: health, logger: monitor.logger) }
-    }
-
-    private func lookingAfterPayments(with reporter: Reporter? = nil, while serve: () async throws -> Void) async throws
-    {
+    private func lookingAfterPayments<Value>(
+        with reporter: Reporter? = nil, while serve: () async throws -> Value
+    ) async throws -> Value {
         guard let calls = paymentCalls else { return try await serve() }
-        try await withThrowingTaskGroup(of: Void.self) { group in
+        return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await calls.payments.run() }
             group.addTask { await BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).run() }
             group.addTask { try? await calls.follower?.run() }
             group.addTask { await webhook?.run() }
             group.addTask { await reporter?.run() }
             defer { group.cancelAll() }
-            try await serve()
+            return try await serve()
         }
     }
 
@@ -206,54 +203,58 @@ package struct Signer: Sendable {
         } catch {
             return refusal(error, on: head.route)
         }
-        guard !screens || head.route.isServedWithScreening else {
+        guard !screens || head.route.call.isServedWithScreening else {
             return await rest("invalid") { throw SignerError.cannotBeScreened }
         }
         return await answer(request, with: head)
     }
 
     private func answer(_ request: SignerRequest, with head: SignerHead) async -> SignerResponse {
-        switch head.route {
+        let (route, body) = (head.route, request.body)
+        let call = route.call
+        return switch call {
         case .rpc: await rpc.answer(request, key: head.key?.text)
-        case .payments(let route):
-            await rest(route.name) {
-                guard let paymentCalls else { throw EthereumMethods.needsNode(route.name) }
-                return SignerResponse(try await paymentCalls.answer(route, request.body))
+        case .pay: await rest(call) { try await $0.pay(PaymentOrder(request: body)) }
+        case .list: await rest(call) { try await $0.list(route.payments) }
+        case .show: await rest(call) { try await $0.show(route.parameter) }
+        case .cancel: await rest(call) { try await $0.cancel(route.parameter) }
+        case .check: await rest(call) { try await $0.check(ListToCheck(request: body)) }
+        case .confirm:
+            await rest(call) { try await $0.confirm(body.isEmpty ? ConfirmationOrder() : .init(request: body)) }
+        case .recover: await rest(call) { try await $0.recover(RecoveryStep(request: body)) }
+        case .balances: await rest(call) { try await $0.balances() }
+        case .events:
+            await rest(call) {
+                try await EventFeed(journal: $0.payments.journal, waiter: waiter).answer(
+                    route.events, for: request.client)
             }
-        case .wallet(let call):
-            await rest(call.declaration.path) {
-                guard WalletProxy.canWait(call, request.body) else {
-                    return try await wallets.answer(call, request.body)
-                }
-                return try await waiter.outcome(for: request.client) { try await wallets.answer(call, request.body) }
+        case .wallet(let wallet):
+            await rest(call.label) {
+                guard WalletProxy.canWait(wallet, body) else { return try await wallets.answer(wallet, body) }
+                return try await waiter.outcome(for: request.client) { try await wallets.answer(wallet, body) }
             }
-        case .signBatch: await rest(SignBatch.call.path) { try await wallets.answerBatch(request.body) }
-        case .publicKeys: await rest("/api/v1/eth1/publicKeys") { try await web3Signer.publicKeys() }
-        case .signBytes(let key):
-            await rest("/api/v1/eth1/sign") {
-                try await waiter.outcome(for: request.client) { try await web3Signer.sign(request.body, key: key) }
+        case .signBatch: await rest(call.label) { try await wallets.answerBatch(body) }
+        case .publicKeys: await rest(call.label) { try await web3Signer.publicKeys() }
+        case .signBytes:
+            await rest(call.label) {
+                try await waiter.outcome(for: request.client) { try await web3Signer.sign(body, key: route.parameter) }
             }
         case .upcheck: SignerResponse(text: "OK")
         case .healthcheck: await web3Signer.health(of: gateway, rules: paymentCalls?.terms.rules)
         case .ready: readiness()
         case .metrics: await metrics()
-        case .events(let selection):
-            await rest("GET /events") {
-                guard let journal = paymentCalls?.payments.journal else {
-                    throw EthereumMethods.needsNode("GET /events")
-                }
-                let feed = EventFeed(journal: journal, waiter: waiter)
-                return SignerResponse(try await feed.answer(selection, for: request.client))
-            }
-        case .balances: await rest("GET /balances", balances)
         case .openAPI: SignerResponse(SignerOpenAPI.json)
-        case .budgets: await rest("GET /budgets") { try await budgets.answer() }
+        case .budgets: await rest(call.label) { try await budgets.answer() }
         }
     }
 
-    private func balances() async throws -> SignerResponse {
-        guard let terms = paymentCalls?.terms else { throw EthereumMethods.needsNode("GET /balances") }
-        return SignerResponse(WrittenJSON(Balance.json(of: try await terms.balances())))
+    /// For a call that needs a node.
+    private func rest(_ call: SignerCall, _ work: (PaymentCalls) async throws -> some APIObject) async -> SignerResponse
+    {
+        await rest(call.label) {
+            guard let paymentCalls else { throw EthereumMethods.needsNode(call.label) }
+            return SignerResponse(try await work(paymentCalls).written)
+        }
     }
 
     /// Anyone may ask, so the response doesn't say what is wrong with the journal. Nodes and the gateway don't count,
@@ -282,7 +283,7 @@ package struct Signer: Sendable {
     func refusal(_ cause: RequestError, on route: SignerRoute?) -> SignerResponse {
         let error = SignerError(cause, as: .badRequest)
         monitor.count("invalid", error)
-        guard case .rpc = route else { return SignerResponse(error) }
+        guard route?.call == .rpc else { return SignerResponse(error) }
         return SignerResponse(RPCCall.answer(.null, .failure(error)), status: error.status)
     }
 

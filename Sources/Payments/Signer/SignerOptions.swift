@@ -21,7 +21,6 @@ package struct SignerOptions: Sendable {
 
     /// The default of a wallet call is the first that has keys for its chain.
     package var wallets: [WalletSource]
-    package let address: ListenAddress
     package var credentials: SignerCredentials
     /// Of the first address of each wallet.
     package var path: DerivationPath?
@@ -43,9 +42,8 @@ package struct SignerOptions: Sendable {
     package var lowBalances: [TypedAmount] = []
     package var webhook: WebhookTarget?
 
-    package init(wallets: [WalletSource], address: ListenAddress, token: String?) {
+    package init(wallets: [WalletSource], token: String? = nil) {
         self.wallets = wallets
-        self.address = address
         credentials = SignerCredentials(urlToken: token)
     }
 

@@ -157,3 +157,14 @@ def test_a_journal_of_version_26_opens_whole(office, folder, stack, postgres, da
         shutil.copytree(FILES / "26/signer", payer.state)
     assert states(payer.start()) == [("denied", "rejected"), ("row", "waiting")]
     assert payer.metric("journal_usable") == 1
+
+
+@pytest.mark.both_stores
+def test_a_journal_of_version_28_opens_whole(office, folder, stack, postgres, database):
+    payer = Payer(office, folder, stack, database)
+    if database:
+        postgres.sql((FILES / "28/journal.sql").read_text(), database)
+    else:
+        shutil.copytree(FILES / "28/signer", payer.state)
+    assert states(payer.start()) == [("no funds", "stuck"), ("paid", "mined")]
+    assert payer.metric("journal_usable") == 1

@@ -13,6 +13,8 @@ import TextFormats
 
 @testable import AuditReader
 @testable import Books
+@testable import Signer
+@testable import SignerAPI
 @testable import VerifiedLog
 
 @Suite("reading signatures from the audit log")
@@ -56,7 +58,7 @@ struct SignatureReaderTests {
             recovery.add(try entry(transaction: transaction))
             books.add(try entry(transaction: transaction))
         }
-        #expect(recovery.take().signatures.map { $0.text("transaction_id") } == ["a", "a", "b"])
+        #expect(recovery.take().signatures.map(\.transaction) == ["a", "a", "b"])
         #expect(books.chains["solana"]?.transactions.map(\.id) == ["a", "b"])
     }
 

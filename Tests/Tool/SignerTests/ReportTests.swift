@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Foundation
 import Intent
 import Testing
 import TextFormats
@@ -11,12 +12,21 @@ import TextFormats
 
 @Suite("what a signer reports, and when")
 struct ReportTests {
+    private struct Listed: Decodable {
+        let id: String
+    }
+
     private func item(_ number: Int, isPaid: Bool = false) throws -> RecentPayments.Item {
-        let payment = try ReportedPayment([
-            "number": .number(number), "id": .string("INV\u{202e}\(number)"), "chain": .string("base"),
-            "state": .string(isPaid ? "mined" : "waiting"), "goes_on": .bool(!isPaid), "final": .bool(isPaid),
-            "quantity": .string("0.5"), "symbol": .string("USDC"),
-        ])
+        let payment = ReportedPayment {
+            $0.number = Int64(number)
+            $0.id = "INV\u{202e}\(number)"
+            $0.chainWord = "base"
+            $0.state = isPaid ? .mined : .waiting
+            $0.goesOn = !isPaid
+            $0.isFinal = isPaid
+            $0.quantity = "0.5"
+            $0.symbol = "USDC"
+        }
         return RecentPayments.Item(payment)
     }
 
@@ -27,9 +37,9 @@ struct ReportTests {
         recent.record([try item(1, isPaid: true)])
         let open = String(decoding: recent.open.bytes, as: UTF8.self)
         #expect(open == #"{"count":1999,"totals":[{"chain":"base","amount":"999.5 USDC"}]}"#)
-        let report = try JSONValue(parsing: WrittenJSON.object([("all", recent.list(within: .max))]).bytes)
-        #expect(report.list("all").count == 1200)
-        #expect(report.list("all").last?.text("id") == "INV\u{fffd}1")
+        let listed = try JSONDecoder().decode([Listed].self, from: Data(recent.list(within: .max).bytes))
+        #expect(listed.count == 1200)
+        #expect(listed.last?.id == "INV\u{fffd}1")
         #expect(recent.list(within: 1000).bytes.count <= 1002)
     }
 
@@ -44,8 +54,8 @@ struct ReportTests {
         #expect(schedule.mostBytes == 200_000)
     }
 
-    @Test("an older gateway is rarely asked, and costs no node calls")
-    func olderGateway() {
+    @Test("a gateway that refuses reports is rarely asked, and costs no node calls")
+    func refusingGateway() {
         var schedule = ReportSchedule()
         schedule.recordReport(of: 100, madeAt: .seconds(1), status: 404)
         #expect(!schedule.isReportDue(at: .seconds(300)))

@@ -9,6 +9,7 @@ import Testing
 import TextFormats
 
 @testable import Signer
+@testable import SignerAPI
 
 /// nil if the request reaches its route. Each role's token is its name.
 private func refusal(of line: String, token: String?, urlToken: String? = nil) -> Reason? {

@@ -13,6 +13,7 @@ package struct EVMFamily: ChainFamily {
     package typealias Transfer = EVMTransfer
     package typealias Transaction = EVMTransaction
 
+    /// What the signer's options decide about an EVM chain.
     package struct Settings: Sendable {
         /// The origins of the signer's nodes.
         var nodes: [String]

@@ -34,6 +34,7 @@ package protocol EVMNode: ViewedNode {
     func send(_ signed: SignedBytes) async throws(SignerError)
 }
 
+/// The block about which a node is asked.
 package enum BlockTag: Equatable, Sendable {
     case latest
     /// With the node's pool.
@@ -42,6 +43,7 @@ package enum BlockTag: Equatable, Sendable {
     case number(Int64)
 }
 
+/// The fields of a block that the signer uses.
 package struct BlockHeader: Sendable {
     package let number: Int64
     /// nil if the node doesn't tell it.
@@ -95,6 +97,7 @@ package struct NodeReceipt: Sendable {
 // MARK: - Broadcasting
 
 extension EVMNode {
+    /// Sends the bytes. The mode decides whether to ask first, or afterwards, if the node has them.
     package func broadcast(_ signed: SignedBytes, mode: Broadcast<EVMFamily>.Mode) async -> BroadcastReply {
         var wasMissing = false
         if mode == .detectingDrop || mode == .onlyIfDropped {

@@ -64,6 +64,7 @@ package struct AccountReading: Sendable {
     }
 }
 
+/// What a node says about fees and the account, for one transaction.
 package struct EVMQuote: Sendable {
     package let reading: AccountReading
     package var gasEstimate: Amount?
@@ -72,6 +73,7 @@ package struct EVMQuote: Sendable {
 }
 
 extension EVMNode {
+    /// Makes the calls that the request needs.
     package func quote(_ request: EVMQuoteRequest) async throws(SignerError) -> EVMQuote {
         let reading = if let shared = request.sharedReading { shared } else { try await reading(request) }
         guard let transaction = request.pricing, request.estimate != .none else { return EVMQuote(reading: reading) }

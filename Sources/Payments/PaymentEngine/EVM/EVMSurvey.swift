@@ -16,6 +16,7 @@ package struct EVMSurveyRequest: Sendable {
         let tokenTransfer: TokenTransfer?
     }
 
+    /// An open nonce, and the transactions that may have taken it.
     package struct Lookup: Sendable {
         let slot: Slot
         /// The most likely first.
@@ -51,6 +52,7 @@ package struct ChainView: Sendable {
     var pendingCount: Int64?
 }
 
+/// What a node says about the open nonces.
 package struct EVMSurvey: Sendable {
     /// nil if the chain is unchanged, or the node has failed at once.
     package var view: ChainView?
@@ -97,6 +99,7 @@ extension EVMNode {
     /// The receipts of a whole block are one call, but a long response.
     private static var fewestForWholeBlock: Int { 8 }
 
+    /// A failed call ends the survey, which keeps what it has found until then.
     package func survey(_ request: EVMSurveyRequest) async -> EVMSurvey {
         var survey = EVMSurvey()
         do {

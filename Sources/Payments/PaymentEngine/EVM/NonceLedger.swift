@@ -215,6 +215,7 @@ extension EVMFamily {
             + "can't tell which payment IDs they paid."
     }
 
+    /// Explains to an operator which transactions the node doesn't have.
     package func words(for missing: NonceLedger.MissingTransactions) -> String {
         switch missing {
         case .behind:

@@ -63,6 +63,7 @@ package struct FeeMarket: Sendable {
 
 /// How much gas a transaction gets and needs.
 package enum Gas {
+    /// For ether that goes to an account without code.
     package static let ofPlainTransfer = Amount(21_000)
     /// EIP-7825.
     private static let most = Amount(1 << 24)
@@ -86,6 +87,7 @@ package enum Gas {
 }
 
 extension EthereumTransaction {
+    /// The same transaction with other fees.
     package func with(_ prices: Prices) -> EthereumTransaction {
         var priced = self
         priced.price = prices.most

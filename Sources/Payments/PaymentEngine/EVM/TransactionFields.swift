@@ -50,14 +50,17 @@ package struct TransactionFields: Sendable {
     /// All its fields but the blobs.
     var bytes: [UInt8] { WrittenJSON.object(members(without: Sidecar.names) + added).bytes }
 
+    /// The same fields, as if the client hadn't given these.
     package func without(_ names: [String]) -> TransactionFields {
         var fields = self
         fields.removed += names
         return fields
     }
 
+    /// nil if the client didn't give it.
     package subscript(name: String) -> JSONNode? { given[name] }
 
+    /// Throws an error that names the field if it's missing.
     package func required(_ name: String) throws(RequestError) -> JSONNode { try given.required(name) }
 
     /// Whether the client gave a field under any of these names.

@@ -12,6 +12,7 @@ package typealias TransactionID = [UInt8]
 
 /// Where a transaction was mined, and what it did.
 package struct Receipt: Equatable, Sendable {
+    /// Whether a mined transaction has paid.
     package enum Result: String, Sendable {
         case paid
         case reverted
@@ -83,6 +84,7 @@ package enum AttemptLifetime: Equatable, Sendable {
 /// One transaction for a payment. It counts from the moment its signature is requested: a refusal proves nothing,
 /// because a gateway can keep the signature and broadcast it later.
 package struct Attempt<Chain: ChainTypes>: Sendable {
+    /// What the signer has of an attempt's signature.
     package enum Signature: Equatable, Sendable {
         /// The signer doesn't have it, but the gateway may.
         case requested

@@ -21,6 +21,7 @@ struct Broadcaster: Sendable {
         var sentences: [String] = []
         /// Whether it will not pass by itself.
         var needsAttention = false
+        var nodeCause: NodeRejection?
     }
 
     private struct Entry {
@@ -74,9 +75,12 @@ struct Broadcaster: Sendable {
         }
         switch entry?.delivery {
         case .accepted, .alreadyKnown, .slotUsed, nil: break
-        case .poolFull(let error), .unclear(let error): trouble.sentences.append(error.sentence)
+        case .poolFull(let error), .unclear(let error):
+            trouble.sentences.append(error.sentence)
+            trouble.nodeCause = error.nodeRejection
         case .refused(let error, _):
             trouble.sentences.append(error.sentence)
+            trouble.nodeCause = error.nodeRejection
             trouble.needsAttention = true
         }
         if let feeLimit = entry?.feeLimit {

@@ -38,9 +38,11 @@ package protocol ChainFamily: ChainTypes {
 
     /// The slot, if the client has chosen it.
     static func slot(namedIn transfer: Transfer) -> Slot?
+    /// Whether it only cancels another transaction.
     func isCancellation(_ transfer: Transfer) -> Bool
     /// - Parameter goal: nil to ask only about the account.
     mutating func quoteRequest(for goal: Goal<Self>?, in book: Book<Self>, at now: Moment) -> QuoteRequest
+    /// - Returns: what the quote reveals about open slots.
     mutating func record(quote: Quote, in book: Book<Self>) -> [Finding]
     /// - Returns: nil if no new transaction would help.
     mutating func build(
@@ -54,7 +56,9 @@ package protocol ChainFamily: ChainTypes {
 
     // MARK: Finding outcomes, and proving attempts dead
 
+    /// What to ask a node about the open slots.
     func surveyRequest(in book: Book<Self>, at now: Moment) -> SurveyRequest
+    /// Interprets the node's response to that request.
     mutating func record(_ survey: Survey, in book: Book<Self>, at now: Moment) -> SurveyResult
     /// Whether the last survey shows that a transaction in this slot can still be mined on the right chain.
     func mayBroadcast(in slot: Slot) -> Bool
@@ -78,6 +82,7 @@ package protocol ChainFamily: ChainTypes {
     /// Whether a transaction that an earlier signer has requested could be mined without leaving a trace in the
     /// account, because it hasn't expired yet.
     var awaitsExpiry: Bool { get }
+    /// Accepts the journal as complete, or throws if the quote contradicts that.
     mutating func confirm(
         _ confirmation: Confirmation, by quote: Quote, in book: Book<Self>
     ) throws(SignerError)

@@ -72,6 +72,6 @@ extension SignerError {
     fileprivate func rejection(ofNote note: String?) -> Rejection? {
         guard reason == Reason.rejected.rawValue else { return nil }
         return Rejection(
-            note: note, name: text("rejected_by"), reason: text("rejection_reason"), request: refusal?.inboxRequest)
+            note: note, name: fields.rejectedBy, reason: fields.rejectionReason, request: refusal?.inboxRequest)
     }
 }

@@ -104,6 +104,7 @@ extension Job {
 }
 
 extension SignerError {
+    /// For a call that would get a signature without the screening program's consent.
     package static let cannotBeScreened = SignerError(
         .screeningRequired,
         "The signer was started with --screening-url, and it can't screen this call, so nothing was signed.",

@@ -149,7 +149,9 @@ extension Engine {
         payment.attempts[place].rank = (occupants.last?.attempt.rank ?? 0) + 1
         payment.attempts.removeAll { $0.signature == .logged(signed.id) && $0.status.isWatched }
         if signing.phaseBefore == nil {
-            payment.phase = .sending(Sending(isStuck: payment.sending.isStuck, problem: payment.sending.problem))
+            var sending = payment.sending
+            sending.replacement = nil
+            payment.phase = .sending(sending)
             perform(
                 .notify(
                     .replacementSigned(id: payment.id, slot, signed.id, isCancellation: signing.draft.isCancellation)))

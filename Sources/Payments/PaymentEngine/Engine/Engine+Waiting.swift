@@ -85,8 +85,6 @@ extension Engine {
     ) throws(SignerError) {
         try review(result, (try? result.get())?.requests?.rejections ?? [], of: signing)
         switch result.map(\.verdict) {
-        // An enclave of an earlier release opens a request only for a real one.
-        case .failure(let error) where error.reason == Reason.unknownField.rawValue: break
         case .success(.refused(let error)), .failure(let error): throw error
         case .success(.wouldSign), .success(.needsApprovals): break
         }

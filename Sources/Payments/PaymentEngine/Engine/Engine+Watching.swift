@@ -91,9 +91,10 @@ extension Engine {
                     ["The transaction hasn't been mined after \(settings.stuckAfter.components.seconds) s."] + causes
                     + sentences
             }
-            let new = Sending(
+            var new = Sending(
                 isStuck: isOverdue || trouble?.needsAttention == true,
                 problem: sentences.isEmpty ? nil : sentences.joined(separator: " "), replacement: old.replacement)
+            new.nodeCause = trouble?.nodeCause
             if new != old { book.update(key) { $0.phase = .sending(new) } }
         }
     }
@@ -185,14 +186,17 @@ extension Payment {
         let explanation =
             "The last \(mostExpiriesInARow) transactions for this payment expired without being mined, and "
             + "nothing was paid. Check the node, then send the payment again with the same ID."
-        return Sending(isStuck: true, replacement: Refusal(reason: Refusal.expiredReason, explanation: explanation))
+        return Sending(
+            isStuck: true, replacement: Refusal(reason: ReportedPayment.expiredReason, explanation: explanation))
     }
 
     /// How many of the transactions that the signer has sent for it have expired.
     var expiredSignatures: Int { attempts.count { $0.expires && $0.isSent && $0.status == .expired } }
 
     /// Whether only a new request with its id continues it.
-    var hasExpiredTooOften: Bool { sending.replacement?.reason == Refusal.expiredReason && permittedSlots == .any }
+    var hasExpiredTooOften: Bool {
+        sending.replacement?.reason == ReportedPayment.expiredReason && permittedSlots == .any
+    }
 
     mutating func record(_ finding: Finding, at now: Moment) {
         let wasUnknown = state.name == .outcomeUnknown

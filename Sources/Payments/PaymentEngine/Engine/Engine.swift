@@ -88,6 +88,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
     /// Whether the passing of time alone can lead to an action.
     package var needsTicks: Bool { !book.payments.isEmpty }
 
+    /// The shell must commit the step's changes before it starts its actions.
     package mutating func step(_ event: Event<Family>, at now: Moment) -> Step<Family> {
         self.now = now
         handle(event)

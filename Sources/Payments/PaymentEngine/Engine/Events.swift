@@ -128,6 +128,7 @@ package struct SignatureOrder<Chain: ChainTypes>: Sendable {
 
 /// What the enclave would do with a transaction, by the gateway's word.
 package struct DryRun: Sendable {
+    /// What the enclave would do with a real request.
     package enum Verdict: Sendable {
         case wouldSign
         /// - Parameter entry: nil if the inbox has no open entry for it.
@@ -136,7 +137,7 @@ package struct DryRun: Sendable {
     }
 
     package let verdict: Verdict
-    /// The inbox's requests with the same payment ID; nil from an earlier release.
+    /// The inbox's requests with the same payment ID; nil if the gateway doesn't report them.
     var requests: [PaymentRequest]?
     /// The name of the rule that would decide.
     package var rule: String?
@@ -167,6 +168,7 @@ package struct SignedBytes: Equatable, Sendable {
 
 /// Signed bytes on their way to a node.
 package struct Broadcast<Chain: ChainTypes>: Sendable {
+    /// What to ask the node besides sending.
     package enum Mode: Sendable {
         /// If the node doesn't accept them, ask whether it has them all the same.
         case first

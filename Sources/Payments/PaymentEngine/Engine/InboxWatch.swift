@@ -21,7 +21,7 @@ struct InboxWatch: Sendable {
     private var due: Moment? = Moment(milliseconds: 0)
     private var failingSince: Moment?
 
-    /// False behind a gateway of an earlier release, for example.
+    /// False while that call fails, as behind a proxy that doesn't pass it.
     var givesHints: Bool { failingSince == nil }
 
     func isDue(at now: Moment) -> Bool { due.map(now.hasReached) ?? false }

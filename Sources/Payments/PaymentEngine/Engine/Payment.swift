@@ -110,13 +110,12 @@ package enum PaymentPhase: Equatable, Sendable {
 
 /// Why a transaction is not signed.
 package struct Refusal: Equatable, Sendable {
-    /// Of a payment whose transactions keep expiring.
-    package static let expiredReason = "expired"
-
     package var reason: String?
     package var explanation: String?
     /// The transaction's entry in the inbox.
     package var request: String?
+    /// Set if a node has refused it for a known cause.
+    package var nodeCause: NodeRejection?
 
     package init(reason: String? = nil, explanation: String? = nil, request: String? = nil) {
         self.reason = reason
@@ -130,6 +129,8 @@ package struct Sending: Equatable, Sendable {
     package var isStuck = false
     /// Why it is not mined yet, if that is known.
     package var problem: String?
+    /// Set if a node refuses its transaction for a known cause.
+    package var nodeCause: NodeRejection?
     /// Why its last bump or cancellation is not signed.
     package var replacement: Refusal?
 
@@ -142,6 +143,7 @@ package struct Sending: Equatable, Sendable {
 
 /// A payment in a person's terms.
 package struct PaymentSummary: Equatable, Sendable {
+    /// Stands for the symbol of a coin that the rules don't name.
     package static let unnamedCoin = "coins"
 
     /// nil for a new contract.

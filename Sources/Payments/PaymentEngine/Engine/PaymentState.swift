@@ -32,6 +32,16 @@ package enum PaymentState: Equatable, Sendable {
         }
     }
 
+    /// Why nodes refuse its transaction, or that transaction's replacement.
+    package var nodeCauses: [NodeRejection] {
+        switch self {
+        case .waiting(let refusal, _): [refusal?.nodeCause].compactMap(\.self)
+        case .rejected(let refusal): [refusal.nodeCause].compactMap(\.self)
+        case .sent(let sending): [sending.nodeCause, sending.replacement?.nodeCause].compactMap(\.self)
+        case .mined, .failed, .replaced, .cancelled, .withdrawn, .outcomeUnknown: []
+        }
+    }
+
     package var explanation: String? {
         switch self {
         case .waiting(let refusal, _): return refusal?.explanation

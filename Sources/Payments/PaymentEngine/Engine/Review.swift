@@ -49,6 +49,7 @@ package struct Review: Equatable, Sendable {
     /// Whether a dry run must show the inbox before the payment is requested again.
     var needsInbox: Bool { exposure != .unseen && !requiresApprovals }
 
+    /// The newest rejection with this note. A missing note equals an empty one.
     package func rejection(ofNote note: String?) -> Rejection? { rejections.last { $0.note ?? "" == note ?? "" } }
 
     /// Must be in the journal before a signature is requested.
@@ -71,7 +72,7 @@ package struct Review: Equatable, Sendable {
 
     /// Compares the exposure with the result of a dry run.
     ///
-    /// - Parameter requests: the oldest first; nil if the gateway or the enclave is too old to report them.
+    /// - Parameter requests: the oldest first; nil if the gateway doesn't report them.
     mutating func compare(withInbox requests: [PaymentRequest]?, at now: Moment) {
         let present = (requests ?? []).map { Hex.encode($0.identifier) }
         switch exposure {

@@ -48,7 +48,7 @@ extension SignerError {
     package var setback: Setback {
         if isOf(.screeningDenied) { return .rejected }
         if isOf(.screeningPending) || isOf(.screeningRequired) { return .unscreened }
-        if isOf(.noncePending) || circumstance == .slowSimulation { return .delay }
+        if isOf(.noncePending) || [.slowSimulation, .outdatedGateway].contains(circumstance) { return .delay }
         if lacksFunds { return isTemporary ? .delay : .obstacle }
         if isTemporary { return .outage }
         if isOfNode { return isOfExecution ? .declined : .obstacle }
@@ -79,6 +79,7 @@ extension Refusal {
             explanation = ApprovalStatus(cause: refusal.briefCause).words(needed: refusal.approvalsNeeded)
         }
         self.init(reason: error.reason, explanation: explanation, request: error.openRequest ?? earlier?.request)
+        nodeCause = error.nodeRejection
     }
 }
 
@@ -135,14 +136,12 @@ extension SignerError {
         """
     ).marked(as: .feeLimitReached)
 
-    /// The `field` of ``awaitsExpiry``.
-    package static let expiryField = "expiry"
-
     package static let awaitsExpiry = SignerError(
         .needsConfirmation, "Transactions from before the restore can still be mined, so they must expire first.",
-        hint: "try again in a few minutes", field: expiryField, mayPass: true
+        hint: "try again in a few minutes", field: SignerRefusal.expiryField, mayPass: true
     ).marked(as: .awaitsExpiry)
 
+    /// For a request whose payment another call has changed in the meantime.
     package static let tooLate = SignerError(.failed, .busy, "The payment changed during this call.", hint: "try again")
 
     static let approvalsOvertaken = SignerError(

@@ -169,7 +169,9 @@ package struct ExpiringSurvey: Sendable {
 package protocol ExpiringNode {
     associatedtype Chain: ExpiringChain
 
+    /// Reads what a new transaction for this transfer needs.
     func terms(for transfer: Chain.Transfer, paymentID: String) async throws(SignerError) -> Chain.Terms
+    /// Reads the newest finalized block.
     func finality(withTime: Bool) async throws(SignerError) -> Finality
     /// Adds what the node shows, until a call fails. It reads finality only if that can decide something.
     func examine(
@@ -204,6 +206,7 @@ extension ExpiringSurvey {
 }
 
 extension ExpiringNode {
+    /// Makes the calls that the request needs.
     package func quote(_ request: ExpiringQuoteRequest<Chain>) async throws(SignerError) -> ExpiringQuote<Chain> {
         switch request {
         case .terms(let transfer, let paymentID): .terms(try await terms(for: transfer, paymentID: paymentID))
@@ -211,6 +214,7 @@ extension ExpiringNode {
         }
     }
 
+    /// A failed call ends the survey, which keeps what it has found until then.
     package func survey(_ request: ExpiringSurveyRequest<Chain>) async -> ExpiringSurvey {
         var survey = ExpiringSurvey()
         guard request.needsFinality || !request.lookups.isEmpty else { return survey }

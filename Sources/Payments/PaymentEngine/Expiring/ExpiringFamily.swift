@@ -62,6 +62,7 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     // MARK: Building an attempt
 
+    /// Only a new payment needs terms, because nothing can replace a transaction.
     package mutating func quoteRequest(
         for goal: Goal<Self>?, in book: Book<Self>, at now: Moment
     ) -> ExpiringQuoteRequest<Chain> {

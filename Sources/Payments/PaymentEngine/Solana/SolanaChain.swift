@@ -29,6 +29,7 @@ package struct SolanaChain: ExpiringChain {
         package var mark: Int64 { blockhash.lastValidHeight - SolanaChain.blockhashLifetime }
     }
 
+    /// In blocks.
     package static let blockhashLifetime: Int64 = 150
     /// With room for a longer life of blockhashes.
     package static let longestLifetime: Int64 = 2 * blockhashLifetime
@@ -83,6 +84,7 @@ package struct SolanaChain: ExpiringChain {
         return min(max(first << (2 * min(expiredCount, 8)), floor), highestPrice)
     }
 
+    /// After an expiry, it offers a higher price first, and then ever lower ones.
     package func transactions(
         for draft: ExpiringDraft<Self>, on terms: Terms
     ) throws(SignerError) -> [SolanaTransaction] {

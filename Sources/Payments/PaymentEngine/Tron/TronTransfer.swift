@@ -9,6 +9,7 @@ import TextFormats
 
 /// A payment of TRX or of a TRC-20 token. Its addresses have 20 bytes, without Tron's prefix.
 package struct TronTransfer: Equatable, Sendable {
+    /// The first byte of every address.
     package static let addressPrefix: UInt8 = 0x41
 
     package let recipient: [UInt8]

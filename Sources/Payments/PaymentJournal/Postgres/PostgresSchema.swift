@@ -88,7 +88,7 @@ enum PostgresSchema {
             }
             try database.execute(script: tables + JournalSchema.ownWallets + reviews + numbering.joined())
             try database.execute(script: JournalSchema.listsAndScreening + JournalSchema.logPositions)
-            try database.execute(script: JournalHistory.tables + replication)
+            try database.execute(script: JournalHistory.tables + replication + JournalSchema.nodeCauses)
             try history.begin(at: origin)
         }
         try requireOwn(database)
@@ -96,7 +96,7 @@ enum PostgresSchema {
 
     /// The row of `journal` must keep telling whether the database was restored from a dump.
     private static func migrate(_ database: PostgresDatabase) throws {
-        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 7"
+        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 8"
         guard let row = try database.run(sql).first else { return }
         let version: Int64 = try row["version"]
         let history = JournalHistory(database: database)
@@ -106,9 +106,12 @@ enum PostgresSchema {
         if version == 4 { try database.execute(script: JournalSchema.ownWallets) }
         if version <= 5 { try database.execute(script: reviews) }
         if version <= 6 { try database.execute(script: JournalSchema.listsAndScreening) }
-        // Restoring an older dump leaves these tables behind, with a position that is ahead of its payments.
-        try database.execute(script: "DROP TABLE IF EXISTS log_positions, failovers, restorations, room")
-        try database.execute(script: JournalSchema.logPositions + replication)
+        if version <= 7 {
+            // Restoring an older dump leaves these tables behind, with a position that is ahead of its payments.
+            try database.execute(script: "DROP TABLE IF EXISTS log_positions, failovers, restorations, room")
+            try database.execute(script: JournalSchema.logPositions + replication)
+        }
+        try database.execute(script: JournalSchema.nodeCauses)
         if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
         try history.raiseVersion(isOriginal: isOriginal)
     }

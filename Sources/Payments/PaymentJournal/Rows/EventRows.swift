@@ -6,12 +6,13 @@ package import PaymentEngine
 package import SignerAPI
 package import TextFormats
 
-/// A change of a payment, as `GET events` and the webhook deliver it.
+/// A change of a payment, with its place in the journal.
 package struct PaymentEvent: Sendable {
     package let number: Int64
-    /// Its number and random digits, so that no journal mistakes another one's cursor for its own.
-    package let id: String
-    package let json: WrittenJSON
+    /// Its ID is the number and random digits, so that no journal mistakes another one's cursor for its own.
+    package let reported: ReportedEvent
+
+    package var id: String { reported.id }
 }
 
 extension Records {
@@ -83,7 +84,7 @@ extension Records {
         let tag = (0..<8).map { _ in UInt8.random(in: 0...255) }
         try database.run(
             "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (?, ?, ?, ?, ?)",
-            [tag, report.number, now, report.payment.state.name, report.json.bytes])
+            [tag, report.number, now, report.payment.state.name, report.reported.written.bytes])
     }
 
     /// The oldest first.
@@ -93,12 +94,13 @@ extension Records {
             guard (try? JSONNode(parsing: body)) != nil else {
                 throw JournalFault.damaged("an event is not valid JSON")
             }
-            let id = "\(number)-\(Hex.encode(try row["tag"] as [UInt8]))"
-            let json = WrittenJSON.object([
-                ("id", .text(id)), ("type", .text("payment.\((try row["state"] as StateName).rawValue)")),
-                ("timestamp", .text((try row["time_ms"] as Moment).rfc3339)), ("data", WrittenJSON(valid: body)),
-            ])
-            return PaymentEvent(number: number, id: id, json: json)
+            let event = try ReportedEvent {
+                $0.id = "\(number)-\(Hex.encode(try row["tag"] as [UInt8]))"
+                $0.type = ReportedEvent.type(for: try row["state"])
+                $0.timestamp = (try row["time_ms"] as Moment).rfc3339
+                $0.data = WrittenJSON(valid: body)
+            }
+            return PaymentEvent(number: number, reported: event)
         }
     }
 
@@ -134,6 +136,7 @@ extension Records {
         return try row["delivered"]
     }
 
+    /// Records the last event that a webhook has accepted.
     package func noteDelivery(of event: Int64, to url: [UInt8]) throws {
         try database.run("UPDATE webhooks SET delivered = ? WHERE url = ?", [event, url])
     }

@@ -50,10 +50,13 @@ package struct KnownPayments: Sendable {
         return payments[id]?.attempts.contains { $0.transaction == transaction } == true
     }
 
+    /// Whether it is mined and final.
     package func isPaid(_ id: String) -> Bool { payments[id].map { $0.state == .mined && !$0.isOpen } ?? false }
 
+    /// Whether people were ever asked to approve it.
     package func wasInInbox(_ id: String) -> Bool { payments[id]?.wasInInbox == true }
 
+    /// Whether a signature was ever requested for it.
     package func hasAttempt(for id: String) -> Bool { payments[id]?.attempts.isEmpty == false }
 
     /// Whether no recovery will need this signature.

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
-package import Contract
+import Contract
 import Intent
 import Networks
 package import PaymentEngine
@@ -52,61 +52,45 @@ package struct PaymentReport: Sendable {
         return receipt?.details.fee.map { "\($0.text(decimals: coin.decimals)) \(symbol)" }
     }
 
-    package var json: WrittenJSON { .object(members + details) }
-
-    private var details: WrittenJSON.Members {
-        let money = payment.summary.money
-        let texts: [(String, String?)] = [
-            ("quantity", money?.quantity), ("symbol", money?.symbol), ("fee", fee),
-            ("block_time", receipt?.details.blockTime?.rfc3339), ("rejected_by", payment.standingRejection?.name),
-            ("list", payment.summary.list), ("warning", warning),
-        ]
-        return texts.map { ($0, $1.map(WrittenJSON.text)) }
-    }
-
-    private var members: WrittenJSON.Members {
-        func number(_ value: Int64) -> WrittenJSON { WrittenJSON(.number(value)) }
-        func flag(_ isSet: Bool) -> WrittenJSON? { isSet ? WrittenJSON(.bool(true)) : nil }
+    /// As clients get it.
+    package var reported: ReportedPayment {
         let (state, receipt, summary) = (payment.state, receipt, payment.summary)
         let mined = payment.attempts.first { $0.receipt != nil }
         let signed = payment.attempts.last { $0.id != nil && !$0.isCancellation && $0.status != .expired }
         let attempt = mined ?? signed ?? (state.name == .outcomeUnknown ? payment.attempts.last : nil)
         let isOpen = [.waiting, .rejected, .sent, .stuck].contains(state.name)
-        let isCancelling = isOpen && payment.isCancelRequested
         let refusal = isOpen ? payment.refusal : nil
         let mayBePaid = state.name == .outcomeUnknown && payment.firstTransaction == nil
-        let reason = mayBePaid ? SignerError.Cause.outcomeUnknown.rawValue : refusal?.reason
-        return [
-            ("number", number(self.number)), ("id", payment.id.map(WrittenJSON.text)),
-            ("note", payment.note.map { .text($0.withoutNulls) }), ("state", .text(state.name.rawValue)),
-            ("final", WrittenJSON(.bool(payment.isReportedAsFinal(whileRestored: isRestored)))),
-            ("chain", .text(account.chain.word)),
-            ("chain_id", .text(account.chain.id)), ("from", .text(account.sender.description)),
-            ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
-            ("amount", summary.amount.map(WrittenJSON.text)),
-            ("nonce", attempt.flatMap { $0.expires ? nil : number($0.slot) }),
-            ("transaction_id", (receipt?.transaction ?? signed?.id).map { .text(account.chain.text(of: $0)) }),
-            ("confirmations", number(receipt.map { max(head, $0.block) - $0.block + 1 } ?? 0)),
-            ("cancelling", flag(isCancelling)), ("goes_on", flag(continues)),
-            ("request", refusal?.request.map(WrittenJSON.text)), ("reason", reason.map(WrittenJSON.text)),
-            ("explanation", state.explanation.map(WrittenJSON.text)), ("created", .text(payment.created.rfc3339)),
-        ]
-    }
-}
-
-/// Which payments `GET payments` lists.
-package struct PaymentSelection: Sendable {
-    package static let limits: ClosedRange<Int64> = 1...1000
-
-    var state: StateName?
-    /// Only lower numbers.
-    var before = Int64.max
-    var limit: Int64 = 100
-
-    package init(state: StateName? = nil, before: Int64 = .max, limit: Int64 = 100) {
-        self.state = state
-        self.before = before
-        self.limit = limit
+        return ReportedPayment { report in
+            report.number = number
+            report.id = payment.id
+            report.note = payment.note?.withoutNulls
+            report.state = state.name
+            report.isFinal = payment.isReportedAsFinal(whileRestored: isRestored)
+            report.chainWord = account.chain.word
+            report.chainID = account.chain.id
+            report.from = account.sender.description
+            report.to = summary.recipient
+            report.recipientName = summary.name
+            report.amount = summary.amount
+            report.nonce = attempt.flatMap { $0.expires ? nil : $0.slot }
+            report.transaction = (receipt?.transaction ?? signed?.id).map(account.chain.text(of:))
+            report.confirmations = receipt.map { max(head, $0.block) - $0.block + 1 } ?? 0
+            report.isCancelling = isOpen && payment.isCancelRequested
+            report.goesOn = continues
+            report.inboxRequest = refusal?.request
+            report.reason = mayBePaid ? SignerError.Cause.outcomeUnknown.rawValue : refusal?.reason
+            report.explanation = state.explanation
+            report.nodeCauses = state.nodeCauses
+            report.created = payment.created.rfc3339
+            report.quantity = summary.money?.quantity
+            report.symbol = summary.money?.symbol
+            report.fee = fee
+            report.blockTime = receipt?.details.blockTime?.rfc3339
+            report.rejectedBy = payment.standingRejection?.name
+            report.list = summary.list
+            report.warning = warning
+        }
     }
 }
 
@@ -124,40 +108,26 @@ extension Records {
             hint: "specify the payment ID, or the hash of one of its transactions")
     }
 
+    /// - Parameter name: a payment ID, or the ID of one of its transactions.
     package func report(on name: String, caller: String?) throws -> PaymentReport {
         try report(on: entry(knownAs: name), caller: caller)
     }
 
+    /// Reads the entry's account too.
     package func report(on entry: JournalEntry<UnreadChain>, caller: String?) throws -> PaymentReport {
         PaymentReport(entry, of: try account(numbered: entry.account), caller: caller)
     }
 
     /// The newest first.
-    package func list(_ selection: PaymentSelection, caller: String?) throws -> WrittenJSON {
+    package func list(_ selection: PaymentSelection, caller: String?) throws -> ListedPayments {
+        let before = selection.before ?? .max
         let page = "number < ? ORDER BY number DESC LIMIT ?"
         let found: [JournalEntry<UnreadChain>] =
             if let state = selection.state {
-                try entries("WHERE state = ? AND \(page)", state, selection.before, selection.limit)
+                try entries("WHERE state = ? AND \(page)", state, before, selection.limit)
             } else {
-                try entries("WHERE \(page)", selection.before, selection.limit)
+                try entries("WHERE \(page)", before, selection.limit)
             }
-        return .object([("payments", .list(try found.map { try report(on: $0, caller: caller).json }))])
-    }
-}
-
-extension PaymentSelection {
-    package init(state: String?, before: Int64?, limit: Int64?) throws(RequestError) {
-        if let state {
-            guard let known = StateName(rawValue: state) else {
-                let names = StateName.allCases.map(\.rawValue).joined(separator: ", ")
-                throw RequestError(.outOfRange, "state", "must be one of \(names)")
-            }
-            self.state = known
-        }
-        self.before = before ?? self.before
-        self.limit = limit ?? self.limit
-        guard Self.limits.contains(self.limit) else {
-            throw RequestError(.outOfRange, "limit", "must be from 1 to \(Self.limits.upperBound)")
-        }
+        return try ListedPayments { $0.payments = try found.map { try report(on: $0, caller: caller).reported } }
     }
 }

@@ -18,13 +18,14 @@ extension Records {
     private static let upsert = """
         INSERT INTO payments (id, account, key, effect, created_ms, note, recipient, name, amount, caller, transfer,
             max_fee, phase, continues, is_stuck, problem, reason, explanation, request, since_ms, repeat_mark,
-            was_dropped, state, is_open, to_wallet, review, coin, list, needs_screening)
+            was_dropped, state, is_open, to_wallet, review, coin, list, needs_screening, refusal_cause, problem_cause)
         VALUES (?, ?, ?, ?, ?, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22,
-            ?23, ?24, ?25, ?26, ?27, ?28, ?29)
+            ?23, ?24, ?25, ?26, ?27, ?28, ?29, ?30, ?31)
         ON CONFLICT (account, key) DO UPDATE SET note = ?6, recipient = ?7, name = ?8, amount = ?9, caller = ?10,
             transfer = ?11, max_fee = ?12, phase = ?13, continues = ?14, is_stuck = ?15, problem = ?16, reason = ?17,
             explanation = ?18, request = ?19, since_ms = ?20, repeat_mark = ?21, was_dropped = ?22, state = ?23,
-            is_open = ?24, to_wallet = ?25, review = ?26, coin = ?27, list = ?28, needs_screening = ?29
+            is_open = ?24, to_wallet = ?25, review = ?26, coin = ?27, list = ?28, needs_screening = ?29,
+            refusal_cause = ?30, problem_cause = ?31
         RETURNING number
         """
 
@@ -42,7 +43,8 @@ extension Records {
                     phase.continues, payment.sending.isStuck, payment.sending.problem, phase.refusal?.reason,
                     phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
                     payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet, payment.review,
-                    summary.coin, summary.list, payment.needsScreening,
+                    summary.coin, summary.list, payment.needsScreening, phase.refusal?.nodeCause,
+                    payment.sending.nodeCause,
                 ])
         } catch {
             if case .constraint = error { throw IDTaken() }
@@ -93,10 +95,12 @@ extension Records {
         }
     }
 
+    /// Those that the account's engine still works on.
     package func openPayments<Chain: StoredChain>(of account: Int64) throws -> [Payment<Chain>] {
         try entries("INDEXED BY open_payments WHERE account = ? AND is_open", account).map(\.payment)
     }
 
+    /// Finds it under any spelling of the ID.
     package func entry<Chain: StoredChain>(withID id: PaymentID) throws -> JournalEntry<Chain>? {
         for spelling in id.spellings {
             let found: [JournalEntry<Chain>] = try entries("WHERE id = ?", spelling)
@@ -168,14 +172,17 @@ private struct PhaseColumns {
 
 extension PaymentPhase {
     fileprivate init(_ row: Row) throws {
-        let refusal = try Refusal(reason: row["reason"], explanation: row["explanation"], request: row["request"])
+        var refusal = try Refusal(reason: row["reason"], explanation: row["explanation"], request: row["request"])
+        refusal.nodeCause = try row.added("refusal_cause")
         let given = refusal == Refusal() ? nil : refusal
         switch try row["phase"] as String {
         case "waiting": self = .waiting(given, continues: try row["continues"])
         case "rejected": self = .rejected(refusal)
         case "cancelled": self = .cancelled(explanation: refusal.explanation ?? "")
         case "sending":
-            self = .sending(try Sending(isStuck: row["is_stuck"], problem: row["problem"], replacement: given))
+            var sending = try Sending(isStuck: row["is_stuck"], problem: row["problem"], replacement: given)
+            sending.nodeCause = try row.added("problem_cause")
+            self = .sending(sending)
         default: throw JournalFault.damaged("the column phase has an invalid value")
         }
     }
@@ -245,6 +252,7 @@ extension SlotStatus {
 }
 
 extension StateName: ColumnValue {}
+extension NodeRejection: ColumnValue {}
 extension RepeatMark: ColumnValue {}
 extension Receipt.Result: ColumnValue {}
 

@@ -40,6 +40,7 @@ package struct AccountRow: Sendable {
         family = row.column("family") ?? .null
     }
 
+    /// What the account's engine continues from.
     package func state<Stored: ColumnValue>() throws(JournalFault) -> AccountState<Stored> {
         guard let stored = Stored(column: family) else { throw .damaged("the column family has an invalid value") }
         return AccountState(head: head, isRestored: isRestored, family: stored)
@@ -47,10 +48,12 @@ package struct AccountRow: Sendable {
 }
 
 extension Records {
+    /// In the order in which they were first used.
     package func accounts() throws -> [AccountRow] {
         try database.run("SELECT * FROM accounts ORDER BY number").map(AccountRow.init)
     }
 
+    /// Those that need an engine at startup.
     package func accountsWithOpenPayments() throws -> [AccountRow] {
         let open = "SELECT account FROM payments INDEXED BY open_payments WHERE is_open"
         return try database.run("SELECT * FROM accounts WHERE number IN (\(open)) ORDER BY number").map(AccountRow.init)
@@ -65,6 +68,7 @@ extension Records {
         return try database.run("SELECT * FROM accounts WHERE number IN (\(logged))").map(AccountRow.init)
     }
 
+    /// A missing row means that the journal is damaged.
     package func account(numbered number: Int64) throws -> AccountRow {
         guard let row = try database.run("SELECT * FROM accounts WHERE number = ?", [number]).first else {
             throw JournalFault.damaged("row \(number) of accounts is missing")
@@ -92,6 +96,7 @@ extension Records {
         return Book(try openPayments(of: account), nextKey: (last ?? 0) + 1)
     }
 
+    /// Writes a step's changes, in the caller's transaction.
     package func commit<Family: StoredChain>(_ step: Step<Family>, of account: Int64) throws
     where Family.Stored: ColumnValue {
         if let state = step.account {
@@ -144,6 +149,7 @@ extension Records {
         }
     }
 
+    /// Whether the journal was restored, so that even an account that it doesn't know may have paid.
     package func stopsNewAccounts() throws -> Bool {
         if try database.hasTable("is_backup") { return true }
         return try database.hasTable("restorations") && !database.run("SELECT 1 FROM restorations").isEmpty

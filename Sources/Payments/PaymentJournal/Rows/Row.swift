@@ -48,6 +48,7 @@ package struct Row {
 
 /// What a column can hold.
 package protocol ColumnValue {
+    /// nil if the column has another type, or an invalid value.
     init?(column: Column)
     var column: Column { get }
 }
@@ -124,6 +125,7 @@ extension ColumnValue where Self: RawRepresentable<String> {
 }
 
 extension Array {
+    /// Splits it into parts of at most `size` elements.
     package func pages(of size: Int) -> [[Element]] {
         stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
     }

@@ -111,8 +111,10 @@ package final class Journal: Sendable {
         }
     }
 
+    /// Records why the signer can't resume by itself.
     package func record(obstacleToRelease obstacle: String) { status.withLock { $0.obstacle = obstacle } }
 
+    /// While it's true, ``requireCaughtUp()`` fails.
     package func record(isCatchingUp: Bool) { status.withLock { $0.isCatchingUp = isCatchingUp } }
 
     /// Fails while the journal may lack an ID that the audit log has.
@@ -139,6 +141,7 @@ package final class Journal: Sendable {
     /// A sender that can't reach its gateway yields to a standby that can.
     package func record(reachesGateway: Bool) { status.withLock { $0.reachesGateway = reachesGateway } }
 
+    /// Runs the work in one read-only transaction.
     package func read<Value: Sendable>(_ work: @escaping @Sendable (Records) throws -> Value) async throws -> Value {
         try await use { try $0.transaction(writes: false, work) }
     }
@@ -173,6 +176,7 @@ package final class Journal: Sendable {
     /// nil unless the journal is a file.
     package var freeBytes: Int64? { folder?.freeBytes }
 
+    /// Fails if the journal is only in memory.
     package func requireDurable() throws(SignerError) {
         guard !isDurable else { return }
         throw SignerError(

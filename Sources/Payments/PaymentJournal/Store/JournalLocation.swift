@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import SignerAPI
+
 /// The value of `--state`.
 package enum JournalLocation: Sendable {
     case folder(String)
@@ -55,4 +57,16 @@ package struct PostgresURL: Sendable, CustomStringConvertible {
     }
 
     package var description: String { "in PostgreSQL" }
+}
+
+extension JournalLocation {
+    /// The payments that a signer would continue. A folder without a journal, or with a moved one, has none.
+    package func unfinishedPayments() async throws -> [ReportedPayment] {
+        if case .folder(let path) = self {
+            let folder = JournalFolder(path: path)
+            guard folder.mayHaveFile, !folder.isMoved else { return [] }
+        }
+        let journal = try JournalReader(at: self)
+        return try await ReportedPayment.unfinished { try journal.list($0).payments }
+    }
 }

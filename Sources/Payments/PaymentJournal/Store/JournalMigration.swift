@@ -91,6 +91,7 @@ enum JournalMigration {
                 if (3...5).contains(version) { try database.execute(script: JournalSchema.reviews) }
                 if (3...6).contains(version) { try database.execute(script: JournalSchema.listsAndScreening) }
                 if version <= 7 { try database.execute(script: JournalSchema.logPositions) }
+                if (3...8).contains(version) { try database.execute(script: JournalSchema.nodeCauses) }
                 if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
                 try database.execute(script: JournalSchema.stamp)
             }
@@ -122,7 +123,7 @@ enum JournalMigration {
         try restoreNamedNonces(in: database)
         try database.execute(
             script: dropping + JournalSchema.additions + JournalSchema.ownWallets + JournalSchema.reviews)
-        try database.execute(script: JournalSchema.listsAndScreening)
+        try database.execute(script: JournalSchema.listsAndScreening + JournalSchema.nodeCauses)
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {

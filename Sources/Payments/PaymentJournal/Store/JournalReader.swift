@@ -5,7 +5,7 @@ import Glibc
 import Logging
 import QuotedText
 package import Session
-import SignerAPI
+package import SignerAPI
 
 /// Reads or copies a journal without a signer and without a node.
 package struct JournalReader: Sendable {
@@ -30,19 +30,16 @@ package struct JournalReader: Sendable {
     }
 
     /// The response of `GET payments`.
-    package func list(state: String?, before: Int64?, limit: Int) async throws -> [UInt8] {
-        try read { try $0.list(PaymentSelection(state: state, before: before, limit: Int64(limit)), caller: nil) }
+    package func list(_ selection: PaymentSelection) throws(CommandFailure) -> ListedPayments {
+        try reading { try $0.list(selection, caller: nil) }
     }
 
     /// The response of `GET payments/ID`.
-    package func show(_ identifier: String) async throws -> [UInt8] {
-        try read { try $0.report(on: identifier, caller: nil).json }
+    package func show(_ identifier: String) throws(CommandFailure) -> ReportedPayment {
+        try reading { try $0.report(on: identifier, caller: nil).reported }
     }
 
-    private func read(_ work: (Records) throws -> WrittenJSON) throws(CommandFailure) -> [UInt8] {
-        try reading(work).bytes
-    }
-
+    /// Runs the work on the journal in its current version, without changing what is stored.
     package func reading<Value>(_ work: (Records) throws -> Value) throws(CommandFailure) -> Value {
         try explainingFaults {
             var database = try open()

@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 8
+    static let version: Int64 = 9
     /// "rncl".
     static let application: Int64 = 0x726E_636C
 
@@ -61,13 +61,19 @@ enum JournalSchema {
         CREATE TABLE failovers (number bigint PRIMARY KEY);
         """
 
+    /// What version 9 adds, in both stores. An earlier payment gets its cause with the node's next refusal.
+    static let nodeCauses = """
+        ALTER TABLE payments ADD COLUMN refusal_cause text;
+        ALTER TABLE payments ADD COLUMN problem_cause text;
+        """
+
     static let stamp = "PRAGMA user_version = \(version);"
 
     /// Each is a transaction of its own, so that the pages reach the disk.
     static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
 
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
-        let all = tables + additions + ownWallets + reviews + listsAndScreening + logPositions + stamp
+        let all = tables + additions + ownWallets + reviews + listsAndScreening + logPositions + nodeCauses + stamp
         try database.execute(script: "BEGIN; \(all) PRAGMA application_id = \(application); COMMIT;")
     }
 

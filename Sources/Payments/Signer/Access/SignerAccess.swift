@@ -6,19 +6,7 @@ import GatewayAccess
 import NIOHTTP1
 import SecretMemory
 import ServerCredentials
-
-/// What a token in `--tokens` may call. Every role can read.
-package enum SignerRole: String, CaseIterable, Sendable {
-    case pay, read, repair
-
-    fileprivate var abilities: String {
-        switch self {
-        case .pay: "sign, and view, make or cancel payments"
-        case .read: "view payments and balances"
-        case .repair: "view, cancel or repair payments"
-        }
-    }
-}
+import SignerAPI
 
 /// Decides who may call the signer. Without either kind of token, any program on this machine may.
 struct SignerAccess: Sendable {
@@ -27,9 +15,10 @@ struct SignerAccess: Sendable {
         case everything
         case role(SignerRole)
 
-        func requirePermission(for route: SignerRoute) throws(RequestError) {
-            guard case .role(let role) = self, !route.roles.contains(role) else { return }
-            let names = route.roles.map(\.rawValue).joined(separator: " or ")
+        func requirePermission(for call: SignerCall) throws(RequestError) {
+            let roles = call.declaration.roles ?? SignerRole.allCases
+            guard case .role(let role) = self, !roles.contains(role) else { return }
+            let names = roles.map(\.rawValue).joined(separator: " or ")
             throw RequestError(
                 .wrongRole, message: "Your token has the \(role.rawValue) role, so it can only \(role.abilities).",
                 hint: "ask the signer's operator for a token with the role \(names)")
@@ -98,19 +87,5 @@ struct SignerAccess: Sendable {
             .badOrigin,
             message:
                 "Without a token, the signer only accepts requests addressed to a loopback host, such as localhost.")
-    }
-}
-
-extension SignerRoute {
-    /// The roles that may call it. There is no default, so a new route needs a decision.
-    var roles: [SignerRole] {
-        switch self {
-        case .rpc, .wallet, .signBatch, .signBytes, .payments(.submit): [.pay]
-        case .payments(.cancel): [.pay, .repair]
-        case .payments(.confirm), .payments(.recover): [.repair]
-        case .payments(.list), .payments(.show), .payments(.check), .publicKeys, .upcheck, .healthcheck, .ready,
-            .metrics, .budgets, .balances, .events, .openAPI:
-            SignerRole.allCases
-        }
     }
 }

@@ -4,6 +4,7 @@
 import NIOSSL
 import ServerCredentials
 import Session
+import SignerAPI
 import TextFormats
 import WebhookSigning
 

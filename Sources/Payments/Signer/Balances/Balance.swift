@@ -10,7 +10,7 @@ import NodeCache
 import PaymentEngine
 import PaymentJournal
 import SignerAPI
-package import TextFormats
+import TextFormats
 
 /// What one address holds of one asset.
 package struct Balance: Sendable {
@@ -25,25 +25,33 @@ package struct Balance: Sendable {
     /// Set for a deposit wallet.
     var origin: WalletOrigin?
 
-    /// The response of `GET balances`.
-    package static func json(of balances: [Balance]) -> JSONValue {
-        .fields(["balances": .array(balances.map(\.json))])
-    }
-
     var symbol: String { asset.symbol == ChainNames.unnamedCoin ? "coin" : asset.symbol }
 
-    var json: JSONValue {
-        func number(_ amount: Amount?) -> JSONValue? { amount.map { .string($0.text(decimals: asset.decimals)) } }
-        var problem: SignerError?
-        if case .failure(let error) = amount { problem = error }
-        return .fields([
-            "wallet": wallet.map(JSONValue.string), "chain": .string(chain.word),
-            "seed_type": origin.map { .string($0.type) }, "seed_data": origin.map { .string($0.data) },
-            "address": .string(address.description), "asset": .string(symbol),
-            "token": asset.contract.map { .string($0.description) }, "balance": number(try? amount.get()),
-            "in_flight": number(inFlight), "error": problem.map { .string($0.sentence) },
-            "retry_after_ms": problem?.nodePause.map { .number(1000 * $0.components.seconds) },
-        ])
+    var reported: ReportedBalance {
+        ReportedBalance { report in
+            report.wallet = wallet
+            report.chain = chain.word
+            report.seedType = origin?.type
+            report.seedData = origin?.data
+            report.address = address.description
+            report.asset = symbol
+            report.token = asset.contract?.description
+            report.inFlight = inFlight?.text(decimals: asset.decimals)
+            switch amount {
+            case .success(let amount): report.balance = amount.text(decimals: asset.decimals)
+            case .failure(let error):
+                report.error = error.sentence
+                report.retryAfter = error.nodePause.map { 1000 * $0.components.seconds }
+            }
+        }
+    }
+}
+
+extension BalanceList {
+    /// In the same order.
+    package init(_ balances: [Balance]) {
+        self.init()
+        self.balances = balances.map(\.reported)
     }
 }
 

@@ -117,7 +117,7 @@ struct EventWebhook: Sendable {
     }
 
     private func post(_ event: PaymentEvent) async -> Undelivered? {
-        guard var request = target.request(posting: event.json.bytes, id: event.id) else {
+        guard var request = target.request(posting: event.reported.written.bytes, id: event.id) else {
             return Undelivered(cause: "not enough memory to sign the event")
         }
         request.needsOnlyHead = true

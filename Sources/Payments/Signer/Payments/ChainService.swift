@@ -155,7 +155,7 @@ extension ChainService {
             return .screened(job: job, verdict ?? .later(failure: nil))
         case .dryRun(let order):
             let run = await result {
-                try await request(order, by: payer) { try await context.client.dryRun($0, by: payer, labels: $1) }
+                try await request(order) { try await context.client.dryRun($0, by: payer, labels: $1) }
             }
             return .dryRunEnded(run)
         case .sign(let order):
@@ -209,7 +209,7 @@ extension ChainService {
     private func sign(
         _ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName
     ) async throws -> Event<Family> {
-        let (signature, rejections) = try await request(order, by: payer) {
+        let (signature, rejections) = try await request(order) {
             try await context.client.signature(of: $0, by: payer, labels: $1)
         }
         guard let signed = signed(order.transaction, with: signature, by: payer) else { throw SignerError.forged }
@@ -217,34 +217,15 @@ extension ChainService {
         return .signed(.success(signed), rejections: rejections)
     }
 
-    /// An enclave of an earlier release doesn't know `require_approvals`. So that approved payments continue during an
-    /// upgrade, it gets the request without that field, unless a dry run shows that it would sign without approvals.
-    /// If it doesn't know `list`, people approve the payment by itself.
+    /// The signer writes every field of these requests, so only an earlier release can refuse one as unknown.
     private func request<Value>(
-        _ order: SignatureOrder<Family>, by payer: Payer, _ send: (JSONNode, SignatureLabels) async throws -> Value
+        _ order: SignatureOrder<Family>, _ send: (JSONNode, SignatureLabels) async throws -> Value
     ) async throws -> Value {
-        let transaction = try content(of: order.transaction).node(named: "transaction")
-        var labels = order.labels
         do {
-            return try await send(transaction, labels)
-        } catch let error as SignerError where order.list != nil && error.reason == Reason.unknownField.rawValue {
-            var single = order
-            single.list = nil
-            return try await request(single, by: payer, send)
-        } catch let error as SignerError where labels.requiresApprovals && error.reason == Reason.unknownField.rawValue
-        {
-            labels.requiresApprovals = false
+            return try await send(content(of: order.transaction).node(named: "transaction"), order.labels)
+        } catch let error as SignerError where error.reason == Reason.unknownField.rawValue {
+            throw error.asOutdatedGateway
         }
-        let run = try await context.client.dryRun(transaction, by: payer, labels: labels)
-        if case .wouldSign = run.verdict {
-            guard try await context.rules.fresh().rules.contains(where: { $0.name == run.rule && $0.approvals > 0 })
-            else {
-                throw SignerError(
-                    endingWait: "This payment may have been rejected, and the enclave is too old to require approvals.",
-                    hint: "upgrade the enclave and the gateway", request: nil)
-            }
-        }
-        return try await send(transaction, labels)
     }
 
     private func result<Value>(_ work: () async throws -> Value) async -> Result<Value, SignerError> {

@@ -24,13 +24,16 @@ package struct ScreeningProgram: Sendable {
         guard let id = order.id, let recipient = order.summary.recipient, let amount = order.summary.amount else {
             return .later(failure: "the journal doesn't have the payment's recipient and amount")
         }
-        let body = WrittenJSON.object([
-            ("id", .text(id)), ("chain", .text(chain.word)), ("from", .text(payer.address.description)),
-            ("to", .text(recipient)), ("amount", .text(amount)),
-        ])
+        let question = ScreeningQuestion {
+            $0.id = id
+            $0.chain = chain.word
+            $0.from = payer.address.description
+            $0.to = recipient
+            $0.amount = amount
+        }
         // Receivers of webhooks skip an ID that they have seen, but each question needs a new decision.
         let tag = Hex.encode((0..<16).map { _ in UInt8.random(in: 0...255) })
-        guard let request = target.request(posting: body.bytes, id: "screening-\(tag)") else {
+        guard let request = target.request(posting: question.written.bytes, id: "screening-\(tag)") else {
             return .later(failure: "not enough memory to sign the request")
         }
         do {
@@ -49,11 +52,11 @@ extension ScreeningVerdict {
             self = .later(failure: "HTTP status \(status)")
             return
         }
-        let fields = try? JSONNode(body: body).object(["decision", "reason"])
-        switch (try? fields?["decision"]?.string(), try? fields?["reason"]?.string()) {
-        case ("allow", _): self = .allow
-        case ("deny", let reason?): self = .deny(reason: reason)
-        case ("later", _): self = .later(failure: nil)
+        let fields = try? JSONNode(body: body).object(ScreeningAnswer.object.fields.names)
+        switch (try? fields?[ScreeningAnswer.decision], try? fields?[ScreeningAnswer.reason]) {
+        case (.allow, _): self = .allow
+        case (.deny, let reason?): self = .deny(reason: reason)
+        case (.later, _): self = .later(failure: nil)
         default:
             self = .later(
                 failure: #"its response must have only a "decision" of allow, deny or later, and for deny a "reason""#)

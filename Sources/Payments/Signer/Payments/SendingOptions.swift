@@ -26,7 +26,7 @@ package struct SendingOptions: Sendable {
     /// If set, it must allow each payment, and the signer signs nothing else.
     package var screening: ScreeningProgram?
     /// Opens the audit log at the signer's gateway.
-    package var log: (@Sendable (GatewayClient) -> any PaymentLog)?
+    package var log: (@Sendable (GatewayClient) -> PaymentLog)?
     /// Whether the signer keeps its place in that log, and catches up after a failover.
     package var followsLog = false
     /// Whether the database service shuts off its old primary before it promotes a replica.
@@ -58,5 +58,6 @@ package final class SendingGate: Sendable {
 
     var isOpen: Bool { opened.load(ordering: .acquiring) }
 
-    func open() { opened.store(true, ordering: .releasing) }
+    /// Lets the signer sign and send the journal's open payments.
+    @Sendable package func open() { opened.store(true, ordering: .releasing) }
 }

@@ -157,7 +157,7 @@ struct WalletProxy: Sendable {
     /// - Returns: the field `warning`, if the response needs it.
     private func record(_ entry: SignedIDs.Entry?) async throws -> WrittenJSON.Members {
         guard let entry else { return [] }
-        return [("warning", try await signedIDs.record(entry).map(WrittenJSON.text))]
+        return [(SigningWarning.warning.name, try await signedIDs.record(entry).map(WrittenJSON.text))]
     }
 
     // MARK: The answer

@@ -52,7 +52,7 @@ struct Web3SignerCalls: Sendable {
                 hint: "GET /api/v1/eth1/publicKeys lists the available keys")
         }
         let account = try accounts.account(key.address)
-        let data = try JSONNode(body: body).members(["data"]).required("data")
+        let data = try JSONNode(body: body).members([SignerCall.data.name]).required(SignerCall.data.name)
         let bytes = try data.hex()
         let hint = "this endpoint only signs unsigned transactions that have a chain ID; use eth_sign for messages"
         let transaction: EthereumTransaction

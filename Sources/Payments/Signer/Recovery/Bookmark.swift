@@ -4,6 +4,7 @@
 import PaymentJournal
 import Primitives
 import Session
+import SignerAPI
 import TextFormats
 
 /// The journal's place in the audit log. Each earlier entry about its payments is in the journal, or in `unmatched`.
@@ -19,20 +20,29 @@ struct Bookmark: Equatable, Sendable {
 
     var json: JSONValue {
         .fields([
-            "position": position, "count": .number(signatureCount), "signatures": .array(unmatched.signatures),
-            "requests": .array(unmatched.requests),
+            "position": position, "count": .number(signatureCount),
+            "signatures": .array(unmatched.signatures.map(\.json)),
+            "requests": .array(unmatched.requests.map(\.json)),
         ])
     }
 }
 
 extension Bookmark {
     init?(_ json: JSONValue) {
-        guard let count = json.integer("count"), (0..<1 << 53).contains(count),
-            case .array(let signatures) = json.member("signatures"), case .array(let requests) = json.member("requests")
+        guard case .integer(let number) = json.member("count"), let count = number.uint64, count < 1 << 53,
+            case .array(let signatures) = json.member("signatures"),
+            case .array(let requests) = json.member("requests"),
+            let unmatched = try? LogExtract(
+                signatures: signatures.map { try RecoveredSignature(response: $0.compact()) },
+                requests: requests.map { try RecoveredRequest(response: $0.compact()) })
         else { return nil }
-        self.init(
-            position: json.member("position"), signatureCount: count,
-            unmatched: LogExtract(signatures: signatures, requests: requests))
+        self.init(position: json.member("position"), signatureCount: Int64(count), unmatched: unmatched)
+    }
+
+    /// As `POST payments/recover` has it.
+    init?(_ written: WrittenJSON) {
+        guard let json = try? JSONValue(parsing: written.bytes) else { return nil }
+        self.init(json)
     }
 }
 
@@ -44,8 +54,8 @@ struct Bookmarks: Equatable, Sendable {
     var beyondGap: Bookmark?
 
     /// Identifies their row. Another set of addresses starts at the beginning of the log.
-    static func key(caller: String, accounts: [JSONValue]) -> Int64 {
-        let text = ([caller] + accounts.map(\.line).sorted()).joined(separator: "\n")
+    static func key(caller: String, accounts: [RecoveredAccount]) -> Int64 {
+        let text = ([caller] + accounts.map(\.json.line).sorted()).joined(separator: "\n")
         return SHA256.digest(Array(text.utf8)).prefix(7).reduce(0) { $0 << 8 | Int64($1) }
     }
 
@@ -90,7 +100,7 @@ extension Records {
         try updateBookmarks(key) { bookmarks in
             var newest = bookmarks.beyondGap ?? bookmarks.complete
             let known = try KnownPayments(of: newest.unmatched, in: self)
-            newest.unmatched.signatures.removeAll { $0.text("id").map(known.isPaid) == true }
+            newest.unmatched.signatures.removeAll { $0.id.map(known.isPaid) == true }
             bookmarks = Bookmarks(complete: newest)
         }
     }

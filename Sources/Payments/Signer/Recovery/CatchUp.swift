@@ -23,7 +23,7 @@ actor CatchUp {
     private static let timeForPool = Duration.seconds(30)
 
     private let payments: Payments
-    private let log: any PaymentLog
+    private let log: PaymentLog
     private let isFenced: Bool
     /// By the chain's place among the signer's.
     private var states: [Int: CatchUpState] = [:]
@@ -33,7 +33,7 @@ actor CatchUp {
     /// Whether the log has an ID that the journal didn't have, whatever the database claims.
     private var hasFoundLoss = false
 
-    init(_ payments: Payments, log: any PaymentLog, isFenced: Bool) {
+    init(_ payments: Payments, log: PaymentLog, isFenced: Bool) {
         self.payments = payments
         self.log = log
         self.isFenced = isFenced
@@ -121,10 +121,7 @@ actor CatchUp {
         for payer in payers where consent != nil && !isFenced { try await chain.restartRecovery(of: payer) }
         let earlier = try await importOnAllChains()
         let recovery = Recovery(payments: payments, only: (chain, payers, term))
-        let run = RecoveryRun {
-            try JSONValue(parsing: await recovery.answer($0.compact()).bytes)
-        } remark: { _ in
-        }
+        let run = RecoveryRun(call: recovery.answer) { _ in }
         let outcome = try await run.importEntries(of: log)
         let obstacles = outcome.obstacles + earlier.filter { !outcome.obstacles.contains($0) }
         guard outcome.hasReachedHead else { return .interrupted(obstacles.joined(separator: " ")) }
@@ -166,8 +163,8 @@ actor CatchUp {
         if !known.unknownIDs(in: extract).isEmpty { await recordLoss() }
         var stopped: [(any PayingChain, Payer)] = []
         for chain in payments.chains { stopped += try await chain.payersStoppedByFailover().map { (chain, $0) } }
-        for page in extract.signaturePages(of: Recovery.pageSize) {
-            let signatures = try page.map { try ImportedSignature(JSONNode(body: $0.compact())) }
+        for page in extract.signaturePages(of: RecoveryStep.pageSize) {
+            let signatures = try page.map(ImportedSignature.init)
             for (chain, payer) in stopped {
                 let name = try await chain.context.nodes.name()
                 let own = signatures.filter { $0.chain == name && $0.sender == payer.address }

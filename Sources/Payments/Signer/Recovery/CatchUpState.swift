@@ -27,9 +27,6 @@ struct CatchUpState: Equatable, Sendable {
         case wait(Stage)
     }
 
-    /// Marks the refusals that need a person.
-    static let field = "failover"
-
     var stage = Stage.running
     /// It counts only for a reading of the log that begins after it.
     var consent: Consent?
@@ -71,13 +68,14 @@ struct CatchUpState: Equatable, Sendable {
             SignerError(
                 .needsConfirmation,
                 "\(cause). The signer has caught up, but another signer may still be paying from the old primary.",
-                hint: "stop the old primary for good, and run renclave payments confirm", field: Self.field)
+                hint: "stop the old primary for good, and run renclave payments confirm",
+                field: SignerRefusal.failoverField)
         case .blocked(let obstacles):
             SignerError(
                 .needsConfirmation,
                 "\(cause), and the journal may be missing payments. \(obstacles.joined(separator: " "))",
                 hint: "the signer keeps trying; if no paid ID is missing and the old primary is off, run renclave "
-                    + "payments confirm", field: Self.field)
+                    + "payments confirm", field: SignerRefusal.failoverField)
         }
     }
 }

@@ -4,34 +4,32 @@
 import ChainNaming
 import PaymentEngine
 import PaymentJournal
+import SignerAPI
 import TextFormats
 
 extension KnownPayments {
     init(of extract: LogExtract, in records: Records) throws {
         try self.init(
-            ids: (extract.signatures + extract.requests).compactMap { $0.text("id") },
-            transactions: extract.signatures.filter { $0.text("id") == nil }.compactMap(\.transaction), in: records)
+            ids: extract.signatures.compactMap(\.id) + extract.requests.map(\.id),
+            transactions: extract.signatures.filter { $0.id == nil }.compactMap {
+                ChainName.transactionID(in: $0.transaction)
+            }, in: records)
     }
 
     /// The signatures and waits that a recovery would have to import.
     func unmatched(in extract: LogExtract, caller: String, at now: Moment) -> LogExtract {
         let signatures = extract.signatures.filter { each in
-            guard let transaction = each.transaction else { return true }
-            return !matches(transaction, for: each.text("id"), nonce: each.text("nonce").flatMap { Slot($0) })
+            guard let transaction = ChainName.transactionID(in: each.transaction) else { return true }
+            return !matches(transaction, for: each.id, nonce: each.slot)
         }
         let waits = extract.waits(at: now).filter { each in
-            guard let id = each.text("id"), each.text("caller") ?? caller == caller else { return false }
-            return !wasInInbox(id) && !isPaid(id)
+            each.caller ?? caller == caller && !wasInInbox(each.id) && !isPaid(each.id)
         }
         return LogExtract(signatures: signatures, requests: waits)
     }
 
     /// The signed IDs for which the journal has no attempt at all.
     func unknownIDs(in extract: LogExtract) -> [String] {
-        extract.signatures.compactMap { $0.text("id") }.filter { !hasAttempt(for: $0) }
+        extract.signatures.compactMap(\.id).filter { !hasAttempt(for: $0) }
     }
-}
-
-extension JSONValue {
-    fileprivate var transaction: TransactionID? { text("transaction_id").flatMap { ChainName.transactionID(in: $0) } }
 }

@@ -24,13 +24,13 @@ actor LogFollower {
     /// Why a failover would need a person; nil if the log is complete and readable.
     private(set) var trouble: String?
     private let payments: Payments
-    private let log: any PaymentLog
+    private let log: PaymentLog
     private var releasedTerm: Term?
     /// In which it has compared a journal that was sending. That journal has lost nothing since.
     private var comparedTerm: Term?
     private var isOverfull = false
 
-    init(_ payments: Payments, log: any PaymentLog, options: SendingOptions) {
+    init(_ payments: Payments, log: PaymentLog, options: SendingOptions) {
         self.payments = payments
         self.log = log
         catchUp = options.followsLog ? CatchUp(payments, log: log, isFenced: options.isDatabaseFenced) : nil
@@ -156,7 +156,7 @@ actor LogFollower {
     private nonisolated func unmatched(in page: LogExtract, in term: Term, mustMatch: Bool) async throws -> LogExtract {
         guard page.count > 0 else { return page }
         let known = try await payments.journal.read { try KnownPayments(of: page, in: $0) }
-        let rejections = try page.rejections.map { try ImportedRequest(JSONNode(body: $0.compact())) }
+        let rejections = try page.rejections.map(ImportedRequest.init)
         let unknown = mustMatch ? known.unknownIDs(in: page) : []
         if !rejections.isEmpty || !unknown.isEmpty {
             try await payments.journal.write(in: term) { records in

@@ -1,84 +1,121 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
-import PaymentJournal
+import AuditLog
+import AuditReader
+import ChainNaming
+package import GatewayAccess
 import Protocol
-package import TextFormats
+import Quorum
+import Session
+import SignerAPI
+import TextFormats
+package import VerifiedLog
 
-/// The verified audit log, as far as it concerns payments. The commands supply it, because it needs the quorum file.
-package protocol PaymentLog: Sendable {
-    /// Passes on the new entries, page by page.
+/// The audit log of a fleet, or copies of it, verified against the quorum file.
+package struct PaymentLog: Sendable {
+    private let gateway: GatewayClient
+    private let trust: any LogTrust
+    private let files: [String]
+    private let archives: [String]
+
+    /// - Parameter files: if there are any, they are read instead of the gateway's logs.
+    package init(at gateway: GatewayClient, trust: any LogTrust, files: [String] = [], archives: [String] = []) {
+        self.gateway = gateway
+        self.trust = trust
+        self.files = files
+        self.archives = archives
+    }
+
+    /// Passes on the new entries about payments, page by page.
     ///
-    /// - Parameters:
-    ///   - position: from an earlier reading; nil for the whole log.
-    ///   - accounts: objects with `chain_id` and `address`.
+    /// - Parameter position: from an earlier reading; nil for the whole log.
     func read(
-        after position: JSONValue?, of accounts: [JSONValue], _ take: (LogExtract) async throws -> Void
-    ) async throws -> LogReading
+        after position: JSONValue?, of accounts: [RecoveredAccount], _ take: (LogExtract) async throws -> Void
+    ) async throws -> LogReading {
+        var log = LoggedPayments(
+            accounts: try accounts.map { account in
+                guard let chain = ChainName(account.chainID)
+                else { throw CommandFailure.failed("The signer serves an unknown chain. Upgrade this tool.") }
+                return LoggedPayments.Account(network: chain.network, chainID: chain.id, address: account.address)
+            })
+        var reading = LogReading()
+        // Whatever was signed before this moment is in a log that has the head.
+        var head: Receipt?
+        do {
+            head = try await gateway.auditHead()
+        } catch let failure as CommandFailure {
+            reading.outages = ["The enclave didn't report its latest audit log entry. \(failure.sentence)"]
+        }
+        if files.isEmpty {
+            try await readFleet(after: position, upTo: head, into: &reading) { entries in
+                for entry in entries { log.add(entry) }
+                try await take(log.take())
+            }
+        } else {
+            reading.outages += try await readFiles(upTo: head, into: &log)
+            try await take(log.take())
+        }
+        reading.hasOtherPayers = log.hasOtherPayers
+        return reading
+    }
+
+    private func readFleet(
+        after position: JSONValue?, upTo head: Receipt?, into reading: inout LogReading, _ take: LogTail.Consumer
+    ) async throws {
+        guard let start = position.map({ LogPosition($0) }) ?? LogPosition() else {
+            throw CommandFailure.failed(
+                "The journal's place in the audit log is damaged. Run renclave payments recover --whole-log.")
+        }
+        var tail = LogTail(after: start) { try await trust.liveKey(in: $0, at: gateway) }
+        try await tail.read(archives: archives, take)
+        do {
+            // A list of files is valid only at the instance that made it.
+            try await tail.read(from: gateway.withOwnConnection(), take)
+        } catch let failure as CommandFailure {
+            return reading.outages.append(failure.sentence)
+        }
+        reading.gaps = tail.gaps
+        reading.outages += tail.missing
+        guard let head else { return }
+        guard tail.reaches(head) else {
+            return reading.outages.append("The logs end before the enclave's latest entry.")
+        }
+        reading.position = tail.position.json
+    }
+
+    /// - Returns: why the files may lack signatures.
+    private func readFiles(upTo head: Receipt?, into log: inout LoggedPayments) async throws -> [String] {
+        let attestation = try trust.attestation()
+        var reader = AuditLogReader(attestation, expecting: head.map { [$0] } ?? [])
+        for path in files {
+            try await reader.read(file: path) { line in
+                if let flaw = line.flaw { throw flaw }
+                if let entry = line.entry { log.add(entry) }
+            }
+        }
+        var gaps: [String] = []
+        if head != nil, try await gateway.runs(of: attestation.quorumKey).count > 1 {
+            gaps.append(
+                "Copied files can't prove that a fleet's logs are complete. Run this command without files, and pass "
+                    + "their directory to --archive.")
+        }
+        if !reader.check.missing.isEmpty {
+            let end = log.lastTime.map { "end at \(Moment(milliseconds: $0).text)" } ?? "are empty"
+            gaps.append("The logs \(end), but the enclave has later entries.")
+        }
+        return gaps
+    }
 }
 
 /// The end of a reading.
-package struct LogReading: Sendable {
+struct LogReading: Sendable {
     /// Where the next reading continues; nil unless this one has reached the enclave's latest entry.
-    package var position: JSONValue?
+    var position: JSONValue?
     /// Where entries are missing for good, or may be. Each is a sentence.
-    package var gaps: [String] = []
+    var gaps: [String] = []
     /// Why this reading is incomplete, although a later one may not be.
-    package var outages: [String] = []
+    var outages: [String] = []
     /// Whether it has left out IDs on Solana or Tron, because other addresses have paid them.
-    package var hasOtherPayers = false
-
-    package init() {}
-}
-
-/// Signatures, requests for approval and rejections, in the form that `POST payments/recover` accepts.
-package struct LogExtract: Equatable, Sendable {
-    var signatures: [JSONValue]
-    /// Each also has its `time_ms`.
-    var requests: [JSONValue]
-
-    package init(signatures: [JSONValue] = [], requests: [JSONValue] = []) {
-        self.signatures = signatures
-        self.requests = requests
-    }
-
-    var count: Int { signatures.count + requests.count }
-
-    mutating func append(_ other: LogExtract) {
-        signatures += other.signatures
-        requests += other.requests
-    }
-
-    var rejections: [JSONValue] { requests.filter { $0.text("rejected_by") != nil } }
-
-    /// The requests that people can still reject.
-    func waits(at now: Moment) -> [JSONValue] {
-        let oldest = now.milliseconds - Limits.approvalMilliseconds
-        return requests.filter { $0.text("rejected_by") == nil && $0.integer("time_ms") ?? .max > oldest }
-    }
-
-    /// Without their times, which a signer of an earlier release refuses.
-    func requestPages(of size: Int, at now: Moment) -> [[JSONValue]] {
-        (rejections + waits(at: now)).map { request in
-            ImportedRequest.fields.reduce(JSONValue.object([])) { kept, name in
-                request.member(name).map { kept.adding(name, $0) } ?? kept
-            }
-        }.pages(of: size)
-    }
-
-    /// In the order of the nonces. No page ends between two signatures for one nonce.
-    func signaturePages(of size: Int) -> [[JSONValue]] {
-        let placed = signatures.enumerated().map { place, json in
-            (nonce: json.text("nonce").flatMap { Int($0) } ?? place, time: json.integer("time_ms") ?? 0, json: json)
-        }
-        var pages: [[JSONValue]] = []
-        var last: Int?
-        for signature in placed.sorted(by: { ($0.nonce, $0.time) < ($1.nonce, $1.time) }) {
-            if pages.last.map({ $0.count >= size && signature.nonce != last }) ?? true { pages.append([]) }
-            pages[pages.count - 1].append(signature.json)
-            last = signature.nonce
-        }
-        return pages
-    }
+    var hasOtherPayers = false
 }

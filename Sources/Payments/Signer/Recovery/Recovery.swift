@@ -10,13 +10,8 @@ import PaymentJournal
 import SignerAPI
 import TextFormats
 
-/// A signature that `POST payments/recover` has received.
+/// A signature from the audit log, with its chain and addresses parsed.
 struct ImportedSignature: Sendable {
-    private static let fields = [
-        "chain_id", "from", "id", "note", "time_ms", "nonce", "transaction_id", "cancels", "to", "name", "amount",
-        "credited", "token", "units",
-    ]
-
     let chain: ChainName
     let sender: Address
     let id: String?
@@ -30,48 +25,56 @@ struct ImportedSignature: Sendable {
     let transfer: LoggedTransfer?
     let summary: PaymentSummary
 
-    init(_ node: JSONNode) throws {
-        let fields = try node.object(Self.fields)
-        let (chainID, hash) = (try fields.required("chain_id"), try fields.required("transaction_id"))
-        guard let chain = ChainName(try chainID.string()) else {
-            throw chainID.refusal(.outOfRange, "is not a valid chain")
+    init(_ logged: RecoveredSignature) throws {
+        guard let chain = ChainName(logged.chainID) else {
+            throw RequestError(.outOfRange, "chain_id", "is not a valid chain")
         }
-        guard let transaction = ChainName.transactionID(in: try hash.string()) else {
-            throw hash.refusal(.badEncoding, "is not a valid transaction ID")
+        guard let transaction = ChainName.transactionID(in: logged.transaction) else {
+            throw RequestError(.badEncoding, "transaction_id", "is not a valid transaction ID")
+        }
+        func address(_ text: String?, _ field: String) throws -> Address {
+            guard let text else { throw RequestError(.missingField, field, "is required") }
+            return try chain.network.address(in: JSONNode(text: text, named: field))
+        }
+        guard logged.time < 1 << 48 else { throw RequestError(.outOfRange, "time_ms", "is too large") }
+        if chain.evmID != nil, logged.slot == nil {
+            throw RequestError(
+                logged.nonce == nil ? .missingField : .outOfRange, "nonce", "must be a number below 2^61")
         }
         self.chain = chain
         self.transaction = transaction
-        sender = try chain.network.address(in: fields.required("from"))
-        id = try fields["id"]?.string()
-        note = try fields["note"]?.note()
-        time = Moment(milliseconds: Int64(try fields.required("time_ms").amount(bits: 48).low))
-        nonce = chain.evmID == nil ? nil : Int64(try fields.required("nonce").amount(bits: 61).low)
-        isCancellation = try fields["cancels"]?.truth() == true
-        summary = try PaymentSummary(
-            recipient: fields["to"]?.string(), name: fields["name"]?.string(), amount: fields["amount"]?.string())
-        transfer = try fields["units"].map { units in
+        sender = try address(logged.from, "from")
+        id = logged.id
+        note = try logged.note.map { try JSONNode(text: $0, named: "note").note() }
+        time = Moment(milliseconds: logged.time)
+        nonce = chain.evmID == nil ? nil : logged.slot
+        isCancellation = logged.isCancellation
+        summary = PaymentSummary(recipient: logged.to, name: logged.recipientName, amount: logged.amount)
+        transfer = try logged.units.map { units in
             try LoggedTransfer(
-                recipient: chain.network.address(in: fields["credited"] ?? fields.required("to")),
-                amount: units.amount(), token: fields["token"].map(chain.network.address))
+                recipient: address(logged.credited ?? logged.to, "to"), amount: units,
+                token: logged.token.map { try address($0, "token") })
         }
     }
 }
 
-/// A request for approvals, or its rejection, that `POST payments/recover` has received.
-struct ImportedRequest: Sendable {
-    static let fields = ["id", "caller", "note", "rejected_by", "rejection_reason"]
+extension RecoveredSignature {
+    /// nil without a nonce, and for one that is too large for the journal.
+    var slot: Slot? { nonce.flatMap { $0 < Amount(1 << 61) ? Slot($0.low) : nil } }
+}
 
+/// A request for approvals, or its rejection, as the journal stores it.
+struct ImportedRequest: Sendable {
     let id: PaymentID
     let caller: String
     let review: Review
 
-    init(_ node: JSONNode) throws {
-        let fields = try node.object(Self.fields + ["time_ms"])
-        id = PaymentID(try fields.required("id").string())
-        caller = try fields["caller"]?.string() ?? ""
-        if let name = try fields["rejected_by"]?.string() {
-            let reason = try fields["rejection_reason"]?.string()
-            review = Review(rejections: [Rejection(note: try fields["note"]?.note(), name: name, reason: reason)])
+    init(_ logged: RecoveredRequest) throws {
+        id = PaymentID(logged.id)
+        caller = logged.caller ?? ""
+        if let name = logged.rejectedBy {
+            let note = try logged.note.map { try JSONNode(text: $0, named: "note").note() }
+            review = Review(rejections: [Rejection(note: note, name: name, reason: logged.rejectionReason)])
         } else {
             // The log doesn't name the inbox request, so the signer can't follow it.
             review = Review(exposure: .unknown)
@@ -82,9 +85,6 @@ struct ImportedRequest: Sendable {
 /// Answers `POST payments/recover`. `renclave payments recover` verifies the audit log, and sends its signatures here
 /// in pages. A client of the signer can already confirm the journal, so this trusts it with nothing new.
 struct Recovery: Sendable {
-    /// The most signatures in one call, unless one nonce has more.
-    static let pageSize = 1000
-
     let payments: Payments
     /// Set while the signer catches up by itself. It then leaves the other addresses alone.
     var only: (chain: any PayingChain, payers: [Payer], term: Term)?
@@ -94,20 +94,19 @@ struct Recovery: Sendable {
         return only.payers.map { (only.chain, $0) }
     }
 
-    func answer(_ body: [UInt8]) async throws -> WrittenJSON {
+    func answer(_ step: RecoveryStep) async throws -> RecoveryProgress {
         try payments.journal.requireDurable()
-        let object = try JSONNode(body: body).object(["signatures", "requests", "complete", "term", "bookmark"])
-        let requests = try (object["requests"]?.elements(atMost: Self.pageSize) ?? []).map(ImportedRequest.init)
-        let signatures = try await signatures(in: object)
-        let isComplete = try object["complete"]?.truth() == true
-        let bookmark = try object["bookmark"].map { node in
-            guard let read = Bookmark(try JSONValue(parsing: WrittenJSON(node).bytes)) else {
-                throw node.refusal(.outOfRange, "is not a valid bookmark")
+        let requests = try (step.requests ?? []).map(ImportedRequest.init)
+        let signatures = try await signatures(in: step)
+        let isComplete = step.isComplete
+        let bookmark = try step.bookmark.map { written in
+            guard let read = Bookmark(written) else {
+                throw RequestError(.outOfRange, "bookmark", "is not a valid bookmark")
             }
             return read
         }
         var (claimed, obstacles) = try await claim()
-        let term = try payments.journal.requireTerm(only?.term ?? object["term"].map { Term(try $0.string()) ?? -1 })
+        let term = try payments.journal.requireTerm(only?.term ?? step.term.map { Term($0) ?? -1 })
         let (key, hasAll, isManual) = (try await payments.bookmarkKey(), obstacles.isEmpty, only == nil)
         let start = try await payments.journal.write(in: term) { records in
             if isManual { try records.markAsRecovered() }
@@ -133,18 +132,20 @@ struct Recovery: Sendable {
         if isComplete {
             obstacles += surveys.contains(.awaitsExpiry) ? [.awaitsExpiry] : try await confirm(claimed, in: term)
         }
-        return .object([
-            ("accounts", WrittenJSON(.array(try await Payments.named(accounts)))),
-            ("awaits_expiry", WrittenJSON(.bool(surveys.contains(.awaitsExpiry)))),
-            ("up_to_date", WrittenJSON(.bool(surveys.allSatisfy { $0 == .surveyed(isUpToDate: true) }))),
-            ("conflicts", .list(conflicts.map(WrittenJSON.text))), ("obstacles", .list(obstacles.map(\.body))),
-            ("term", .text("\(term)")), ("bookmark", WrittenJSON(start.json)),
-        ])
+        let named = try await Payments.named(accounts)
+        return RecoveryProgress { progress in
+            progress.accounts = named
+            progress.awaitsExpiry = surveys.contains(.awaitsExpiry)
+            progress.isUpToDate = surveys.allSatisfy { $0 == .surveyed(isUpToDate: true) }
+            progress.conflicts = conflicts
+            progress.obstacles = obstacles.map(SignerRefusal.init)
+            progress.term = "\(term)"
+            progress.bookmark = WrittenJSON(start.json)
+        }
     }
 
-    private func signatures(in object: JSONBody) async throws -> [ImportedSignature] {
-        let signatures = try (object["signatures"]?.elements(atMost: 20 * Self.pageSize) ?? []).map(
-            ImportedSignature.init)
+    private func signatures(in step: RecoveryStep) async throws -> [ImportedSignature] {
+        let signatures = try (step.signatures ?? []).map(ImportedSignature.init)
         for signature in signatures {
             guard let chain = try await payments.chain(named: signature.chain) else {
                 throw RequestError(
@@ -186,11 +187,15 @@ struct Recovery: Sendable {
 
 extension Payments {
     /// As a ``PaymentLog`` names them.
-    static func named(_ accounts: [(chain: any PayingChain, payer: Payer)]) async throws -> [JSONValue] {
-        var named: [JSONValue] = []
+    static func named(_ accounts: [(chain: any PayingChain, payer: Payer)]) async throws -> [RecoveredAccount] {
+        var named: [RecoveredAccount] = []
         for (chain, payer) in accounts {
             let name = try await chain.context.nodes.name()
-            named.append(.fields(["chain_id": .string(name.id), "address": .string(payer.address.description)]))
+            named.append(
+                RecoveredAccount {
+                    $0.chainID = name.id
+                    $0.address = payer.address.description
+                })
         }
         return named
     }

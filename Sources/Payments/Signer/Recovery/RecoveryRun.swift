@@ -3,9 +3,11 @@
 
 import ChainNaming
 import Contract
+import PaymentJournal
 import QuotedText
 import Session
-package import TextFormats
+package import SignerAPI
+import TextFormats
 
 /// The steps of a recovery, as calls of `POST payments/recover`. `renclave payments recover` and a signer that catches
 /// up after a failover both take them, so both require the same evidence.
@@ -20,8 +22,7 @@ package struct RecoveryRun: Sendable {
         package let obstacles: [String]
         package let hasOtherPayers: Bool
         let hasReachedHead: Bool
-        /// nil from a signer of an earlier release.
-        fileprivate let term: JSONValue?
+        fileprivate let term: String
         fileprivate let bookmark: Bookmark?
     }
 
@@ -36,11 +37,12 @@ package struct RecoveryRun: Sendable {
     /// Over twice as long as it takes on Tron until every earlier transaction has expired.
     private static let longestExpiry = Duration.seconds(900)
 
-    private let call: @Sendable (JSONValue) async throws -> JSONValue
+    private let call: @Sendable (RecoveryStep) async throws -> RecoveryProgress
     private let remark: @Sendable (String) -> Void
 
     package init(
-        call: @escaping @Sendable (JSONValue) async throws -> JSONValue, remark: @escaping @Sendable (String) -> Void
+        call: @escaping @Sendable (RecoveryStep) async throws -> RecoveryProgress,
+        remark: @escaping @Sendable (String) -> Void
     ) {
         self.call = call
         self.remark = remark
@@ -48,28 +50,30 @@ package struct RecoveryRun: Sendable {
 
     /// Stops the signer, and imports what its journal may have lost. A gateway can have a lost request signed late, so
     /// the log is read only after the expiry.
-    package func importEntries(of log: any PaymentLog, fromBookmark: Bool = true) async throws -> Outcome {
-        let first = try await call(.object([]))
+    package func importEntries(of log: PaymentLog, fromBookmark: Bool = true) async throws -> Outcome {
+        let first = try await call(RecoveryStep())
         remark("The signer won't make any payments until this recovery is complete.")
         let start = try await awaitExpiry(after: first)
-        let accounts = start.list("accounts")
-        let known = (fromBookmark ? start.member("bookmark") : nil).flatMap { Bookmark($0) } ?? Bookmark()
+        let accounts = start.accounts
+        let known = (fromBookmark ? Bookmark(start.bookmark) : nil) ?? Bookmark()
         var extract = known.unmatched
         let reading = try await log.read(after: known.position, of: accounts) { extract.append($0) }
-        var outages = reading.outages
-        outages += try await importRequests(of: extract)
-        let provesAbsence = accounts.contains { $0.text("chain_id").flatMap { ChainName($0) }?.evmID == nil }
+        for page in (extract.rejections + extract.waits(at: .now)).pages(of: RecoveryStep.pageSize) {
+            _ = try await call(RecoveryStep { $0.requests = page })
+        }
+        let outages = reading.outages
+        let provesAbsence = accounts.contains { ChainName($0.chainID)?.evmID == nil }
         var conflicts: Set<String> = []
-        for page in extract.signaturePages(of: Recovery.pageSize) + [[]] {
-            let answer = try await call(.fields(["signatures": .array(page)]))
-            for case .string(let id) in answer.list("conflicts") { conflicts.insert(id) }
+        for page in extract.signaturePages(of: RecoveryStep.pageSize) + [[]] {
+            let answer = try await call(RecoveryStep { $0.signatures = page })
+            conflicts.formUnion(answer.conflicts)
             try await awaitOutcomes(after: answer, provesAbsence: provesAbsence)
         }
         let count = known.signatureCount + Int64(extract.signatures.count - known.unmatched.signatures.count)
         return Outcome(
-            addresses: accounts.compactMap { $0.text("address") }, signatureCount: count, conflicts: conflicts.sorted(),
+            addresses: accounts.map(\.address), signatureCount: count, conflicts: conflicts.sorted(),
             obstacles: outages + reading.gaps + conflicts.sorted().map(Self.sentence(ofConflict:)),
-            hasOtherPayers: reading.hasOtherPayers, hasReachedHead: reading.position != nil, term: start.member("term"),
+            hasOtherPayers: reading.hasOtherPayers, hasReachedHead: reading.position != nil, term: start.term,
             bookmark: outages.isEmpty ? reading.position.map { Bookmark(position: $0, signatureCount: count) } : nil)
     }
 
@@ -77,12 +81,14 @@ package struct RecoveryRun: Sendable {
     ///
     /// - Returns: all obstacles.
     package func finish(_ outcome: Outcome) async throws -> [String] {
-        let bookmark = outcome.term == nil ? nil : outcome.bookmark?.json
-        let answer = try await call(
-            .fields(["complete": .bool(outcome.obstacles.isEmpty), "term": outcome.term, "bookmark": bookmark]))
-        let errors = outcome.obstacles.isEmpty ? answer.list("obstacles") : []
-        return outcome.obstacles
-            + errors.map { ($0.text("error") ?? "") + ($0.text("hint").map { " Hint: \($0)." } ?? "") }
+        let step = RecoveryStep {
+            $0.isComplete = outcome.obstacles.isEmpty
+            $0.term = outcome.term
+            $0.bookmark = outcome.bookmark.map { WrittenJSON($0.json) }
+        }
+        let answer = try await call(step)
+        guard outcome.obstacles.isEmpty else { return outcome.obstacles }
+        return answer.obstacles.map { $0.sentence + ($0.fields.hint.map { " Hint: \($0)." } ?? "") }
     }
 
     private static func sentence(ofConflict id: String) -> String {
@@ -93,45 +99,33 @@ package struct RecoveryRun: Sendable {
     }
 
     /// - Returns: the first response that doesn't wait for earlier transactions to expire.
-    private func awaitExpiry(after first: JSONValue) async throws -> JSONValue {
+    private func awaitExpiry(after first: RecoveryProgress) async throws -> RecoveryProgress {
         var answer = first
-        if answer.member("awaits_expiry") == .bool(true) { remark(Self.expiryRemark) }
+        if answer.awaitsExpiry { remark(Self.expiryRemark) }
         let deadline = ContinuousClock.now + Self.longestExpiry
-        while answer.member("awaits_expiry") == .bool(true) {
+        while answer.awaitsExpiry {
             guard .now < deadline else {
                 throw CommandFailure.failed(
                     "The node's finalized block is behind or isn't advancing, so the recovery can't continue.",
                     hint: "Check the node with renclave doctor --node CHAIN=URL, and then run this command again.")
             }
             try await Task.sleep(for: .seconds(1))
-            answer = try await call(.object([]))
+            answer = try await call(RecoveryStep())
         }
         return answer
     }
 
     /// On Solana and Tron, proving that a transaction was never mined takes any number of surveys.
-    private func awaitOutcomes(after first: JSONValue, provesAbsence: Bool) async throws {
+    private func awaitOutcomes(after first: RecoveryProgress, provesAbsence: Bool) async throws {
         var answer = first
         for count in 0..<(provesAbsence ? Int.max : Self.mostSurveys) {
-            if answer.member("up_to_date") == .bool(true) { return }
+            if answer.isUpToDate { return }
             if count == Self.quickSurveys {
                 remark("Waiting for the node, while the signer finds out which transactions were mined.")
             }
             let next = ContinuousClock.now + .milliseconds(250)
-            answer = try await awaitExpiry(after: call(.object([])))
+            answer = try await awaitExpiry(after: call(RecoveryStep()))
             if provesAbsence, count >= Self.quickSurveys { try await Task.sleep(until: next) }
-        }
-    }
-
-    /// - Returns: why the journal may lack rejections.
-    private func importRequests(of extract: LogExtract) async throws -> [String] {
-        do {
-            for page in extract.requestPages(of: Recovery.pageSize, at: .now) {
-                _ = try await call(.fields(["requests": .array(page)]))
-            }
-            return []
-        } catch let refusal as SignerRefusal where refusal.reason == Reason.unknownField.rawValue {
-            return ["The signer is too old to import rejections, so it could pay a rejected ID. Upgrade the signer."]
         }
     }
 }

@@ -29,16 +29,15 @@ struct RecentPayments: Sendable {
         private static let fields = Fields(ReportCalls.PaymentKeys.keys).names
 
         init(_ payment: ReportedPayment) {
-            let all = payment.json
             number = payment.number
-            chain = all.text("chain") ?? ""
-            sender = all.text("from") ?? ""
-            money = all.text("quantity").flatMap { WholeUnits($0) }.map { ($0, all.text("symbol") ?? "") }
+            chain = payment.chainWord
+            sender = payment.from
+            money = payment.quantity.flatMap { WholeUnits($0) }.map { ($0, payment.symbol ?? "") }
             isWaiting = payment.state == .waiting
             isOpen = (isWaiting ? payment.goesOn : payment.isOpen) && !payment.isCancelling
             isWatched = [.sent, .stuck, .mined].contains(payment.state) && !payment.isFinal
             let mark = isOpen ? WrittenJSON(.bool(true)) : nil
-            json = .object(all.reportMembers(named: Self.fields) + [("open", mark)])
+            json = .object(payment.json.reportMembers(named: Self.fields) + [("open", mark)])
         }
     }
 

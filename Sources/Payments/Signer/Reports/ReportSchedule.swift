@@ -23,12 +23,6 @@ struct ReportSchedule: Sendable {
     private var lastChange = Duration.zero
     private var lastBalances: (start: Duration, end: Duration, count: Int)?
     private var earliestBalances = Duration.zero
-    private var earliestHealth = Duration.zero
-
-    func includesHealth(at now: Duration) -> Bool { now >= earliestHealth }
-
-    /// A gateway of an earlier release refuses `problems` and `next_ms`.
-    mutating func recordOlderGateway(at now: Duration) { earliestHealth = now + Self.pauseAfterRefusal }
 
     func mayReport(at now: Duration) -> Bool { now >= earliestReport }
 

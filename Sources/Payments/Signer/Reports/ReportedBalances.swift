@@ -44,7 +44,7 @@ extension PaymentTerms {
             }
         }
         let fields = Fields(ReportCalls.BalanceKeys.keys).names
-        return balances.map { .object($0.json.reportMembers(named: fields)) }
+        return balances.map { .object($0.reported.json.reportMembers(named: fields)) }
     }
 }
 

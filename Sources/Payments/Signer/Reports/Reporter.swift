@@ -124,7 +124,7 @@ actor Reporter {
                 }
             }
             for report in reports where payments.chains.contains(where: { $0.owns(report.account) }) {
-                items.append(RecentPayments.Item(try ReportedPayment(body: report.json.bytes)))
+                items.append(RecentPayments.Item(report.reported))
             }
         }
         return items
@@ -137,7 +137,7 @@ actor Reporter {
     }
 
     private func healthFields(isLast: Bool) async -> WrittenJSON.Members {
-        guard let health, schedule.includesHealth(at: now) else { return [] }
+        guard let health else { return [] }
         let problems = await health.problems.prefix(ReportCalls.mostProblems).map {
             WrittenJSON.object([
                 ("kind", .text($0.kind.rawValue)), ("subject", .text($0.chain)), ("text", .reported($0.text)),
@@ -160,7 +160,6 @@ actor Reporter {
         let room = schedule.mostBytes - WrittenJSON.object(head + [("payments", .list([]))]).bytes.count
         let body = WrittenJSON.object(head + [("payments", recent.list(within: room))]).bytes
         let status = try? await gateway.call(ReportCalls.add, body).status
-        if status == 400, !added.isEmpty { return schedule.recordOlderGateway(at: time) }
         schedule.recordReport(of: body.count, madeAt: time, status: status)
         if let status, status != 200 { logger.debug("the gateway refused a report", metadata: ["status": "\(status)"]) }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 import GatewayAccess
 import NIOHTTP1
@@ -29,10 +30,11 @@ struct IdempotencyKey: Sendable {
     }
 
     /// Lets a malformed body pass, because its route refuses it with a better error.
-    func requireHonored(on route: SignerRoute, body: [UInt8]) throws(RequestError) {
-        switch route {
-        case .payments(.submit):
-            if let id = try? JSONNode(body: body).object()["id"] { try requireSame(as: id) }
+    func requireHonored(on call: SignerCall, body: [UInt8]) throws(RequestError) {
+        switch call {
+        case .pay:
+            guard let id = try? PaymentOrder(request: body).terms.id else { return }
+            try requireSame(as: JSONNode(text: id, named: "id"))
         case .wallet(.sign):
             guard let fields = try? JSONNode(body: body).object() else { return }
             if let id = fields[WalletCalls.request.paymentID.name] { return try requireSame(as: id) }
@@ -45,7 +47,8 @@ struct IdempotencyKey: Sendable {
             let methods = ((try? RPCMessage(body))?.calls ?? []).compactMap(\.method)
             let signing = methods.compactMap { EthereumMethods.SigningMethod(rawValue: $0) }
             guard signing.allSatisfy({ $0 == .sign || $0 == .personalSign }) else { throw Self.notForSignatures }
-        case .payments, .wallet, .publicKeys, .upcheck, .healthcheck, .ready, .metrics, .budgets, .balances, .events,
+        case .list, .show, .cancel, .check, .confirm, .recover, .wallet, .publicKeys, .upcheck, .healthcheck, .ready,
+            .metrics, .budgets, .balances, .events,
             .openAPI:
             // Repeating these pays nothing.
             break

@@ -16,15 +16,15 @@ struct SignerHead: Route {
 
     init(_ head: HTTPRequestHead, access: SignerAccess) throws(RequestError) {
         route = try SignerRoute(head, access: access)
-        key = route.method == .POST ? try IdempotencyKey(in: head.headers) : nil
+        key = route.method == .post ? try IdempotencyKey(in: head.headers) : nil
     }
 
     var isOpen: Bool { route.isOpen }
 
     /// Refuses a request of which the route would drop a part that could decide a payment.
     func requireHonored(with body: [UInt8]) throws(RequestError) {
-        try key?.requireHonored(on: route, body: body)
-        if case .payments(.cancel) = route { try UnreadOptions.refuse(unreadBody: body) }
+        try key?.requireHonored(on: route.call, body: body)
+        if route.call == .cancel { try UnreadOptions.refuse(unreadBody: body) }
     }
 }
 

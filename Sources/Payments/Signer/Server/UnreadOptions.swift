@@ -35,18 +35,18 @@ enum UnreadOptions {
         String(name.lowercased().trimmingPrefix("x-").trimmingPrefix("renclave-")).lettersAndDigits
     }
 
-    static func refuse(query: Substring, headers: HTTPHeaders, on route: SignerRoute) throws(RequestError) {
-        switch route {
-        case .upcheck, .healthcheck, .ready, .metrics, .openAPI, .payments(.list), .events:
+    static func refuse(query: Substring, headers: HTTPHeaders, on call: SignerCall) throws(RequestError) {
+        switch call {
+        case .upcheck, .healthcheck, .ready, .metrics, .openAPI, .list, .events:
             // The last two read their own queries, and the others decide nothing.
             return
-        case .payments(.show), .balances, .budgets, .publicKeys:
+        case .show, .balances, .budgets, .publicKeys:
             // The client would take the response for one that is filtered.
             guard let filter = parameters(in: query).first(where: { paymentFields.contains($0.name) }) else { return }
             throw RequestError(
                 .unknownField, message: "This call can't filter by \(filter.name).",
                 hint: "remove the query parameter, and filter the response")
-        case .rpc, .payments, .wallet, .signBatch, .signBytes:
+        case .rpc, .pay, .cancel, .check, .confirm, .recover, .wallet, .signBatch, .signBytes:
             guard parameters(in: query).allSatisfy({ isHarmless($0.name, $0.value) }) else {
                 throw RequestError(
                     .unknownField, message: "This call doesn't accept query parameters. Nothing was done.", hint: hint)

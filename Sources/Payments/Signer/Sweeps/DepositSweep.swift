@@ -11,6 +11,7 @@ import PaymentLists
 import QuotedText
 import Session
 import SignerAPI
+import SignerClient
 import TextFormats
 
 /// Carries out the ``SweepPlan`` of one deposit.
@@ -161,7 +162,7 @@ struct DepositSweep: Sendable {
     private mutating func readJournal() async throws {
         if number == nil { number = try await currentNumber() }
         result.move = try await route.mover.find(moveID)
-        if let to = result.move?.json.text("to"), route.names.chain.address(written: to) != route.destination {
+        if let to = result.move?.to, route.names.chain.address(written: to) != route.destination {
             throw CommandFailure.failed(
                 """
                 An earlier sweep of this deposit, to \(to.quoted), isn't final yet. Run that sweep \
@@ -202,7 +203,7 @@ struct DepositSweep: Sendable {
     private static func isOver(_ payment: ReportedPayment) -> Bool { payment.isFinal || payment.state == .cancelled }
 
     private static func recorded(_ payment: ReportedPayment, in asset: Currency) throws -> SweepPlan.Recorded {
-        guard payment.json.text("symbol") == asset.symbol, let quantity = payment.json.text("quantity"),
+        guard payment.symbol == asset.symbol, let quantity = payment.quantity,
             let amount = Amount(quantity, decimals: asset.decimals)
         else { throw CommandFailure.failed("The journal already has a different payment with this sweep's ID.") }
         let lacksFunds = payment.lacksFunds
@@ -256,7 +257,7 @@ struct DepositSweep: Sendable {
         if Self.isSigned(result.topUp) { claim.topUp = nil }
         if Self.isSigned(result.move) { claim.move = nil }
         claim.awaitsApproval = [result.topUp, result.move].contains {
-            $0?.state == .waiting && $0?.json.text("reason") == Reason.approvalRequired.rawValue
+            $0?.state == .waiting && $0?.reason == Reason.approvalRequired.rawValue
         }
     }
 
@@ -330,7 +331,7 @@ struct DepositSweep: Sendable {
 
     /// A coin has no top-up that names its wallet in the audit log. A new note would repeat a rejected request.
     private var note: String? {
-        if let move = result.move { return move.json.text("note") }
+        if let move = result.move { return move.note }
         let label = "\(route.order.seedType) \(result.data)"
         let isPlain = !result.data.isEmpty && label.utf8.allSatisfy { (0x20...0x7E).contains($0) }
         return plan.isCoin && isPlain && label.count <= Self.longestNote ? label : nil
@@ -375,7 +376,7 @@ struct DepositSweep: Sendable {
 
     /// The signer advises to change the note or to pay in parts, which a sweep can't do.
     private func hint(for refusal: SignerRefusal) -> String? {
-        if refusal.reason == "rejected" {
+        if refusal.reason == Reason.rejected.rawValue {
             let step =
                 plan.hasRequestedMove
                 ? cancelCommand : "cancel \(topUpID(topUpCount).quoted) from the wallet of --gas-from"
@@ -383,7 +384,7 @@ struct DepositSweep: Sendable {
                 "ask the approvers first, because the next sweep is a new payment that a budget can permit; "
                 + "to allow it, cancel this one with the same --caller and --state: \(step)"
         }
-        let neverFits = refusal.reason == "over_budget" && refusal.json.integer("retry_after_ms") == nil
+        let neverFits = refusal.reason == Reason.overBudget.rawValue && refusal.fields.retryAfter == nil
         return neverFits
             ? "a deposit is always swept in full, so the members must raise the limit with renclave rules budget"
             : refusal.hint

@@ -9,6 +9,8 @@ import PaymentJournal
 package import PaymentLists
 import QuotedText
 import Session
+package import SignerAPI
+package import SignerClient
 
 /// What `renclave sweep` is asked to do.
 package struct SweepOrder: Sendable {
@@ -145,12 +147,9 @@ package struct SweepRun {
         own.wallets = deposits.map { WalletSource(seedType: order.seedType, seedData: $0, strength: nil) } + own.wallets
         // A signer that stops at once must not start on the journal's open payments.
         if onlySurveying { own.sending.gate = SendingGate() }
-        let (route, sweeps) = try await Signer.withSigner(own, client: client, logger: logger) { signer, url in
-            guard let terms = signer.paymentCalls?.terms else {
-                throw CommandFailure.misuse("A sweep requires --node.")
-            }
-            let mover = try SignerClient(url: url, from: "The signer's URL", patience: patience)
-            let route = try await SweepRoute(order, terms, through: mover)
+        let (route, sweeps) = try await Signer.withSigner(own, client: client, logger: logger) { signer in
+            let route = try await SweepRoute(
+                order, signer.calls.terms, through: SignerClient(signer, patience: patience))
             var batch = SweepBatch(route.chain.context.payers.prefix(deposits.count), on: route)
             await batch.survey()
             batch.earlierClaims = claims

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import NodeAccess
+import SignerClient
 
 /// The sweeps of one signer. It admits them a few at a time, so that each top-up follows fresh prices and budgets.
 struct SweepBatch {

@@ -13,6 +13,7 @@ import RuleAnalysis
 import Rules
 import Session
 import SignerAPI
+import SignerClient
 import TextFormats
 import Wallets
 

@@ -35,10 +35,6 @@ struct ChainPart {
         names = chosen.names
     }
 
-    var identity: WrittenJSON.Members {
-        [("chain", .text(names.chain.word)), ("chain_id", .text(names.chain.id)), ("from", .text("\(payer.address)"))]
-    }
-
     /// Also confirms each token's decimals, which `POST payments` does only before it signs.
     func resolve(_ transfers: [NamedTransfer]) async throws -> [Result<ResolvedTransfer, SignerError>] {
         var reported: [Address?: Int] = [:]
@@ -81,29 +77,43 @@ struct ChainPart {
         }
     }
 
-    func totals() async throws -> [WrittenJSON] {
-        var totals: [WrittenJSON] = []
+    func totals() async throws -> [CheckedTotal] {
+        var totals: [CheckedTotal] = []
         for (asset, sum) in sums.sorted(by: { $0.key.symbol < $1.key.symbol }) {
-            let comparison = Self.comparison(sum.amount, with: try await balance(of: asset), of: asset)
-            totals.append(.object(comparison + identity.filter { $0.name != "chain_id" }))
+            let balance = try await balance(of: asset)
+            totals.append(
+                CheckedTotal {
+                    $0.amount = asset.text(sum.amount)
+                    $0.balance = asset.text(balance)
+                    $0.isEnough = sum.amount <= balance
+                    $0.chain = names.chain.word
+                    $0.from = payer.address.description
+                })
         }
         return totals
     }
 
+    func summary() async throws -> CheckedChain {
+        let fees = try await fees()
+        return CheckedChain {
+            $0.chain = names.chain.word
+            $0.chainID = names.chain.id
+            $0.from = payer.address.description
+            $0.fees = fees
+        }
+    }
+
     /// The highest fees, against the coins that the payments leave; nil without an estimate.
-    func fees() async throws -> WrittenJSON? {
+    private func fees() async throws -> CheckedFees? {
         guard !sums.isEmpty, let fees = FeeSample.total(of: sums.values.map { ($0.sample, $0.count) }) else {
             return nil
         }
         let left = try await balance(of: names.coin).reduced(by: sums[names.coin]?.amount ?? .zero)
-        return .object(Self.comparison(fees, with: left, of: names.coin))
-    }
-
-    private static func comparison(_ amount: Amount, with balance: Amount, of asset: Currency) -> WrittenJSON.Members {
-        [
-            ("amount", .text(asset.text(amount))), ("balance", .text(asset.text(balance))),
-            ("enough", WrittenJSON(.bool(amount <= balance))),
-        ]
+        return CheckedFees {
+            $0.amount = names.coin.text(fees)
+            $0.balance = names.coin.text(left)
+            $0.isEnough = fees <= left
+        }
     }
 
     private func balance(of asset: Currency) async throws -> Amount {

@@ -25,15 +25,15 @@ struct ListCheck: Sendable {
         let resolved: ResolvedTransfer
     }
 
-    /// What the journal knows of a row. Only written JSON is kept of its payment, because a list can be long.
+    /// What the journal knows of a row.
     private enum Row {
         case invalid(SignerError)
         /// With its payment, if it was requested before.
-        case toPay(Payable, earlier: WrittenJSON?, Review)
+        case toPay(Payable, earlier: ReportedPayment?, Review)
         /// A person has rejected it, and the row doesn't ask again.
-        case rejected(Payable, earlier: WrittenJSON?, Rejection)
+        case rejected(Payable, earlier: ReportedPayment?, Rejection)
         /// It is signed or cancelled, so a request changes nothing.
-        case settled(PaymentSummary, AccountRow, WrittenJSON)
+        case settled(PaymentSummary, AccountRow, ReportedPayment)
     }
 
     let terms: PaymentTerms
@@ -44,7 +44,7 @@ struct ListCheck: Sendable {
 
     private var payments: Payments { terms.payments }
 
-    func answer(for written: [Result<WrittenPayment, SignerError>]) async throws -> WrittenJSON {
+    func answer(for written: [Result<WrittenPayment, SignerError>]) async throws -> CheckedList {
         var parts: [Int: ChainPart] = [:]
         let rows = try await rows(written, resolved: resolve(written, into: &parts))
         if parts.isEmpty {
@@ -56,20 +56,20 @@ struct ListCheck: Sendable {
         }
         let holder = rules.budgets.isEmpty ? nil : try await terms.rules.runs().holder
         var forecast = RulesForecast(rules, holder: holder)
-        let entries = try rows.map { try json($0, parts, &forecast) }
-        var (chains, totals): ([WrittenJSON.Members], [WrittenJSON]) = ([], [])
-        var obstacle: SignerError?
+        var list = CheckedList()
+        list.rulesVersion = Int64(clamping: rules.version)
+        list.payments = try rows.map { try checked($0, parts, &forecast) }
+        list.budgets = forecast.budgets
         for part in parts.values.sorted(by: { $0.firstRow < $1.firstRow }) {
-            if obstacle == nil { obstacle = try await part.obstacle() }
-            totals += try await part.totals()
-            chains.append(part.identity + [("fees", try await part.fees())])
+            if list.obstacle == nil { list.obstacle = try await part.obstacle().map(SignerRefusal.init) }
+            list.totals += try await part.totals()
+            list.chains.append(try await part.summary())
         }
-        return .object(
-            chains[0] + [
-                ("rules_version", WrittenJSON(.number(rules.version))), ("payments", .list(entries)),
-                ("totals", .list(totals)), ("chains", .list(chains.map(WrittenJSON.object))),
-                ("budgets", forecast.budgets), ("obstacle", obstacle?.body),
-            ])
+        list.chain = list.chains[0].chain
+        list.chainID = list.chains[0].chainID
+        list.from = list.chains[0].from
+        list.fees = list.chains[0].fees
+        return list
     }
 
     /// Each chain resolves all of its rows together.
@@ -146,9 +146,9 @@ struct ListCheck: Sendable {
             review.merge(recovered: try records.recoveredReview(of: written.id, caller: payments.caller) ?? Review())
             let rejection = isList ? review.rejections.last : review.rejection(ofNote: written.note)
             guard let rejection, report?.payment.continues(as: payments.caller) != true else {
-                return .toPay(payable, earlier: report?.json, review)
+                return .toPay(payable, earlier: report?.reported, review)
             }
-            return .rejected(payable, earlier: report?.json, rejection)
+            return .rejected(payable, earlier: report?.reported, rejection)
         }
         guard let report = try records.report(withID: written.id, caller: payments.caller) else {
             let payable = try resolved.get()
@@ -172,45 +172,51 @@ struct ListCheck: Sendable {
             // A payment with an unknown outcome is never signed again, so it must not count against the balance.
             let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
             return isSettled
-                ? .settled(payable.named.summary, report.account, report.json) : try unsigned(payable, after: report)
+                ? .settled(payable.named.summary, report.account, report.reported)
+                : try unsigned(payable, after: report)
         } catch {
             guard written.repeats(report, from: sender, among: payments) else { throw error }
-            return .settled(report.payment.summary, report.account, report.json)
+            return .settled(report.payment.summary, report.account, report.reported)
         }
     }
 
-    private func json(_ row: Row, _ parts: [Int: ChainPart], _ forecast: inout RulesForecast) throws -> WrittenJSON {
-        func understood(_ summary: PaymentSummary, _ chain: ChainName, _ sender: Address?) -> WrittenJSON.Members {
-            [
-                ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
-                ("amount", summary.amount.map(WrittenJSON.text)), ("chain", .text(chain.word)),
-                ("from", sender.map { .text($0.description) }),
-            ]
-        }
-        func members(of rejection: Rejection?) -> WrittenJSON.Members {
-            guard let rejection else { return [] }
-            return [("rejected", WrittenJSON(.bool(true))), ("rejected_by", rejection.name.map(WrittenJSON.text))]
-        }
+    private func checked(_ row: Row, _ parts: [Int: ChainPart], _ forecast: inout RulesForecast) throws -> CheckedRow {
+        var checked = CheckedRow()
         switch row {
-        case .invalid(let error): return .object([("error", error.body)])
+        case .invalid(let error): checked.error = SignerRefusal(error)
         case .settled(let summary, let account, let payment):
-            return .object(understood(summary, account.chain, account.sender) + [("payment", payment)])
+            checked.describe(summary, on: account.chain, from: account.sender)
+            checked.payment = payment
         case .rejected(let payable, let earlier, let rejection):
-            let payment = understood(payable.named.summary, payable.named.chain, parts[payable.place]?.payer.address)
-            return .object(
-                payment + members(of: rejection) + [("explanation", .text(rejection.sentence)), ("payment", earlier)])
+            checked.describe(payable.named.summary, on: payable.named.chain, from: parts[payable.place]?.payer.address)
+            checked.wasRejected = true
+            checked.rejectedBy = rejection.name
+            checked.explanation = rejection.sentence
+            checked.payment = earlier
         case .toPay(let payable, let earlier, let review):
             let (named, part) = (payable.named, parts[payable.place])
             let outcome = try part.map {
                 forecast.add(try $0.use(of: payable), by: payments.caller, requiringApprovals: review.requiresApprovals)
             }
-            return .object(
-                understood(named.summary, named.chain, part?.payer.address) + members(of: review.rejections.last) + [
-                    ("token", named.asset.contract.map { .text($0.description) }),
-                    ("forecast", .text(outcome?.reason?.rawValue ?? "permitted")),
-                    ("explanation", outcome?.explanation.map(WrittenJSON.text)), ("payment", earlier),
-                    ("warning", named.warning.map(WrittenJSON.text)),
-                ])
+            checked.describe(named.summary, on: named.chain, from: part?.payer.address)
+            checked.wasRejected = !review.rejections.isEmpty
+            checked.rejectedBy = review.rejections.last?.name
+            checked.token = named.asset.contract?.description
+            checked.forecast = outcome?.reason?.rawValue ?? CheckedRow.permitted
+            checked.explanation = outcome?.explanation
+            checked.payment = earlier
+            checked.warning = named.warning
         }
+        return checked
+    }
+}
+
+extension CheckedRow {
+    fileprivate mutating func describe(_ summary: PaymentSummary, on name: ChainName, from sender: Address?) {
+        to = summary.recipient
+        recipientName = summary.name
+        amount = summary.amount
+        chain = name.word
+        from = sender?.description
     }
 }

@@ -13,10 +13,8 @@ import Rules
 import SignerAPI
 import TextFormats
 
-/// A payment as a client has written it, before its name and its symbol are resolved.
+/// A client's terms, within their limits. The chains' readers take nodes, so that their errors name the field.
 struct WrittenPayment: Sendable {
-    static let fields = ["id", "to", "amount", "note", "chain", "list"]
-
     let id: PaymentID
     let note: String?
     let list: String?
@@ -24,17 +22,19 @@ struct WrittenPayment: Sendable {
     let amount: JSONNode
     let chain: JSONNode?
 
-    init(_ object: JSONBody) throws {
-        id = try PaymentID(object.required("id"))
-        note = try object["note"]?.note()
-        list = try object[WalletCalls.request.list]
-        to = try object.required("to").short()
-        amount = try object.required("amount").short()
-        chain = try object["chain"]?.short()
+    init(_ terms: OrderTerms) throws {
+        id = try PaymentID(JSONNode(text: terms.id, named: "id"))
+        note = try terms.note.map { try JSONNode(text: $0, named: "note").note() }
+        let listField = WalletCalls.request.list
+        list = try terms.list.flatMap { try listField.form.read(JSONNode(text: $0, named: listField.name)) }
+        to = try JSONNode(text: terms.to, named: "to").short()
+        amount = try JSONNode(text: terms.amount, named: "amount").short()
+        chain = try terms.chain.map { try JSONNode(text: $0, named: "chain").short() }
     }
 
-    /// A row of a list. Read on its own, it gets the errors that `POST payments` would give.
-    init(row: JSONNode) throws { try self.init(JSONNode(body: row.written).object(Self.fields)) }
+    static func sender(_ address: String?) throws -> JSONNode? {
+        try address.map { try JSONNode(text: $0, named: "from") }
+    }
 
     /// nil if the amount is malformed.
     var symbol: String? {
@@ -73,13 +73,11 @@ struct PaymentTerms: Sendable {
     let rules: VerifiedRules
 
     /// Answers `POST payments`. If this returns, the payment is signed, has ended, or continues by itself.
-    func submit(_ body: [UInt8]) async throws -> PaymentReport {
-        let object = try JSONNode(body: body).object(WrittenPayment.fields + ["from", "to_wallet"])
-        let (written, sender) = (try WrittenPayment(object), object["from"])
-        let toWallet = try object["to_wallet"].map(OwnWallet.init)
+    func submit(_ order: PaymentOrder) async throws -> PaymentReport {
+        let (written, sender) = try (WrittenPayment(order.terms), WrittenPayment.sender(order.from))
         var warning: String?
         do {
-            warning = try await pay(written, from: sender, toWallet: toWallet)
+            warning = try await pay(written, from: sender, toWallet: order.toWallet)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
@@ -114,15 +112,13 @@ struct PaymentTerms: Sendable {
     }
 
     /// Answers `POST payments/check`, which pays nothing.
-    func check(_ body: [UInt8]) async throws -> WrittenJSON {
-        let object = try JSONNode(body: body).object(["from", "payments"])
-        let rows = try object.required("payments").elements(atMost: PaymentList.mostRows).map { row in
-            Result { try WrittenPayment(row: row) }.mapError(SignerError.init)
-        }
+    func check(_ list: ListToCheck) async throws -> CheckedList {
+        let rows = list.payments.map { row in Result { try WrittenPayment(row.get()) }.mapError(SignerError.init) }
+        let sender = try WrittenPayment.sender(list.from)
         let rules = try await self.rules.fresh()
         try payments.journal.requireDurable()
         let choice = await choice(under: rules, needing: rows.compactMap { try? $0.get() })
-        return try await ListCheck(terms: self, rules: rules, choice: choice, sender: object["from"]).answer(for: rows)
+        return try await ListCheck(terms: self, rules: rules, choice: choice, sender: sender).answer(for: rows)
     }
 
     /// A node without a name is asked for its chain only if a payment may need it, because it may be down.

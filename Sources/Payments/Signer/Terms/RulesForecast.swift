@@ -74,24 +74,21 @@ struct RulesForecast {
         return Outcome(reason: .notPermitted, explanation: explanation)
     }
 
-    /// The budgets that the payments count against.
-    var budgets: WrittenJSON {
-        .list(
-            rules.budgets.compactMap { budget in
-                guard let needed = [wanted[budget.name], taken[budget.name]].compactMap(\.self).max() else {
-                    return nil
-                }
-                let exceedsLimit = needed > budget.limit
-                let status = exceedsLimit ? nil : statuses.first { $0.name == budget.name }
-                let wait = status.flatMap { Self.wait(for: needed, in: $0) }
-                return .object([
-                    ("name", .text(budget.name)), ("limit", .text(budget.plainWords)),
-                    ("left", atStart[budget.name].map { .text(budget.identity.text($0)) }),
-                    ("needed", .text(budget.identity.text(needed))),
-                    ("retry_after_ms", wait.map { WrittenJSON(.number($0)) }),
-                    ("exceeds_limit", exceedsLimit ? WrittenJSON(.bool(true)) : nil),
-                ])
-            })
+    /// What the payments so far need of each budget.
+    var budgets: [CheckedBudget] {
+        rules.budgets.compactMap { budget in
+            guard let needed = [wanted[budget.name], taken[budget.name]].compactMap(\.self).max() else { return nil }
+            let exceedsLimit = needed > budget.limit
+            let status = exceedsLimit ? nil : statuses.first { $0.name == budget.name }
+            return CheckedBudget { checked in
+                checked.title = budget.name
+                checked.limit = budget.plainWords
+                checked.left = atStart[budget.name].map { budget.identity.text($0) }
+                checked.needed = budget.identity.text(needed)
+                checked.retryAfter = status.flatMap { Self.wait(for: needed, in: $0) }
+                checked.exceedsLimit = exceedsLimit
+            }
+        }
     }
 
     /// The most milliseconds until a budget has an amount; nil if it has it now. A status tells only the first and the

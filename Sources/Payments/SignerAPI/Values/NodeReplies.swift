@@ -5,17 +5,18 @@
 ///
 /// Every case but `alreadyKnown` and `nonceTooLow` can free a nonce. So the tables list only errors that a client
 /// returns without keeping or forwarding the transaction. A case describes one attempt, not any earlier one.
-package enum NodeRejection: Equatable, Sendable {
-    case alreadyKnown
+/// The journal stores the raw values.
+package enum NodeRejection: String, Sendable {
+    case alreadyKnown = "already_known"
     /// A mined transaction has the nonce. That can be this one, if a forwarder sent it twice.
-    case nonceTooLow
-    case insufficientFunds
+    case nonceTooLow = "nonce_too_low"
+    case insufficientFunds = "insufficient_funds"
     /// Any price is too low, also for a replacement.
     case underpriced
     /// The gas limit is below the intrinsic gas or the floor gas. On Arbitrum, that includes the data fee.
-    case gasTooLow
+    case gasTooLow = "gas_too_low"
     /// The pool or the sender's share of it is full, or the nonce is too far ahead. This passes by itself.
-    case poolFull
+    case poolFull = "pool_full"
     /// Any other fault found before the transaction entered the pool.
     case invalid
 
@@ -224,6 +225,7 @@ package struct ErrorText {
 
     func starts(with phrase: String) -> Bool { letters.hasPrefix(Self(phrase).letters) }
 
+    /// Compares letters only, because clients differ in case, spaces and punctuation.
     package func contains(anyOf phrases: [String]) -> Bool { phrases.contains { letters.contains(Self($0).letters) } }
 }
 
@@ -242,6 +244,7 @@ extension SignerError {
 
 /// A node's HTTP 429, on its way to the client.
 package struct SlowDown: Sendable {
+    /// The HTTP status that clients get.
     package static let status = 429
 
     /// The value of the header `Retry-After`.

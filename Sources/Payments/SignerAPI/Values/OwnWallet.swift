@@ -11,7 +11,7 @@ package enum OwnWallet: Equatable, Sendable {
 
     private static var keys: WalletCalls.ToWallet { WalletCalls.ToWallet.keys }
 
-    package init(_ node: JSONNode) throws {
+    package init(_ node: JSONNode) throws(RequestError) {
         let (keys, body) = (Self.keys, try Object(Self.keys).read(node))
         switch try (body[keys.name], body[keys.seedType], body[keys.seedData]) {
         case (let name?, nil, nil): self = .named(name)

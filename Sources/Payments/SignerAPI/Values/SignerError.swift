@@ -45,7 +45,8 @@ package struct SignerError: Error, Sendable {
         /// This call, or this process, can't screen the payment.
         case screeningRequired = "screening_required"
 
-        fileprivate var status: Int {
+        /// 503 instead if the case can end by itself.
+        package var status: Int {
             switch self {
             case .unknownAccount, .unknownPayment: 404
             case .idConflict, .needsConfirmation, .addressInUse, .journalRequired, .insufficientFunds, .paymentClosed,
@@ -63,6 +64,8 @@ package struct SignerError: Error, Sendable {
         case feeLimitReached, awaitsExpiry, restoredJournal
         /// The node didn't finish a trial in time, which can be due to this one payment.
         case slowSimulation
+        /// The gateway or the enclave doesn't know a field of the signer's request.
+        case outdatedGateway
     }
 
     package let reason: String
@@ -144,7 +147,7 @@ package struct SignerError: Error, Sendable {
         let fields = try? error.members(["message", "code"])
         let message = try? fields?["message"]?.string().cut(toScalars: 200)
         let code = fields?["code"].flatMap { Int(String(decoding: $0.written, as: UTF8.self)) }
-        let words = message.map(NodeQuotation.sentence) ?? ""
+        let words = message.map(Self.sentence(quoting:)) ?? ""
         if isLimited || NodeReply.isOverload(code: code, message: message ?? "") {
             self.init(.nodeUnavailable, "The node is overloaded or is rate limiting requests.\(words)")
         } else {
@@ -158,10 +161,13 @@ package struct SignerError: Error, Sendable {
     /// A node's refusal that has no error object.
     package init(nodeMessage message: String) {
         let text = message.cut(toScalars: 200)
-        self.init(.nodeRefused, "The node refused the call.\(NodeQuotation.sentence(quoting: text))")
+        self.init(.nodeRefused, "The node refused the call.\(Self.sentence(quoting: text))")
         nodeMessage = text
         original = .object([("code", WrittenJSON(.number(Code.failed.rawValue))), ("message", .text(text))])
     }
+
+    /// It follows another sentence.
+    private static func sentence(quoting message: String) -> String { " It responded with \(message.quoted)." }
 
     /// - Parameter cause: the node's words, after it has tried the transaction.
     package init(expectedToFail cause: String) { self.init(nodeMessage: "execution would fail: \(cause)") }
@@ -175,23 +181,41 @@ package struct SignerError: Error, Sendable {
         }
     }
 
+    /// Makes it an error that tells the client to wait.
     package mutating func askToSlowDown(_ slowDown: SlowDown) {
         self.slowDown = slowDown
         status = SlowDown.status
         body = Self(code, status: status, reason: reason, sentence, [("hint", .text("wait, then try again"))]).body
     }
 
+    /// For a refusal with `unknown_field` of a request that the signer has written.
+    package var asOutdatedGateway: Self {
+        let advice = "The gateway or the enclave is too old for this signer. Upgrade both to the signer's release."
+        var error = Self(.failed, status: status, reason: reason, "\(advice) \(sentence)", [])
+        error.refusal = refusal
+        return error.marked(as: .outdatedGateway)
+    }
+
+    /// Clients still see the same reason.
     package func marked(as circumstance: Circumstance) -> Self {
         var error = self
         error.circumstance = circumstance
         return error
     }
 
-    package var hint: String? { text("hint") }
+    /// Those of a gateway's refusal are its own, and are left out if one has the wrong type.
+    package var fields: ErrorFields {
+        (try? ErrorFields(response: body.bytes))
+            ?? ErrorFields {
+                $0.sentence = sentence
+                $0.status = Int64(status)
+                $0.reason = reason
+            }
+    }
 
-    /// A field of its body.
-    package func text(_ name: String) -> String? { try? body.node(named: "").members([name])[name]?.string() }
+    package var hint: String? { fields.hint }
 
+    /// False for a gateway's refusal, which could claim any reason.
     package func isOf(_ cause: Cause) -> Bool { refusal == nil && reason == cause.rawValue }
 
     /// Whether the same call may pass a moment later.
@@ -240,20 +264,5 @@ package struct GatewayDecision: Sendable {
         self.cause = cause
         self.briefCause = briefCause
         self.approvalsNeeded = approvalsNeeded
-    }
-}
-
-/// How a payment's explanation quotes a node. The journal stores a node's message in no other form.
-package enum NodeQuotation {
-    private static let opening = " It responded with "
-
-    /// It follows another sentence.
-    static func sentence(quoting message: String) -> String { "\(opening)\(message.quoted)." }
-
-    /// What nodes have said, with any escapes left in.
-    package static func messages(in explanation: String) -> [String] {
-        explanation.split(separator: opening + "\"").dropFirst().compactMap { rest in
-            rest.lastIndex(of: "\"").map { String(rest[..<$0]) }
-        }
     }
 }

@@ -8,10 +8,12 @@ package import TextFormats
 
 /// JSON that is put together from written parts, so that other people's numbers and texts pass unchanged.
 package struct WrittenJSON: Sendable {
+    /// An object's members, in their order.
     package typealias Members = [(name: String, value: WrittenJSON?)]
 
     package let bytes: [UInt8]
 
+    /// JSON's `null`.
     package static let null = WrittenJSON(JSONValue.null)
 
     /// - Parameter bytes: one value, which the caller has written or checked.
@@ -27,6 +29,7 @@ package struct WrittenJSON: Sendable {
         bytes = node.written
     }
 
+    /// A string, with its escapes.
     package static func text(_ text: String) -> Self { Self(JSONValue.string(text)) }
 
     /// Bytes as Ethereum writes them.
@@ -38,6 +41,7 @@ package struct WrittenJSON: Sendable {
         return .text("0x" + (digits.isEmpty ? "0" : digits))
     }
 
+    /// An array.
     package static func list(_ elements: [WrittenJSON]) -> Self { joined(elements.map { [$0.bytes] }, "[", "]") }
 
     /// Members without a value are left out.
@@ -96,5 +100,6 @@ extension JSONNode {
 }
 
 extension JSONBody {
+    /// A required number that isn't negative.
     package func count(_ name: String) throws(RequestError) -> Int64 { try required(name).count() }
 }

@@ -3,7 +3,7 @@
 
 import AuditLog
 import AuditReader
-package import Members
+import Members
 import Protocol
 import QuotedText
 import Session

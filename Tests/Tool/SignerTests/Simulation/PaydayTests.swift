@@ -82,7 +82,7 @@ struct PaydaySimulationTests {
         #expect(list.count(.waiting) == 10 && list.gateway.log.isEmpty)
     }
 
-    @Test("polls find new rules and approvals behind an older gateway")
+    @Test("polls find new rules and approvals if the gateway gives no hints")
     func olderGateway() async throws {
         let people = SimulatedPeople()
         let list = try await waitingList(on: SimulatedEVM.self, people)

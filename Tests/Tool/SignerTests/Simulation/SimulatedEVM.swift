@@ -158,6 +158,7 @@ extension SimulatedNode: EVMNode {
     func send(_ signed: SignedBytes) throws(SignerError) {
         _ = try view()
         guard let transaction = chain.signed[signed.id] else { throw .forged }
+        if let refusal = faults.refusal { throw Self.error(refusal) }
         guard transaction.nonce >= chain.head.count else { throw Self.nonceTooLow }
         if let pooled = chain.pool[transaction.nonce] {
             guard pooled.id != transaction.id else { throw Self.known }

@@ -33,6 +33,8 @@ final class SimulatedNode {
         var hasReceipts = true
         /// Solana's histories of accounts.
         var hasHistories = true
+        /// An EVM node refuses every transaction with this message.
+        var refusal: String?
     }
 
     static let limited = error("Too many requests", isLimited: true)

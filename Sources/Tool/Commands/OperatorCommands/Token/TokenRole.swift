@@ -3,7 +3,7 @@
 
 import ArgumentParser
 import Contract
-import Signer
+import SignerAPI
 
 /// A role at a gateway or at a signer. Their token files have the same format, and no role in common.
 struct TokenRole: RawRepresentable, CaseIterable, Sendable, ExpressibleByArgument {

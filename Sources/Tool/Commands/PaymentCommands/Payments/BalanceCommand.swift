@@ -13,6 +13,8 @@ import QuotedText
 import Rules
 import Session
 import Signer
+import SignerAPI
+import SignerClient
 import TextFormats
 
 /// `renclave balance`
@@ -52,24 +54,24 @@ struct BalanceCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let json = try await balances(in: session)
-        let balances = json.list("balances")
+        let list = try await balances(in: session)
+        let balances = list.balances
         if format.json {
-            try session.output.json(json.line)
+            try session.output.json(list.json.line)
         } else if balances.isEmpty {
             session.output.remark(
                 "The rules have no wallets on these chains. To add one, run: renclave rules add wallet FILE")
         } else {
             let headings = ["WALLET", "CHAIN", "BALANCE", "IN FLIGHT", "ADDRESS"]
-            let shown = balances.filter { $0.text("seed_data") == nil || $0.text("balance") != "0" }
+            let shown = balances.filter { $0.seedData == nil || $0.balance != "0" }
             try session.output.lines(([headings] + shown.map(Self.cells)).inColumns + Self.totals(of: balances))
         }
-        let errors = Set(balances.compactMap { $0.text("error") })
+        let errors = Set(balances.compactMap { $0.error })
         for error in errors.sorted() { session.output.failure(.failed(error)) }
         return errors.isEmpty ? .done : .failed
     }
 
-    private func balances(in session: CommandSession) async throws -> JSONValue {
+    private func balances(in session: CommandSession) async throws -> BalanceList {
         let chains = source.running.signer == nil ? try node.readers(in: session) : []
         guard !chains.isEmpty else {
             guard deposits == nil else {
@@ -100,7 +102,7 @@ struct BalanceCommand: ToolCommand {
                     progress.show($0, of: $1, on: session.output)
                 }
             }
-            return Balance.json(of: balances)
+            return BalanceList(balances)
         }
     }
 
@@ -123,12 +125,12 @@ struct BalanceCommand: ToolCommand {
     }
 
     /// One line for each asset of the deposit wallets on each chain.
-    private static func totals(of balances: [JSONValue]) -> [String] {
-        let groups = Dictionary(grouping: balances.filter { $0.text("seed_data") != nil }) { balance in
-            "\(balance.text("asset") ?? "") on \(balance.text("chain").flatMap(ChainName.init)?.description ?? "")"
+    private static func totals(of balances: [ReportedBalance]) -> [String] {
+        let groups = Dictionary(grouping: balances.filter { $0.seedData != nil }) { balance in
+            "\(balance.asset) on \(ChainName(balance.chain)?.description ?? "")"
         }
         return groups.sorted { $0.key < $1.key }.map { asset, rows in
-            let amounts = rows.compactMap { $0.text("balance").flatMap { WholeUnits($0) } }
+            let amounts = rows.compactMap { $0.balance.flatMap { WholeUnits($0) } }
             let total = amounts.reduce(WholeUnits.zero, +).description.withThousands
             let share = "\(String(amounts.count { !$0.isZero }).withThousands) of \(String(rows.count).withThousands)"
             let unread = amounts.count < rows.count ? " \(rows.count - amounts.count) could not be read." : ""
@@ -136,14 +138,14 @@ struct BalanceCommand: ToolCommand {
         }
     }
 
-    private static func cells(_ balance: JSONValue) -> [String] {
-        let symbol = balance.text("asset") ?? ""
-        let inFlight = balance.text("in_flight").map { $0 == "0" ? "" : "\($0) \(symbol)".asMoney }
-        let deposit = balance.text("seed_data").map { "deposit \($0.shown)" }
+    private static func cells(_ balance: ReportedBalance) -> [String] {
+        let symbol = balance.asset
+        let inFlight = balance.inFlight.map { $0 == "0" ? "" : "\($0) \(symbol)".asMoney }
+        let deposit = balance.seedData.map { "deposit \($0.shown)" }
         return [
-            balance.text("wallet") ?? deposit ?? "-", balance.text("chain").flatMap(ChainName.init)?.description ?? "",
-            "\(balance.text("balance") ?? "unknown") \(symbol)".asMoney, inFlight ?? "unknown",
-            balance.text("address") ?? "",
+            balance.wallet ?? deposit ?? "-", ChainName(balance.chain)?.description ?? "",
+            "\(balance.balance ?? "unknown") \(symbol)".asMoney, inFlight ?? "unknown",
+            balance.address,
         ]
     }
 }

@@ -7,6 +7,7 @@ import PaymentLists
 import Session
 import Signer
 import SignerAPI
+import SignerClient
 import Tables
 import TextFormats
 
@@ -49,7 +50,7 @@ struct ListCancellation {
             switch payment.state {
             case .rejected where payment.isRejectedByPerson:
                 // Only a row whose signature was requested has a nonce.
-                return payment.json.member("nonce") == nil ? .rejected : .unsigned
+                return payment.nonce == nil ? .rejected : .unsigned
             case .waiting, .rejected: return .unsigned
             // A gateway may have kept a signature, which is dead only once its nonce is used.
             case .cancelled: return payment.isFinal ? .cancelled : .cancelling

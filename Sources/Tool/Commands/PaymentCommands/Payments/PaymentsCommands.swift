@@ -8,6 +8,7 @@ import QuotedText
 import Session
 import Signer
 import SignerAPI
+import SignerClient
 import TextFormats
 
 /// `renclave payments`
@@ -37,13 +38,14 @@ struct PaymentsListCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        let selection = PaymentSelection(state: only, before: before, limit: Int64(limit))
         let payments = try await source.read(in: session) { client in
-            try await client.list(state: only?.rawValue, before: before, limit: limit)
+            try await client.list(selection)
         } orJournal: { journal in
-            try ReportedPayment.list(in: await journal.list(state: only?.rawValue, before: before, limit: limit))
+            try journal.list(selection).payments
         }
         guard !json else {
-            try session.output.json(JSONValue.fields(["payments": .array(payments.map(\.json))]).line)
+            try session.output.json(ListedPayments { $0.payments = payments }.json.line)
             return .done
         }
         let table = [ReportedPayment.headings] + payments.map(\.cells)
@@ -79,7 +81,7 @@ struct PaymentsShowCommand: ToolCommand {
         let payment = try await source.read(in: session) { client in
             try await client.show(id)
         } orJournal: { journal in
-            try ReportedPayment(body: await journal.show(id))
+            try journal.show(id)
         }
         let page = payment.page(advice: payment.advice(options: source.optionsToCancel(in: session)))
         try json ? session.output.json(payment.json.line) : session.output.lines(page)
@@ -174,12 +176,12 @@ struct PaymentsConfirmCommand: ToolCommand {
                 return try await client.confirm(lacking: lacking, accepting: refusal, remarkingOn: session.output)
             }
         }
-        let lines = answer.list("confirmed").map {
-            "Confirmed for \($0.text("address") ?? "an address"), which now accepts new payment IDs again. The "
-                + "cause was: \($0.text("doubt") ?? "")"
+        let lines = answer.confirmed.map {
+            "Confirmed for \($0.address), which now accepts new payment IDs again. The "
+                + "cause was: \($0.doubt)"
         }
         try json
-            ? session.output.json(answer.line)
+            ? session.output.json(answer.json.line)
             : session.output.lines(lines.isEmpty ? ["There is nothing to confirm."] : lines)
         return .done
     }
@@ -206,7 +208,7 @@ extension SignerClient {
     /// Waits out the expiry on Solana and Tron.
     func confirm(
         lacking: LackingTransactions? = nil, accepting gaps: SignerRefusal? = nil, remarkingOn output: CommandOutput
-    ) async throws -> JSONValue {
+    ) async throws -> ConfirmedAddresses {
         var hasRemarked = false
         while true {
             do {

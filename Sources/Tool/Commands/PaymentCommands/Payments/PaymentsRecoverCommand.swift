@@ -11,6 +11,7 @@ import QuotedText
 import Session
 import Signer
 import SignerAPI
+import SignerClient
 import TextFormats
 import VerifiedLog
 
@@ -58,14 +59,15 @@ struct PaymentsRecoverCommand: ToolCommand {
         }
         return try await GatewayClient.withClients(of: [access.gateway.address(in: session)], in: session) { clients in
             if files.isEmpty { _ = try await GatewayLogs(since: Moment.now.milliseconds, at: clients[0]) }
-            let log = VerifiedPaymentLog(
-                gateway: clients[0], access: access, session: session, files: files, archives: archive)
+            let log = PaymentLog(
+                at: clients[0], trust: CallerLogTrust(access: access, session: session), files: files, archives: archive
+            )
             return try await signer.withClient(in: session) { try await recover($0, from: log, in: session) }
         }
     }
 
     private func recover(
-        _ client: SignerClient, from log: VerifiedPaymentLog, in session: CommandSession
+        _ client: SignerClient, from log: PaymentLog, in session: CommandSession
     ) async throws -> CommandStatus {
         let run = RecoveryRun(call: client.recover) { session.output.remark($0) }
         let outcome = try await run.importEntries(of: log, fromBookmark: files.isEmpty && !wholeLog)
@@ -88,8 +90,9 @@ struct PaymentsRecoverCommand: ToolCommand {
         for state in [StateName.outcomeUnknown, .stuck, .sent, .waiting] {
             var before: Int64?
             repeat {
-                let page = try await client.list(state: state.rawValue, before: before, limit: SignerClient.longestPage)
-                found += page.filter { addresses.contains($0.json.text("from") ?? "") && $0.json.text("id") != nil }
+                let page = try await client.list(
+                    PaymentSelection(state: state, before: before, limit: PaymentSelection.limits.upperBound))
+                found += page.filter { addresses.contains($0.from) && $0.id != nil }
                 before = page.count == SignerClient.longestPage ? page.last?.number : nil
             } while before != nil
         }

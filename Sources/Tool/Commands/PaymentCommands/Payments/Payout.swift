@@ -9,6 +9,7 @@ import QuotedText
 import Session
 import Signer
 import SignerAPI
+import SignerClient
 import TextFormats
 
 /// Asks a signer for the payments of a plan, and follows them to their end. It keeps nothing: after a crash, the
@@ -48,7 +49,6 @@ struct Payout {
     private var open: Set<Int> = []
     private var queued: Set<Int> = []
     private var nextSample = 0
-    private var listName: String?
     private var news: ListNews
     private var estimate = TimeEstimate()
 
@@ -57,7 +57,6 @@ struct Payout {
         self.client = client
         self.access = access
         self.output = output
-        listName = plan.name
         news = ListNews(expectedRequests: plan.requestCount)
         progress = plan.items.map { item in
             if item.staysRejected, item.entry.payment?.isRejectedByPerson != true { return .rejectedEarlier }
@@ -82,7 +81,9 @@ struct Payout {
             guard try await wait(while: { $0.queued.count >= Self.mostQueued }) else { return }
             do {
                 let start = ContinuousClock.now
-                let payment = try await request(item)
+                let payment = try await patiently {
+                    try await client.pay(item.request, from: item.entry.from, list: plan.name)
+                }
                 record(payment, at: place)
                 // A screening program that hangs costs seconds for each row.
                 if payment.awaitsScreening {
@@ -99,18 +100,6 @@ struct Payout {
         // Only now, so that approvers get the whole list.
         tellApprovers()
         _ = try await wait { !$0.open.isEmpty }
-    }
-
-    private mutating func request(_ item: PayoutPlan.Item) async throws -> ReportedPayment {
-        do {
-            return try await patiently { try await client.pay(item.request, from: item.entry.from, list: listName) }
-        } catch let refusal as SignerRefusal where listName != nil && refusal.reason == Reason.unknownField.rawValue {
-            listName = nil
-            if plan.requestCount > 0 {
-                output.remark("Note: Approvers will see these payments one by one. To group them, upgrade the signer.")
-            }
-            return try await request(item)
-        }
     }
 
     /// - Returns: false if the time is over.
@@ -154,11 +143,12 @@ struct Payout {
             // Rows that wait for people can lie far behind the others, with only paid ones between.
             var first = newest
             while first > oldest, (1...Self.longestGap).contains(where: { open[first - $0] != nil }) { first -= 1 }
-            let limit = Int(min(newest - first, Int64(SignerClient.longestPage - 1))) + 1
-            let before = newest < .max ? newest + 1 : nil
-            for payment in try await patiently({ try await client.list(before: before, limit: limit) }) {
+            let page = PaymentSelection(
+                before: newest < .max ? newest + 1 : nil,
+                limit: min(newest - first, PaymentSelection.limits.upperBound - 1) + 1)
+            for payment in try await patiently({ try await client.list(page) }) {
                 guard let place = open[payment.number],
-                    payment.json.text("id").map({ PaymentID($0).text }) == PaymentID(plan.items[place].row.id).text
+                    payment.id.map({ PaymentID($0).text }) == PaymentID(plan.items[place].row.id).text
                 else {
                     continue
                 }
@@ -200,7 +190,7 @@ struct Payout {
         if isNews || hasProgress { return tell(payment, of: plan.items[place]) }
         if !plan.isList, let new = payment.transaction, new != before?.transaction {
             let cause =
-                payment.json.member("nonce") == nil
+                payment.nonce == nil
                 ? "The payment's transaction expired" : "The payment's fee was raised"
             output.remark("\(cause). Transaction \(new) replaces the previous one.")
         }
@@ -287,9 +277,9 @@ struct Payout {
             switch each {
             case .rejectedEarlier: names.append(item.entry.rejectedBy)
             case .recorded(let payment) where payment.isRejectedByPerson && payment.state == .rejected:
-                names.append(payment.json.text("rejected_by"))
+                names.append(payment.rejectedBy)
             case .refused(let refusal) where refusal.reason == Reason.rejected.rawValue:
-                names.append(refusal.json.text("rejected_by"))
+                names.append(refusal.fields.rejectedBy)
             case .notAsked, .recorded, .refused: continue
             }
         }

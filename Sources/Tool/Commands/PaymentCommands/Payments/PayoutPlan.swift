@@ -11,6 +11,7 @@ import QuotedText
 import Session
 import Signer
 import SignerAPI
+import SignerClient
 import Tables
 import TextFormats
 
@@ -19,7 +20,7 @@ struct PayoutPlan {
     /// A row without a fault.
     struct Item {
         let row: PaymentList.Row
-        let entry: CheckedList.Entry
+        let entry: CheckedRows.Entry
         let isInList: Bool
 
         /// Whether a person's rejection stands. Only a single payment with a changed note asks again.
@@ -37,7 +38,7 @@ struct PayoutPlan {
         var request: PaymentList.Row {
             var request = PaymentList.Row(
                 number: row.number, id: row.id, to: entry.to, amount: entry.amount, note: row.note)
-            request.network = entry.namesChain ? entry.chain.word : nil
+            request.network = entry.chain.word
             return request
         }
 
@@ -56,9 +57,9 @@ struct PayoutPlan {
     private let otherColumns: [String]
 
     /// - Parameter isToCancel: then a row that no rule permits isn't a fault.
-    init(_ list: PaymentList, _ checked: CheckedList, isList: Bool, name: String? = nil, isToCancel: Bool = false) {
+    init(_ list: PaymentList, _ checked: CheckedRows, isList: Bool, name: String? = nil, isToCancel: Bool = false) {
         self.name = name
-        self.checked = checked
+        self.checked = checked.response
         self.isList = isList
         faults = list.faults
         otherColumns = list.otherColumns
@@ -110,17 +111,12 @@ struct PayoutPlan {
         ] {
             sentence = FieldFault.message(sentence, about: field, subject: "The \(noun) \(value.shown)")
         }
-        guard let hint = refusal.json.text("hint") else { return sentence }
+        guard let hint = refusal.fields.hint else { return sentence }
         return "\(sentence) Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")"
     }
 
     /// The addresses that pay.
-    var senders: [String] { chains.compactMap { $0.text("from") } }
-
-    /// A signer of an earlier release describes its one chain in the response itself.
-    private var chains: [JSONValue] {
-        checked.json.member("chains") == nil ? [checked.json] : checked.json.list("chains")
-    }
+    var senders: [String] { checked.chains.map(\.from) }
 
     var hasWork: Bool { items.contains(where: \.isDue) }
 
@@ -138,15 +134,13 @@ struct PayoutPlan {
 
     /// Refuses to begin what the wallet cannot finish. The fees are only an upper bound, so they give a warning.
     func requireBalance() throws(CommandFailure) {
-        guard let short = checked.json.list("totals").first(where: Self.isShort) else { return }
-        let needed = short.text("amount")?.asMoney ?? "more"
-        let balance = short.text("balance")?.asMoney ?? "less"
+        guard let short = checked.totals.first(where: { !$0.isEnough }) else { return }
+        let needed = short.amount.asMoney
+        let balance = short.balance.asMoney
         throw .failed(
             "This needs \(needed), but the wallet has \(balance). Nothing was paid.",
-            hint: "Fund \(short.text("from") ?? senders.joined(separator: " or ")), then run the command again.")
+            hint: "Fund \(short.from), then run the command again.")
     }
-
-    private static func isShort(_ comparison: JSONValue) -> Bool { comparison.member("enough") != .bool(true) }
 
     // MARK: The page
 
@@ -155,7 +149,7 @@ struct PayoutPlan {
         guard isList else { return [] }
         let rows = items.map { item in
             let state = item.isDue ? item.entry.forecast : item.state?.rawValue
-            let amount = item.entry.amount.asMoney + (chains.count > 1 ? " on \(item.entry.chain)" : "")
+            let amount = item.entry.amount.asMoney + (checked.chains.count > 1 ? " on \(item.entry.chain)" : "")
             return [item.row.id.quoted, amount, item.receiver, state ?? "", item.row.note?.quoted ?? ""]
         }
         return ([["ID", "AMOUNT", "TO", "STATE", "NOTE"]] + rows).inColumns + [""]
@@ -165,14 +159,14 @@ struct PayoutPlan {
         var page = LabelledLines()
         if isList { addList(to: &page) } else if let item = items.first { add(item, to: &page) }
         if let name, !isList || requestCount > 0 { page.add("List", name.quoted) }
-        for chain in chains { add(chain: chain, to: &page) }
-        for budget in checked.json.list("budgets") {
-            let left = budget.text("left").map { "\($0.asMoney) left of" } ?? "NO GRANT for"
-            let limit = budget.text("limit")?.asMoney ?? "?"
-            let needed = budget.text("needed")?.asMoney ?? "?"
+        for chain in checked.chains { add(chain: chain, to: &page) }
+        for budget in checked.budgets {
+            let left = budget.left.map { "\($0.asMoney) left of" } ?? "NO GRANT for"
+            let limit = budget.limit.asMoney
+            let needed = budget.needed.asMoney
             page.add(
                 "Budget",
-                "\((budget.text("name") ?? "").quoted): \(left) \(limit); this needs \(needed)")
+                "\(budget.title.quoted): \(left) \(limit); this needs \(needed)")
             if let room = Self.room(in: budget) { page.add("", room) }
         }
         addForecasts(to: &page)
@@ -184,25 +178,25 @@ struct PayoutPlan {
         return page.lines
     }
 
-    private static func room(in budget: JSONValue) -> String? {
-        if budget.member("exceeds_limit") == .bool(true) {
+    private static func room(in budget: CheckedBudget) -> String? {
+        if budget.exceedsLimit {
             return "That is more than it can pay in one window."
         }
-        guard let wait = budget.integer("retry_after_ms").map({ min($0, 1 << 40) }) else { return nil }
+        guard let wait = budget.retryAfter.map({ min($0, 1 << 40) }) else { return nil }
         // Rounded up to a second, so that a command that starts then isn't early.
         let time = Moment(milliseconds: Moment.now.milliseconds + wait + 999)
         return "It will have room by \(time.text), if nothing else is spent."
     }
 
-    private func add(chain: JSONValue, to page: inout LabelledLines) {
-        let name = chain.text("chain_id").flatMap(ChainName.init)
-        page.add("From", "\(chain.text("from") ?? "?") on \(name?.description ?? "an unknown chain")")
-        let totals = checked.json.list("totals").filter { $0.text("chain") == chain.text("chain") }
+    private func add(chain: CheckedChain, to page: inout LabelledLines) {
+        let name = ChainName(chain.chainID)
+        page.add("From", "\(chain.from) on \(name?.description ?? "an unknown chain")")
+        let totals = checked.totals.filter { $0.chain == chain.chain }
         for total in totals {
-            let amount = total.text("amount")?.asMoney ?? "?"
-            let balance = total.text("balance")?.asMoney ?? "?"
+            let amount = total.amount.asMoney
+            let balance = total.balance.asMoney
             let text = isList ? "\(amount) (balance: \(balance))" : balance
-            page.add(isList ? "Total" : "Balance", text + (Self.isShort(total) ? ": NOT ENOUGH" : ""))
+            page.add(isList ? "Total" : "Balance", text + (total.isEnough ? "" : ": NOT ENOUGH"))
         }
         if hasWork, !totals.isEmpty { page.add("Fees", Self.fees(on: chain)) }
     }
@@ -223,25 +217,25 @@ struct PayoutPlan {
         if !otherColumns.isEmpty { page.add("Ignored columns", otherColumns.map(\.shown).joined(separator: ", ")) }
     }
 
-    private static func fees(on chain: JSONValue) -> String {
-        guard let fees = chain.member("fees"), let amount = fees.text("amount") else {
+    private static func fees(on chain: CheckedChain) -> String {
+        guard let fees = chain.fees else {
             return "unknown: the node expects a payment to fail"
         }
-        let balance = fees.text("balance")?.asMoney ?? "less"
-        let warning = Self.isShort(fees) ? ", but ONLY \(balance) is left for fees" : ""
-        return "up to about \(amount.asMoney)\(warning)"
+        let balance = fees.balance.asMoney
+        let warning = !fees.isEnough ? ", but ONLY \(balance) is left for fees" : ""
+        return "up to about \(fees.amount.asMoney)\(warning)"
     }
 
     /// The rows that need no approval and fit the budgets, with their totals.
     private var permittedShare: String {
-        let permitted = items.filter { $0.isDue && $0.entry.forecast == "permitted" }
+        let permitted = items.filter { $0.isDue && $0.entry.forecast == CheckedRow.permitted }
         guard !permitted.isEmpty else { return "no payments" }
         var sums: [String: DecimalAmount] = [:]
         let count = RowSummary.count(permitted.count)
         for entry in permitted.map(\.entry) {
             let number = entry.amount.prefix { $0 != " " }
             guard let amount = DecimalAmount(number) else { return count }
-            let unit = entry.amount[number.endIndex...] + (chains.count > 1 ? " on \(entry.chain)" : "")
+            let unit = entry.amount[number.endIndex...] + (checked.chains.count > 1 ? " on \(entry.chain)" : "")
             sums[String(unit)] = sums[String(unit), default: DecimalAmount()] + amount
         }
         let totals = sums.sorted { $0.key < $1.key }.map { "\($0.value)\($0.key)".asMoney }

@@ -12,16 +12,11 @@ import SignerAPI
 import TextFormats
 
 extension ReportedPayment {
-    var transaction: String? { json.text("transaction_id") }
-    var inboxRequest: String? { json.text("request") }
-    var explanation: String? { json.text("explanation") }
     /// Whether it only waits for its turn, or for the end of an outage that holds up all payments.
     var isQueued: Bool {
         let ownReasons = [Reason.approvalRequired.rawValue, Reason.noGrant.rawValue, "insufficient_funds"]
         return goesOn && inboxRequest == nil && !awaitsScreening && !ownReasons.contains(reason ?? "")
     }
-    var list: String? { json.text("list") }
-    var reason: String? { json.text("reason") }
     var isInInbox: Bool { state == .waiting && inboxRequest != nil && !isCancelling }
     var needsApproval: Bool { isInInbox && reason == Reason.approvalRequired.rawValue }
     var needsRoomInInbox: Bool { goesOn && inboxRequest == nil && reason == Reason.approvalRequired.rawValue }
@@ -35,7 +30,7 @@ extension ReportedPayment {
     }
 
     /// Its id, or the hash of one that has none.
-    var handle: String? { json.text("id") ?? transaction }
+    var handle: String? { id ?? transaction }
 
     /// Its state, as sentences that lack their subject.
     var words: String {
@@ -44,7 +39,7 @@ extension ReportedPayment {
             switch state {
             case .waiting: inboxRequest == nil ? "is waiting." : "is on hold."
             case .rejected where isRejectedByPerson: "was rejected."
-            case .rejected: "was refused\(json.text("reason").map { " (\($0))" } ?? "")."
+            case .rejected: "was refused\(reason.map { " (\($0))" } ?? "")."
             case .sent: isCancelling ? "is being cancelled." : "was sent\(hash)."
             case .stuck: "is STUCK\(hash).\(isCancelling ? " It is being cancelled." : "")"
             case .mined: "was mined\(hash)."
@@ -53,7 +48,7 @@ extension ReportedPayment {
             case .cancelled: "was cancelled."
             case .outcomeUnknown: "has an UNKNOWN outcome: it may have been paid."
             }
-        return json.text("explanation").map { "\(start) \($0)" } ?? start
+        return explanation.map { "\(start) \($0)" } ?? start
     }
 
     /// What a person can do about it.
@@ -85,7 +80,7 @@ extension ReportedPayment {
                 + "it, run \(cancel)"
         case .failed, .cancelled: return "This ID can't be used again. To make the payment, use a new ID."
         case .replaced, .outcomeUnknown:
-            return "Check the transactions of \(json.text("from") ?? "the wallet") before you pay under another ID."
+            return "Check the transactions of \(from) before you pay under another ID."
         case .rejected:
             return isRejectedByPerson ? "To request approval again, send it alone, with a different note." : nil
         case .sent, .mined: return nil
@@ -98,21 +93,21 @@ extension ReportedPayment {
         func add(_ label: String, _ value: String?) {
             if let value { page.add(label, value) }
         }
-        add("ID", json.text("id")?.quoted)
+        add("ID", id?.quoted)
         add("State", state.rawValue)
         add("", [.sent, .mined, .cancelled].contains(state) && !isCancelling ? nil : "It \(words)")
-        add("Amount", json.text("amount")?.asMoney)
+        add("Amount", amount?.asMoney)
         add("To", receiver)
-        add("From", "\(json.text("from") ?? "?") on \(chain?.description ?? "an unknown chain")")
-        add("Note", json.text("note")?.quoted)
-        add("Created", json.text("created"))
-        add("Nonce", json.integer("nonce").map { "\($0)" })
+        add("From", "\(from) on \(chain?.description ?? "an unknown chain")")
+        add("Note", note?.quoted)
+        add("Created", created)
+        add("Nonce", nonce.map { "\($0)" })
         add("Transaction", transaction)
-        add("Mined", json.text("block_time"))
-        add("Fee", json.text("fee"))
+        add("Mined", blockTime)
+        add("Fee", fee)
         add("Warning", state == .mined ? explanation : nil)
-        add("Confirmations", state == .mined ? json.integer("confirmations").map { "\($0)" } : nil)
-        add("Final", json.member("final").map { $0 == .bool(true) ? "yes" : "no" })
+        add("Confirmations", state == .mined ? "\(confirmations)" : nil)
+        add("Final", isFinal ? "yes" : "no")
         add("Next", advice)
         return page.lines
     }
@@ -122,13 +117,13 @@ extension ReportedPayment {
     /// Its row in a list.
     var cells: [String] {
         [
-            "\(number)", json.text("created") ?? "", state.rawValue + (isCancelling ? ", cancelling" : ""),
-            json.text("amount")?.asMoney ?? "-",
-            json.text("name")?.quoted ?? json.text("to") ?? "-", json.text("id")?.quoted ?? transaction ?? "-",
+            "\(number)", created, state.rawValue + (isCancelling ? ", cancelling" : ""),
+            amount?.asMoney ?? "-",
+            recipientName?.quoted ?? to ?? "-", id?.quoted ?? transaction ?? "-",
         ]
     }
 
     private var receiver: String? {
-        json.text("to").map { address in json.text("name").map { "\($0.quoted), \(address)" } ?? address }
+        to.map { address in recipientName.map { "\($0.quoted), \(address)" } ?? address }
     }
 }

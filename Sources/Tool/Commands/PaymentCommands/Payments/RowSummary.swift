@@ -5,6 +5,7 @@ import CommandKit
 import QuotedText
 import Session
 import Signer
+import SignerAPI
 import TextFormats
 
 /// Words for many rows of a list at once.

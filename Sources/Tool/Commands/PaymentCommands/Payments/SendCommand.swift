@@ -9,6 +9,8 @@ import PaymentLists
 import QuotedText
 import Session
 import Signer
+import SignerAPI
+import SignerClient
 import Tables
 import TextFormats
 
@@ -143,7 +145,7 @@ struct SendCommand: ToolCommand {
     ) async throws -> CommandStatus {
         var list = list
         let checked = try await client.check(list.rows, from: from)
-        list.refuseMarkedRows(given: checked)
+        list.refuseMarkedRows(given: checked.response)
         let name = listName ?? file.map { list.defaultName(forFile: MemberFiles.isStandardInput($0) ? nil : $0) }
         let plan = PayoutPlan(list, checked, isList: file != nil, name: name, isToCancel: cancel)
         guard !cancel else { return try await cancelRest(of: plan, through: client, in: session) }

@@ -10,6 +10,8 @@ import Protocol
 import QuotedText
 import Session
 import Signer
+import SignerAPI
+import SignerClient
 import TextFormats
 import Wallets
 
@@ -75,8 +77,8 @@ struct SignerAccessOptions: ParsableArguments {
             options.sending.gate = gate
             let logger = try Self.logger(in: session)
             return try await access.withClient(in: session) { client in
-                try await Signer.withRunning(options, client: client, logger: logger) { url in
-                    try await body(SignerClient(url: url, from: "The signer's URL", patience: patience, gate: gate))
+                try await Signer.withRunning(options, client: client, logger: logger) { signer in
+                    try await body(SignerClient(signer, patience: patience, start: gate.open))
                 }
             }
         } catch let refusal as SignerRefusal {
@@ -116,10 +118,9 @@ struct SignerAccessOptions: ParsableArguments {
             "Specify a running signer, or a node and a wallet.",
             hint: "Set \(SignerURLOptions.variable), and omit all node, wallet, caller and journal options. Or add "
                 + "--node URL and --wallet FILE.")
-        guard namesWallet, let address = ListenAddress("127.0.0.1:0") else { throw missing }
+        guard namesWallet else { throw missing }
         var options = SignerOptions(
-            wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session),
-            address: address, token: try SignerCommand.newToken())
+            wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session))
         options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, waiting: waiting, in: session)
@@ -141,12 +142,9 @@ struct SignerURLOptions: ParsableArguments {
         guard let url = signer ?? session.environment(Self.variable).flatMap({ $0.isEmpty ? nil : $0 }) else {
             return nil
         }
-        var client = try SignerClient(
-            url: url, from: signer == nil ? Self.variable : "--signer",
-            patience: patience ?? session.patience(.standstill))
-        try client.readCredentials(in: session)
-        if client.isExposed { session.output.remark("Warning: Others on the network can read the signer's token.") }
-        return client
+        let signer = try RemoteSigner(url: url, from: signer == nil ? Self.variable : "--signer", in: session)
+        if signer.isExposed { session.output.remark("Warning: Others on the network can read the signer's token.") }
+        return SignerClient(signer, patience: patience ?? session.patience(.standstill))
     }
 }
 

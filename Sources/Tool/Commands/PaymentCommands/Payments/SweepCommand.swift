@@ -151,8 +151,7 @@ struct SweepCommand: ToolCommand {
     }
 
     private func options(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> SignerOptions {
-        guard let address = ListenAddress("127.0.0.1:0") else { throw .failed("The signer has no address.") }
-        var options = SignerOptions(wallets: [], address: address, token: try SignerCommand.newToken())
+        var options = SignerOptions(wallets: [])
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, waiting: waiting, in: session)
         if let chain { options.chains.removeAll { $0.chain == nil || $0.chain != ChainName(chain) } }
@@ -202,7 +201,7 @@ struct SweepCommand: ToolCommand {
     // MARK: The result
 
     private func line(for result: SweepResult) -> String {
-        let amount = result.move?.json.text("amount")?.asMoney ?? symbol
+        let amount = result.move?.amount?.asMoney ?? symbol
         let transaction = result.move?.transaction.map { " in \($0)" } ?? ""
         let words: String
         switch result.state {

@@ -3,6 +3,7 @@
 
 package import CommandKit
 package import Operations
+import PaymentJournal
 import Session
 import Signer
 

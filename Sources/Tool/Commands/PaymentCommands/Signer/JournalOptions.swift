@@ -82,7 +82,7 @@ struct JournalOptions: ParsableArguments {
         if case .postgres = options.sending.state, options.chains.isEmpty {
             throw .misuse("A PostgreSQL journal requires --node.")
         }
-        options.sending.log = { VerifiedPaymentLog(gateway: $0, access: access, session: session) }
+        options.sending.log = { PaymentLog(at: $0, trust: CallerLogTrust(access: access, session: session)) }
         options.sending.bumps = bump
         options.sending.resendAfter = .seconds(resendAfter)
         options.sending.bumpAfter = .seconds(bumpAfter)

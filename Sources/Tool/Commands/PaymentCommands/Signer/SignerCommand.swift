@@ -105,11 +105,15 @@ struct SignerCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var reloader = await Reloader(in: session)
+        guard let address = ListenAddress(listen) else {
+            throw CommandFailure.misuse("--listen \(ListenAddress.rule).")
+        }
+        try credentials.check(address, in: session)
         let options = try await options(with: &reloader, in: session)
         let tokenFile = credentials.tokenFile
         let logger = try Self.logger(in: session)
         try await access.withClient(in: session) { [reloader] client in
-            try await Signer.run(options, client: client, reloader: reloader, logger: logger) { url in
+            try await Signer.run(options, on: address, client: client, reloader: reloader, logger: logger) { url in
                 let shown = tokenFile == nil ? options.token.map { "\($0)/" } : "TOKEN/"
                 try session.output.lines(["\(url)/\(shown ?? "")"])
                 if let tokenFile { session.output.remark("Replace TOKEN with the contents of \(tokenFile.quoted).") }
@@ -119,14 +123,10 @@ struct SignerCommand: ToolCommand {
     }
 
     private func options(with reloader: inout Reloader, in session: CommandSession) async throws -> SignerOptions {
-        guard let address = ListenAddress(listen) else {
-            throw CommandFailure.misuse("--listen \(ListenAddress.rule).")
-        }
-        try credentials.check(address, in: session)
         let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         var options = SignerOptions(
             wallets: try await wallets.derived.read(after: wallets.words, through: access, in: session),
-            address: address, token: try credentials.temporaryToken())
+            token: try credentials.temporaryToken())
         try credentials.load(into: &options.credentials, with: &reloader, in: session)
         options.path = firstPath
         options.count = count

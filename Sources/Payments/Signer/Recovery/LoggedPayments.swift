@@ -1,25 +1,27 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import AuditLog
+import AuditLog
 import AuditReader
-package import Networks
+import Intent
+import Networks
 import Protocol
 import SignedOperations
-package import TextFormats
+import SignerAPI
+import TextFormats
 
 /// Collects from an audit log the transactions that a signer's addresses have signed, in the form that its
 /// `POST payments/recover` takes.
-package struct LoggedPayments: Sendable {
+struct LoggedPayments: Sendable {
     /// One address on one chain.
-    package struct Account: Sendable {
-        package let network: Network
+    struct Account: Sendable {
+        let network: Network
         fileprivate let chainID: String
         /// In its usual form.
-        package let address: String
+        let address: String
 
         /// - Parameter chainID: as the signer names the chain. The log has it only for EVM chains.
-        package init(network: Network, chainID: String, address: String) {
+        init(network: Network, chainID: String, address: String) {
             self.network = network
             self.chainID = chainID
             self.address = address
@@ -30,26 +32,23 @@ package struct LoggedPayments: Sendable {
         }
     }
 
-    package let accounts: [Account]
+    let accounts: [Account]
     /// Of the newest entry, in milliseconds since 1970.
-    package private(set) var lastTime: Int64?
+    private(set) var lastTime: Int64?
     /// Whether it has left out ids on Solana or Tron, because their address is not one of `accounts`.
-    package private(set) var hasOtherPayers = false
-    private var signatures: [JSONValue] = []
-    private var requests: [JSONValue] = []
+    private(set) var hasOtherPayers = false
+    private var extract = LogExtract()
     private var reader = SignatureReader()
 
-    package init(accounts: [Account]) {
+    init(accounts: [Account]) {
         self.accounts = accounts
     }
 
     /// Removes what it has collected so far.
-    package mutating func take() -> (signatures: [JSONValue], requests: [JSONValue]) {
-        (exchange(&signatures, with: []), exchange(&requests, with: []))
-    }
+    mutating func take() -> LogExtract { exchange(&extract, with: LogExtract()) }
 
     /// Takes the next verified entry.
-    package mutating func add(_ entry: AuditEntry) {
+    mutating func add(_ entry: AuditEntry) {
         let event = entry.event
         lastTime = max(lastTime ?? 0, event.time)
         if event.kind == .rejection || event.kind == .wait { addRequest(event) }
@@ -72,29 +71,37 @@ package struct LoggedPayments: Sendable {
         let cancels = signature.purpose == .cancellation
         let shown = payment ?? entry.movements.first { $0.action != .fee }
         let plain = cancels ? nil : payment
-        let json = JSONValue.fields([
-            "chain_id": .string(account.chainID), "from": .string(account.address),
-            "id": entry.paymentID.map(JSONValue.string),
-            "note": entry.note.map(JSONValue.string),
-            "time_ms": .number(entry.time), "nonce": nonce.map { .string("\($0)") }, "transaction_id": .string(hash),
-            "cancels": .bool(cancels), "to": (shown?.owner ?? shown?.recipient).map(JSONValue.string),
-            "credited": plain?.recipient.map(JSONValue.string),
-            "name": shown?.name.map(JSONValue.string),
-            "amount": shown?.money.map(JSONValue.string), "units": plain?.units.map(JSONValue.string),
-            "token": plain?.asset.flatMap { $0 == Movement.coin ? nil : .string($0) },
-        ])
-        signatures.append(json)
+        extract.signatures.append(
+            RecoveredSignature { logged in
+                logged.chainID = account.chainID
+                logged.from = account.address
+                logged.id = entry.paymentID
+                logged.note = entry.note
+                logged.time = entry.time
+                logged.nonce = nonce.flatMap { Amount("\($0)", decimals: 0) }
+                logged.transaction = hash
+                logged.isCancellation = cancels
+                logged.to = shown?.owner ?? shown?.recipient
+                logged.credited = plain?.recipient
+                logged.recipientName = shown?.name
+                logged.amount = shown?.money
+                logged.units = plain?.amount
+                logged.token = plain?.asset.flatMap { $0 == Movement.coin ? nil : $0 }
+            })
     }
 
     private mutating func addRequest(_ event: AuditEvent) {
         let facts = event.facts
         guard let id = facts.paymentID else { return }
-        let json = JSONValue.fields([
-            "id": .string(id), "caller": event.decision.caller.map(JSONValue.string),
-            "note": facts.note.map(JSONValue.string), "rejected_by": facts.rejectedBy.map(JSONValue.string),
-            "rejection_reason": facts.rejectionReason.map(JSONValue.string), "time_ms": .number(event.time),
-        ])
-        requests.append(json)
+        extract.requests.append(
+            RecoveredRequest {
+                $0.id = id
+                $0.caller = event.decision.caller
+                $0.note = facts.note
+                $0.rejectedBy = facts.rejectedBy
+                $0.rejectionReason = facts.rejectionReason
+                $0.time = event.time
+            })
     }
 
     /// nil unless the transaction only pays the coin, or only calls a token's `transfer`.

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ChainNaming
+package import Contract
+
+/// The query of `GET payments`.
+package struct PaymentSelection: Sendable {
+    /// How many payments one call lists.
+    package static let limits: ClosedRange<Int64> = 1...1000
+
+    private static let state = Field("state", Forms.choice(StateName.self), "Only return payments in this state.")
+    private static let before = Field("before", Forms.count, "Only return payments with a number lower than this.")
+    private static let limit = Field(
+        "limit", Forms.count(in: limits), "The maximum number of payments to return. Defaults to 100.")
+    static let parameters = Fields([state, before, limit])
+
+    package let state: StateName?
+    /// Only lower numbers.
+    package let before: Int64?
+    package let limit: Int64
+
+    package init(state: StateName? = nil, before: Int64? = nil, limit: Int64 = 100) {
+        self.state = state
+        self.before = before
+        self.limit = limit
+    }
+
+    /// Reads the part of a URL after its question mark.
+    package init(query: Substring) throws(RequestError) {
+        let given = try Query(query, names: Self.parameters.names)
+        state = try given[Self.state.name].map { word throws(RequestError) in
+            try Self.state.form.read(JSONNode(text: word, named: Self.state.name))
+        }
+        before = try given.number(Self.before.name)
+        limit = try given.number(Self.limit.name, in: Self.limits) ?? 100
+    }
+
+    /// The part of a URL after its question mark.
+    package var query: String {
+        let filters = [state.map { "\(Self.state.name)=\($0.rawValue)" }, before.map { "\(Self.before.name)=\($0)" }]
+        return (["\(Self.limit.name)=\(limit)"] + filters.compactMap(\.self)).joined(separator: "&")
+    }
+}
+
+/// The query of `GET events`.
+package struct EventSelection: Sendable {
+    private static let limits: ClosedRange<Int64> = 1...1000
+    private static let waits: ClosedRange<Int64> = 0...60
+    private static let after = Field(
+        "after", Text(), "Only return events after this one. Pass the last event that you handled.")
+    private static let limit = Field(
+        "limit", Forms.count(in: limits), "The maximum number of events to return. Defaults to 100.")
+    private static let wait = Field("wait", Forms.count(in: waits), "How many seconds to wait for the first event.")
+    static let parameters = Fields([after, limit, wait])
+
+    /// nil to begin with the first event.
+    package let cursor: String?
+    package let limit: Int64
+    package let wait: Duration
+
+    /// Reads the part of a URL after its question mark.
+    package init(query: Substring) throws(RequestError) {
+        let given = try Query(query, names: Self.parameters.names)
+        cursor = given[Self.after.name].flatMap { $0.isEmpty ? nil : $0 }
+        limit = try given.number(Self.limit.name, in: Self.limits) ?? 100
+        wait = .seconds(try given.number(Self.wait.name, in: Self.waits) ?? 0)
+    }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+
+/// The response of `POST payments/check`.
+package struct CheckedList: APIObject {
+    package static var name: String? { "CheckedList" }
+
+    package var chain = ""
+    package var chainID = ""
+    package var from = ""
+    package var fees: CheckedFees?
+    package var rulesVersion: Int64 = 0
+    package var payments: [CheckedRow] = []
+    package var totals: [CheckedTotal] = []
+    package var chains: [CheckedChain] = []
+    package var budgets: [CheckedBudget] = []
+    package var obstacle: SignerRefusal?
+
+    package static let members: [Member<Self>] = [
+        Member(\.chain, "chain", Text(), "The chain's name, or its ID if it has no name."),
+        Member(\.chainID, "chain_id", Text(), "The chain ID for an EVM chain, or the name for any other chain."),
+        Member(\.from, "from", Text(), "The sender's address."),
+        Member(
+            \.fees, "fees", Nested<CheckedFees>().optional,
+            "The estimated fees. Absent if the node expects a payment to fail."),
+        Member(\.rulesVersion, "rules_version", Forms.count, "The version of the rules used for the check."),
+        Member(
+            \.payments, "payments", List(Nested<CheckedRow>()),
+            "One result for each row, in the same order as the list."),
+        Member(\.totals, "totals", List(Nested<CheckedTotal>()), "One total for each asset."),
+        Member(
+            \.chains, "chains", List(Nested<CheckedChain>()),
+            "One entry for each chain. The first entry's fields are repeated at the top level."),
+        Member(\.budgets, "budgets", List(Nested<CheckedBudget>()), "The budgets that the list counts against."),
+        Member(
+            \.obstacle, "obstacle", SignerRefusal.form.optional, "The error that a payment with a new ID would get."),
+    ]
+
+    package init() {}
+}
+
+/// A row of a list, with its name and symbol resolved.
+package struct CheckedRow: APIObject {
+    package var error: SignerRefusal?
+    package var to: String?
+    package var recipientName: String?
+    package var amount: String?
+    package var chain: String?
+    package var from: String?
+    package var wasRejected = false
+    package var rejectedBy: String?
+    package var token: String?
+    package var forecast: String?
+    package var explanation: String?
+    package var payment: ReportedPayment?
+    package var warning: String?
+
+    package static let members: [Member<Self>] = [
+        Member(
+            \.error, "error", SignerRefusal.form.optional, "Why the row is invalid. An invalid row has no other fields."
+        ),
+        Member(\.to, "to", Text().optional, "The recipient's address."),
+        Member(\.recipientName, "name", Text().optional, "The recipient's name in the rules."),
+        Member(\.amount, "amount", Text().optional, "The amount, with its symbol."),
+        Member(\.chain, "chain", Text().optional, "The chain's name, or its ID if it has no name."),
+        Member(\.from, "from", Text().optional, "The sender's address."),
+        Member(
+            \.wasRejected, "rejected", TrueOrAbsent(),
+            "True if a person rejected this ID. Only new approvals can pay it."),
+        Member(\.rejectedBy, "rejected_by", Text().optional, "Who rejected it, if a person did."),
+        Member(
+            \.token, "token", Text().optional,
+            "The token's contract or mint address, if the row still has to be paid."),
+        Member(
+            \.forecast, "forecast", Forms.word(forecasts).optional,
+            "What the rules would decide, if the row still has to be paid."),
+        Member(\.explanation, "explanation", Text().optional, "The reason for the forecast."),
+        Member(
+            \.payment, "payment", Nested<ReportedPayment>().optional,
+            "The payment that the journal already has under this ID."),
+        Member(
+            \.warning, "warning", Text().optional,
+            "When a payment is submitted or checked: the recipient resembles an address in the rules."),
+    ]
+
+    package init() {}
+
+    /// The forecast for a row that would be signed at once. The others are reasons of the gateway.
+    package static let permitted = "permitted"
+
+    private static let forecasts =
+        [permitted] + [Reason.approvalRequired, .notPermitted, .overBudget, .noGrant].map(\.rawValue)
+}
+
+/// What a list needs of one asset.
+package struct CheckedTotal: APIObject {
+    package var amount = ""
+    package var balance = ""
+    package var isEnough = false
+    package var chain = ""
+    package var from = ""
+
+    package static let members: [Member<Self>] = [
+        Member(\.amount, "amount", Text(), "The amount needed."),
+        Member(\.balance, "balance", Text(), "The available balance."),
+        Member(\.isEnough, "enough", Truth(), "Whether the balance covers the amount."),
+        Member(\.chain, "chain", Text(), "The chain's name, or its ID if it has no name."),
+        Member(\.from, "from", Text(), "The sender's address."),
+    ]
+
+    package init() {}
+}
+
+/// One of a list's chains.
+package struct CheckedChain: APIObject {
+    package var chain = ""
+    package var chainID = ""
+    package var from = ""
+    package var fees: CheckedFees?
+
+    package static let members: [Member<Self>] = [
+        Member(\.chain, "chain", Text(), "The chain's name, or its ID if it has no name."),
+        Member(\.chainID, "chain_id", Text(), "The chain ID for an EVM chain, or the name for any other chain."),
+        Member(\.from, "from", Text(), "The sender's address."),
+        Member(
+            \.fees, "fees", Nested<CheckedFees>().optional,
+            "The estimated fees. Absent if the node expects a payment to fail."),
+    ]
+
+    package init() {}
+}
+
+/// The highest fees, against the coins that the payments leave.
+package struct CheckedFees: APIObject {
+    package var amount = ""
+    package var balance = ""
+    package var isEnough = false
+
+    package static let members: [Member<Self>] = [
+        Member(\.amount, "amount", Text(), "The amount needed."),
+        Member(\.balance, "balance", Text(), "The available balance."),
+        Member(\.isEnough, "enough", Truth(), "Whether the balance covers the amount."),
+    ]
+
+    package init() {}
+}
+
+/// What a list needs of one budget.
+package struct CheckedBudget: APIObject {
+    package var title = ""
+    package var limit = ""
+    package var left: String?
+    package var needed = ""
+    package var retryAfter: Int64?
+    package var exceedsLimit = false
+
+    package static let members: [Member<Self>] = [
+        Member(\.title, "name", Text(), "The budget's name in the rules."),
+        Member(\.limit, "limit", Text(), "A human-readable description of the limit."),
+        Member(\.left, "left", Text().optional, "How much of the budget is left. Absent if there is no grant."),
+        Member(\.needed, "needed", Text(), "How much of the budget the list needs."),
+        Member(
+            \.retryAfter, "retry_after_ms", Forms.count.optional,
+            "If too little is left: the longest wait until the list fits."),
+        Member(\.exceedsLimit, "exceeds_limit", TrueOrAbsent(), "True if the list needs more than the whole limit."),
+    ]
+
+    package init() {}
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import TextFormats
+
+/// A payment as a client has written it, before its name and its symbol are resolved.
+package struct OrderTerms: APIObject {
+    package var id = ""
+    package var to = ""
+    package var amount = ""
+    package var note: String?
+    package var chain: String?
+    package var list: String?
+
+    package static let members: [Member<Self>] = [
+        Member(
+            \.id, "id", Forms.term, "Your own ID for the payment, 1 to 128 bytes long. Each ID is paid at most once."),
+        Member(\.to, "to", Forms.term, "The recipient: an address, or a name defined in the rules."),
+        Member(
+            \.amount, "amount", Forms.term,
+            "A number, a space and an asset symbol defined in the rules, such as `25.5 USDC`."),
+        Member(
+            \.note, "note", Text().optional,
+            "A note of up to 256 bytes, shown to approvers and recorded in the audit log."),
+        Member(
+            \.chain, "chain", Forms.term.optional,
+            "The chain, such as `base`, `solana` or `tron`. Required if the payment matches more than one of "
+                + "the signer's chains."),
+        Member(
+            \.list, "list", Text().optional,
+            "A name of 1 to 128 bytes. People approve the payments with the same name together."),
+    ]
+
+    package init() {}
+}
+
+/// The request of `POST payments`.
+package struct PaymentOrder: APIObject {
+    package static var name: String? { "Order" }
+
+    package var terms = OrderTerms()
+    package var from: String?
+    package var toWallet: OwnWallet?
+
+    package static let members: [Member<Self>] =
+        OrderTerms.members.map { $0.inside(\Self.terms) } + [
+            Member(\.from, "from", Text().optional, senderSummary),
+            Member(
+                \.toWallet, "to_wallet", ownWallet.optional,
+                "Which of your own wallets has the recipient address, for rules with `to_wallets` or `to_seed_types`."),
+        ]
+
+    fileprivate static let senderSummary =
+        "The address to pay from. Defaults to the signer's first address on the chain."
+
+    private static var ownWallet: Custom<OwnWallet> {
+        let fields = Fields(WalletCalls.ToWallet.keys)
+        return Custom("an object", fields.schema(.answer), nested: fields, read: OwnWallet.init) {
+            WrittenJSON($0.json)
+        }
+    }
+
+    package init() {}
+}
+
+/// The request of `POST payments/check`.
+package struct ListToCheck: APIObject {
+    package static var name: String? { "List" }
+    /// The most payments in a list.
+    package static let mostRows = 10_000
+
+    package var from: String?
+    /// A malformed row gets its own error, and doesn't fail the call.
+    package var payments: [Result<OrderTerms, RequestError>] = []
+
+    package static let members: [Member<Self>] = [
+        Member(\.from, "from", Text().optional, PaymentOrder.senderSummary),
+        Member(\.payments, "payments", List(row, 0...mostRows), "The payments to check."),
+    ]
+
+    /// Read on its own, a row gets the errors that `POST payments` would give.
+    private static var row: Custom<Result<OrderTerms, RequestError>> {
+        Custom("an object", OrderTerms.schema, nested: OrderTerms.fields) { node in
+            Result { () throws(RequestError) in try OrderTerms(request: node.written) }
+        } write: { row in
+            (try? row.get().written) ?? .null
+        }
+    }
+
+    package init() {}
+}

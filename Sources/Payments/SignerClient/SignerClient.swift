@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import ChainNaming
+package import NodeAccess
+import NodeCache
+package import PaymentLists
+package import Session
+package import SignerAPI
+import TextFormats
+
+/// How a command pays: through a running signer, or one in its own process.
+///
+/// Each call throws a ``SignerRefusal``, or a ``CommandFailure`` if there is no answer.
+package struct SignerClient: Sendable {
+    /// The most payments that one call lists.
+    package static let longestPage = Int(PaymentSelection.limits.upperBound)
+
+    /// Each call is repeated while the signer reports that its node is rate limiting it.
+    package let patience: NodePatience
+    private let signer: any PaymentService
+    private let start: (@Sendable () -> Void)?
+
+    /// - Parameter start: for a signer inside this process that doesn't continue its open payments before that.
+    package init(_ signer: any PaymentService, patience: NodePatience, start: (@Sendable () -> Void)? = nil) {
+        self.signer = signer
+        self.patience = patience
+        self.start = start
+    }
+
+    /// The open payments that ``carryOn()`` would take up. A running signer has done that already, so it has none.
+    package func paymentsAtRest(from senders: [String]) async throws -> [ReportedPayment] {
+        guard start != nil else { return [] }
+        return try await ReportedPayment.unfinished(listing: list).filter { senders.contains($0.from) }
+    }
+
+    /// Lets a signer inside this process sign and send the journal's open payments.
+    package func carryOn() { start?() }
+
+    /// Checks a list, and pays nothing.
+    package func check(_ rows: [PaymentList.Row], from sender: String?) async throws -> CheckedRows {
+        let list = ListToCheck {
+            $0.from = sender
+            $0.payments = rows.map { .success($0.terms) }
+        }
+        return try CheckedRows(await patience.retrying { try await signer.check(list) }, count: rows.count)
+    }
+
+    /// Asks for a payment. A repeat gets what became of the first.
+    package func pay(_ row: PaymentList.Row, from sender: String, list: String? = nil) async throws -> ReportedPayment {
+        let order = PaymentOrder {
+            $0.terms = row.terms
+            $0.terms.list = list
+            $0.from = sender
+        }
+        return try await patience.retrying { try await signer.pay(order) }
+    }
+
+    /// The same for a payment to one of the quorum's own wallets.
+    package func pay(
+        _ id: String, _ amount: String, to address: String, of wallet: OwnWallet, from sender: String,
+        on chain: ChainName, note: String? = nil
+    ) async throws -> ReportedPayment {
+        let order = PaymentOrder {
+            $0.terms.id = id
+            $0.terms.to = address
+            $0.terms.amount = amount
+            $0.terms.chain = chain.word
+            $0.terms.note = note
+            $0.from = sender
+            $0.toWallet = wallet
+        }
+        return try await patience.retrying { try await signer.pay(order) }
+    }
+
+    /// nil if the journal doesn't have the id.
+    package func find(_ identifier: String) async throws -> ReportedPayment? {
+        do {
+            return try await show(identifier)
+        } catch let refusal as SignerRefusal {
+            guard refusal.reason == SignerError.Cause.unknownPayment.rawValue else { throw refusal }
+            return nil
+        }
+    }
+
+    /// The response of `GET balances`, which reports a rate limit for each balance instead of failing.
+    package func balances() async throws -> BalanceList {
+        do {
+            return try await patience.retrying {
+                let answer = try await signer.balances()
+                if let delayed = DelayedBalances(answer) { throw delayed }
+                return answer
+            }
+        } catch let delayed as DelayedBalances {
+            return delayed.answer
+        }
+    }
+
+    /// The newest first.
+    package func list(_ selection: PaymentSelection) async throws -> [ReportedPayment] {
+        try await patience.retrying { try await signer.list(selection).payments }
+    }
+
+    /// The payment with an id or a transaction's hash.
+    package func show(_ identifier: String) async throws -> ReportedPayment {
+        try await patience.retrying { try await signer.show(identifier) }
+    }
+
+    /// Cancels a payment, or begins to.
+    package func cancel(_ identifier: String) async throws -> ReportedPayment {
+        try await patience.retrying { try await signer.cancel(identifier) }
+    }
+
+    /// Lets the signer take new ids again.
+    ///
+    /// - Parameter gaps: an earlier refusal, if the operator accepts the gaps that it names.
+    package func confirm(
+        lacking: LackingTransactions?, accepting gaps: SignerRefusal?
+    ) async throws -> ConfirmedAddresses {
+        let order = ConfirmationOrder {
+            $0.lacking = lacking
+            $0.accept = gaps?.sentence
+        }
+        return try await patience.retrying { try await signer.confirm(order) }
+    }
+
+    /// One call of `POST payments/recover`.
+    package func recover(_ step: RecoveryStep) async throws -> RecoveryProgress {
+        try await patience.retrying { try await signer.recover(step) }
+    }
+}
+
+extension PaymentList.Row {
+    fileprivate var terms: OrderTerms {
+        OrderTerms {
+            $0.id = id
+            $0.to = to
+            $0.amount = amount
+            $0.note = note
+            $0.chain = network
+        }
+    }
+}
+
+/// A response of `GET balances` that is incomplete because of a rate limit.
+private struct DelayedBalances: NodeDelay {
+    let answer: BalanceList
+    let sentence: String
+    let nodePause: Duration?
+
+    init?(_ answer: BalanceList) {
+        guard let last = answer.balances.last(where: { $0.retryAfter != nil }) else { return nil }
+        self.answer = answer
+        sentence = last.error ?? ""
+        nodePause = last.retryAfter.map { .milliseconds(max($0, 1000)) }
+    }
+}
+
+extension SignerRefusal: NodeDelay {
+    /// When the call may be repeated, if a node's rate limit has stopped it.
+    package var nodePause: Duration? { slowDown?.pause }
+
+    /// What to do next, for a person who does not see its fields.
+    package var hint: String? {
+        guard let wait = fields.retryAfter else { return fields.hint }
+        return "run this again after \(Moment.now.adding(.milliseconds(min(wait, 1 << 40))).text)"
+    }
+
+    /// For the terminal.
+    package var failure: CommandFailure { .failed(sentence, hint: hint) }
+}

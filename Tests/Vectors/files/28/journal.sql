@@ -1,0 +1,222 @@
+SET statement_timeout = 0;
+SET lock_timeout = 0;
+SET idle_in_transaction_session_timeout = 0;
+SET client_encoding = 'UTF8';
+SET standard_conforming_strings = on;
+SELECT pg_catalog.set_config('search_path', '', false);
+SET check_function_bodies = false;
+SET xmloption = content;
+SET client_min_messages = warning;
+SET row_security = off;
+CREATE SCHEMA renclave;
+ALTER SCHEMA renclave OWNER TO signer;
+CREATE FUNCTION renclave.next_of_accounts() RETURNS bigint
+    LANGUAGE plpgsql
+    AS $$BEGIN RETURN (SELECT coalesce(max(number), 0) + 1 FROM renclave.accounts); END$$;
+ALTER FUNCTION renclave.next_of_accounts() OWNER TO signer;
+CREATE FUNCTION renclave.next_of_events() RETURNS bigint
+    LANGUAGE plpgsql
+    AS $$BEGIN RETURN (SELECT coalesce(max(number), 0) + 1 FROM renclave.events); END$$;
+ALTER FUNCTION renclave.next_of_events() OWNER TO signer;
+CREATE FUNCTION renclave.next_of_payments() RETURNS bigint
+    LANGUAGE plpgsql
+    AS $$BEGIN RETURN (SELECT coalesce(max(number), 0) + 1 FROM renclave.payments); END$$;
+ALTER FUNCTION renclave.next_of_payments() OWNER TO signer;
+SET default_tablespace = '';
+SET default_table_access_method = heap;
+CREATE TABLE renclave.accounts (
+    number bigint DEFAULT renclave.next_of_accounts() NOT NULL,
+    chain_id text NOT NULL COLLATE pg_catalog."C",
+    address bytea NOT NULL,
+    head bigint NOT NULL,
+    is_restored boolean NOT NULL,
+    family bytea NOT NULL
+);
+ALTER TABLE renclave.accounts OWNER TO signer;
+CREATE TABLE renclave.attempts (
+    payment bigint NOT NULL,
+    "position" bigint NOT NULL,
+    account bigint NOT NULL,
+    slot bigint NOT NULL,
+    unsigned bytea,
+    is_cancellation boolean NOT NULL,
+    hash bytea,
+    is_sent boolean NOT NULL,
+    raw bytea,
+    rank bigint NOT NULL,
+    status text NOT NULL,
+    mined_hash bytea,
+    block bigint,
+    block_hash bytea,
+    result text,
+    requested_ms bigint,
+    details bytea
+);
+ALTER TABLE renclave.attempts OWNER TO signer;
+CREATE TABLE renclave.events (
+    number bigint DEFAULT renclave.next_of_events() NOT NULL,
+    tag bytea NOT NULL,
+    payment bigint NOT NULL,
+    time_ms bigint NOT NULL,
+    state text NOT NULL,
+    body bytea NOT NULL
+);
+ALTER TABLE renclave.events OWNER TO signer;
+CREATE TABLE renclave.failovers (
+    number bigint NOT NULL
+);
+ALTER TABLE renclave.failovers OWNER TO signer;
+CREATE TABLE renclave.journal (
+    version bigint NOT NULL,
+    origin text,
+    writer text NOT NULL,
+    term bigint,
+    id uuid DEFAULT gen_random_uuid() NOT NULL
+);
+ALTER TABLE renclave.journal OWNER TO signer;
+CREATE TABLE renclave.log_positions (
+    number bigint NOT NULL,
+    body text NOT NULL
+);
+ALTER TABLE renclave.log_positions OWNER TO signer;
+CREATE TABLE renclave.payments (
+    number bigint DEFAULT renclave.next_of_payments() NOT NULL,
+    id text COLLATE pg_catalog."C",
+    account bigint NOT NULL,
+    key bigint NOT NULL,
+    effect bytea NOT NULL,
+    created_ms bigint NOT NULL,
+    note text,
+    recipient text,
+    name text,
+    amount text,
+    caller text,
+    transfer bytea,
+    max_fee text,
+    phase text NOT NULL,
+    continues boolean NOT NULL,
+    is_stuck boolean NOT NULL,
+    problem text,
+    reason text,
+    explanation text,
+    request text,
+    since_ms bigint NOT NULL,
+    repeat_mark text,
+    was_dropped boolean NOT NULL,
+    state text NOT NULL COLLATE pg_catalog."C",
+    is_open boolean NOT NULL,
+    to_wallet text,
+    review bytea,
+    coin text,
+    list text,
+    needs_screening boolean,
+    refusal_cause text,
+    problem_cause text
+);
+ALTER TABLE renclave.payments OWNER TO signer;
+CREATE TABLE renclave.restorations (
+    number bigint NOT NULL
+);
+ALTER TABLE renclave.restorations OWNER TO signer;
+CREATE TABLE renclave.reviews (
+    id text NOT NULL COLLATE pg_catalog."C",
+    caller text NOT NULL COLLATE pg_catalog."C",
+    review bytea NOT NULL
+);
+ALTER TABLE renclave.reviews OWNER TO signer;
+CREATE TABLE renclave.room (
+    number bigint NOT NULL,
+    filler text NOT NULL
+);
+ALTER TABLE ONLY renclave.room ALTER COLUMN filler SET STORAGE PLAIN;
+ALTER TABLE renclave.room OWNER TO signer;
+CREATE TABLE renclave.signed_ids (
+    id text NOT NULL COLLATE pg_catalog."C",
+    claim bytea NOT NULL
+);
+ALTER TABLE renclave.signed_ids OWNER TO signer;
+CREATE TABLE renclave.terms (
+    term bigint NOT NULL,
+    backend bigint NOT NULL,
+    commits bigint NOT NULL
+);
+ALTER TABLE renclave.terms OWNER TO signer;
+CREATE TABLE renclave.webhooks (
+    url bytea NOT NULL,
+    delivered bigint NOT NULL
+);
+ALTER TABLE renclave.webhooks OWNER TO signer;
+COPY renclave.accounts (number, chain_id, address, head, is_restored, family) FROM stdin;
+1	1337	\\xf5bc6d8874aae8b2c249a8d709ef6ee78be32083	4	f	\\x7b2267656e65736973223a2235666537663937376537316462613265613161363865323130353762656562623962653261633330633634313061613338643466336662653431646366666432222c226e6f646573223a5b22687474703a2f2f3132372e302e302e313a3332383839225d2c226861735f66696e616c697a65645f746167223a747275652c226578706c61696e65645f636f756e74223a312c22636f6e6669726d65645f636f756e74223a302c226d696e65645f636f756e74223a312c2266696e616c5f636f756e74223a312c227375737065637473223a5b5d7d
+\.
+COPY renclave.attempts (payment, "position", account, slot, unsigned, is_cancellation, hash, is_sent, raw, rank, status, mined_hash, block, block_hash, result, requested_ms, details) FROM stdin;
+1	0	1	0	\\x02f182053980843b9aca0084b2d05e0082520894a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a18806f05b59d3b2000080c0	f	\\x5c8215b0c0c31a67ff804e691db8c3325c54ffc7b46c904b11b570dd66f65d5f	t	\N	1	final	\\x5c8215b0c0c31a67ff804e691db8c3325c54ffc7b46c904b11b570dd66f65d5f	1	\\xf2ee15ea639b73fa3db9b34a245bdfa015c260c598b211bf05a1ecc4b3e3b4f2	paid	\N	\\x7b22666565223a223432303030303030303030303030222c2274696d655f6d73223a313739393038313339353030307d
+2	0	1	1	\\x02f182053901843b9aca0084b2d05e0082520894a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a18806f05b59d3b2000080c0	f	\\x4becca7eef8e1d75ead2bad483e28d863371a24217c077f8e20a72a639d6f79a	t	\\x02f87482053901843b9aca0084b2d05e0082520894a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a18806f05b59d3b2000080c001a0be85a6afd38760ea3f279bdaf232bb65a51e4cf3b01016308e18b5ef9fa1fa87a06c126abc5f738ad5d42d5e2aedf8e1a6051ed2a844920caa9c690608667579cb	1	open	\N	\N	\N	\N	\N	\N
+\.
+COPY renclave.events (number, tag, payment, time_ms, state, body) FROM stdin;
+1	\\x604bc8d130d15155	1	1799081395677	sent	\\x7b226e756d626572223a312c226964223a2270616964222c227374617465223a2273656e74222c2266696e616c223a66616c73652c22636861696e223a2231333337222c22636861696e5f6964223a2231333337222c2266726f6d223a22307846356263366438383734616165384232433234396138643730394566364565373862453332303833222c22746f223a22307841314131613161314131413141314131413161316131613161316131413141316131413161316131222c226e616d65223a22416e6e222c22616d6f756e74223a22302e3520455448222c226e6f6e6365223a302c227472616e73616374696f6e5f6964223a22307835633832313562306330633331613637666638303465363931646238633333323563353466666337623436633930346231316235373064643636663635643566222c22636f6e6669726d6174696f6e73223a302c2263726561746564223a22323032372d30312d30345431363a34393a35352e3636355a222c227175616e74697479223a22302e35222c2273796d626f6c223a22455448227d
+2	\\x0fb5b385b7f4aad1	1	1799081396136	mined	\\x7b226e756d626572223a312c226964223a2270616964222c227374617465223a226d696e6564222c2266696e616c223a747275652c22636861696e223a2231333337222c22636861696e5f6964223a2231333337222c2266726f6d223a22307846356263366438383734616165384232433234396138643730394566364565373862453332303833222c22746f223a22307841314131613161314131413141314131413161316131613161316131413141316131413161316131222c226e616d65223a22416e6e222c22616d6f756e74223a22302e3520455448222c226e6f6e6365223a302c227472616e73616374696f6e5f6964223a22307835633832313562306330633331613637666638303465363931646238633333323563353466666337623436633930346231316235373064643636663635643566222c22636f6e6669726d6174696f6e73223a342c2263726561746564223a22323032372d30312d30345431363a34393a35352e3636355a222c227175616e74697479223a22302e35222c2273796d626f6c223a22455448222c22666565223a22302e30303030343220455448222c22626c6f636b5f74696d65223a22323032372d30312d30345431363a34393a35352e3030305a227d
+3	\\x4456746816931a31	2	1799081396195	sent	\\x7b226e756d626572223a322c226964223a226e6f2066756e6473222c227374617465223a2273656e74222c2266696e616c223a66616c73652c22636861696e223a2231333337222c22636861696e5f6964223a2231333337222c2266726f6d223a22307846356263366438383734616165384232433234396138643730394566364565373862453332303833222c22746f223a22307841314131613161314131413141314131413161316131613161316131413141316131413161316131222c226e616d65223a22416e6e222c22616d6f756e74223a22302e3520455448222c226e6f6e6365223a312c227472616e73616374696f6e5f6964223a22307834626563636137656566386531643735656164326261643438336532386438363333373161323432313763303737663865323061373261363339643666373961222c22636f6e6669726d6174696f6e73223a302c2263726561746564223a22323032372d30312d30345431363a34393a35362e3138365a222c227175616e74697479223a22302e35222c2273796d626f6c223a22455448227d
+4	\\x2369387b048e3021	2	1799081396203	stuck	\\x7b226e756d626572223a322c226964223a226e6f2066756e6473222c227374617465223a22737475636b222c2266696e616c223a66616c73652c22636861696e223a2231333337222c22636861696e5f6964223a2231333337222c2266726f6d223a22307846356263366438383734616165384232433234396138643730394566364565373862453332303833222c22746f223a22307841314131613161314131413141314131413161316131613161316131413141316131413161316131222c226e616d65223a22416e6e222c22616d6f756e74223a22302e3520455448222c226e6f6e6365223a312c227472616e73616374696f6e5f6964223a22307834626563636137656566386531643735656164326261643438336532386438363333373161323432313763303737663865323061373261363339643666373961222c22636f6e6669726d6174696f6e73223a302c226578706c616e6174696f6e223a22546865206e6f64652072656675736564207468652063616c6c2e20497420726573706f6e6465642077697468205c22696e73756666696369656e742066756e647320666f7220676173202a207072696365202b2076616c75655c222e222c2263726561746564223a22323032372d30312d30345431363a34393a35362e3138365a222c227175616e74697479223a22302e35222c2273796d626f6c223a22455448227d
+\.
+COPY renclave.failovers (number) FROM stdin;
+\.
+COPY renclave.journal (version, origin, writer, term, id) FROM stdin;
+9	7726995753543452468/16385/00000001	729	309930219592955063	f4acc8d5-d58c-42ef-acf7-db59e7aa1d9a
+\.
+COPY renclave.log_positions (number, body) FROM stdin;
+\.
+COPY renclave.payments (number, id, account, key, effect, created_ms, note, recipient, name, amount, caller, transfer, max_fee, phase, continues, is_stuck, problem, reason, explanation, request, since_ms, repeat_mark, was_dropped, state, is_open, to_wallet, review, coin, list, needs_screening, refusal_cause, problem_cause) FROM stdin;
+1	paid	1	1	\\x75ab9d30cbc3ded91a23eb7e41cac511271f021c173968ac48288759a0377921	1799081395665	\N	0xA1A1a1a1A1A1A1A1A1a1a1a1a1a1A1A1a1A1a1a1	Ann	0.5 ETH	payouts	\\x7b22636861696e4964223a223078353339222c22746f223a22307861316131613161316131613161316131613161316131613161316131613161316131613161316131222c2276616c7565223a223078366630356235396433623230303030222c2264617461223a223078227d	252000000000000	sending	f	f	\N	\N	\N	\N	1799081395677	\N	f	mined	f	\N	\\x7b2272656a656374696f6e73223a5b5d7d	ETH	\N	f	\N	\N
+2	no funds	1	2	\\x75ab9d30cbc3ded91a23eb7e41cac511271f021c173968ac48288759a0377921	1799081396186	\N	0xA1A1a1a1A1A1A1A1A1a1a1a1a1a1A1A1a1A1a1a1	Ann	0.5 ETH	payouts	\\x7b22636861696e4964223a223078353339222c22746f223a22307861316131613161316131613161316131613161316131613161316131613161316131613161316131222c2276616c7565223a223078366630356235396433623230303030222c2264617461223a223078227d	252000000000000	sending	f	t	The node refused the call. It responded with "insufficient funds for gas * price + value".	\N	\N	\N	1799081396195	\N	f	stuck	t	\N	\\x7b2272656a656374696f6e73223a5b5d7d	ETH	\N	f	\N	insufficient_funds
+\.
+COPY renclave.restorations (number) FROM stdin;
+\.
+COPY renclave.reviews (id, caller, review) FROM stdin;
+\.
+COPY renclave.room (number, filler) FROM stdin;
+\.
+COPY renclave.signed_ids (id, claim) FROM stdin;
+\.
+COPY renclave.terms (term, backend, commits) FROM stdin;
+309930219592955063	18263	1
+\.
+COPY renclave.webhooks (url, delivered) FROM stdin;
+\.
+ALTER TABLE ONLY renclave.accounts
+    ADD CONSTRAINT accounts_chain_id_address_key UNIQUE (chain_id, address);
+ALTER TABLE ONLY renclave.accounts
+    ADD CONSTRAINT accounts_pkey PRIMARY KEY (number);
+ALTER TABLE ONLY renclave.attempts
+    ADD CONSTRAINT attempts_pkey PRIMARY KEY (payment, "position");
+ALTER TABLE ONLY renclave.events
+    ADD CONSTRAINT events_pkey PRIMARY KEY (number);
+ALTER TABLE ONLY renclave.failovers
+    ADD CONSTRAINT failovers_pkey PRIMARY KEY (number);
+ALTER TABLE ONLY renclave.journal
+    ADD CONSTRAINT journal_pkey PRIMARY KEY (id);
+ALTER TABLE ONLY renclave.log_positions
+    ADD CONSTRAINT log_positions_pkey PRIMARY KEY (number);
+ALTER TABLE ONLY renclave.payments
+    ADD CONSTRAINT payments_account_key_key UNIQUE (account, key);
+ALTER TABLE ONLY renclave.payments
+    ADD CONSTRAINT payments_id_key UNIQUE (id);
+ALTER TABLE ONLY renclave.payments
+    ADD CONSTRAINT payments_pkey PRIMARY KEY (number);
+ALTER TABLE ONLY renclave.restorations
+    ADD CONSTRAINT restorations_pkey PRIMARY KEY (number);
+ALTER TABLE ONLY renclave.reviews
+    ADD CONSTRAINT reviews_pkey PRIMARY KEY (id, caller);
+ALTER TABLE ONLY renclave.room
+    ADD CONSTRAINT room_pkey PRIMARY KEY (number);
+ALTER TABLE ONLY renclave.signed_ids
+    ADD CONSTRAINT signed_ids_pkey PRIMARY KEY (id, claim);
+ALTER TABLE ONLY renclave.terms
+    ADD CONSTRAINT terms_pkey PRIMARY KEY (term);
+ALTER TABLE ONLY renclave.webhooks
+    ADD CONSTRAINT webhooks_pkey PRIMARY KEY (url);
+CREATE INDEX attempts_by_hash ON renclave.attempts USING btree (hash, payment) WHERE (hash IS NOT NULL);
+CREATE INDEX final_attempts ON renclave.attempts USING btree (account, slot, payment) WHERE (status = 'final'::text);
+CREATE INDEX open_payments ON renclave.payments USING btree (account) WHERE is_open;
+CREATE INDEX payments_by_effect ON renclave.payments USING hash (effect) WHERE (id IS NOT NULL);
+CREATE INDEX payments_in_state ON renclave.payments USING btree (state, number);
