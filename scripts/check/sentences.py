@@ -15,20 +15,39 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TEXT = r"\.(sentence|message|hint|explanation|label)\??"
+# No other values have these names, so they also count as variables and as keys of JSON.
+PROSE = r"\b(sentence|explanation)\b"
 SEARCH = r"\.(hasPrefix|hasSuffix|contains|replacing|firstRange|split)\("
-READING = re.compile(rf'{TEXT}({SEARCH}| [=!]= #?"[^"])|\.sentence [=!]= (?!nil)')
+READING = re.compile("|".join([
+    rf'{TEXT}({SEARCH}| [=!]= #?"[^"])',
+    rf'{PROSE}("\))?\??{SEARCH}',
+    r"\.sentence [=!]= (?!nil)",
+    # Comparing two explanations only shows whether there is something new to print.
+    rf"(?<!explanation) [=!]= [\w.?$]*{PROSE}",
+    rf'\b(in|parsing): [\w.?$("]*{PROSE}',
+]))
+# A file, and the code in it that is allowed to read a text.
+EXCEPTIONS = {
+    # Catching up must give its obstacles typed causes before this can go.
+    "Sources/Payments/Signer/Recovery/CatchUp.swift": "accepted == error.sentence",
+}
+
+
+def findings(path: str, source: str) -> list[str]:
+    exception = EXCEPTIONS.get(path)
+    if exception and exception not in source:
+        return [f"{path}: remove its exception from sentences.py"]
+    lines = (source.replace(exception, "", 1) if exception else source).splitlines()
+    return [f"{path}:{number}: reads a text that is meant for people; use a typed cause or an enum"
+            for number, line in enumerate(lines, 1) if READING.search(line)]
 
 
 def main() -> int:
-    places = [
-        f"{file.relative_to(ROOT)}:{number}"
-        for file in sorted((ROOT / "Sources").rglob("*.swift"))
-        for number, line in enumerate(file.read_text("utf-8").splitlines(), 1)
-        if READING.search(line)
-    ]
-    for place in places:
-        print(f"{place}: reads a text that is meant for people; use a typed cause or an enum", file=sys.stderr)
-    return 1 if places else 0
+    found = [finding for file in sorted((ROOT / "Sources").rglob("*.swift"))
+             for finding in findings(str(file.relative_to(ROOT)), file.read_text("utf-8"))]
+    for finding in found:
+        print(finding, file=sys.stderr)
+    return 1 if found else 0
 
 
 if __name__ == "__main__":

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The lint finds code that decides by reading a text for people."""
+
+import pytest
+import sentences
+
+CATCH_UP = "Sources/Payments/Signer/Recovery/CatchUp.swift"
+COMPARISON = "guard obstacles.isEmpty || accepted == error.sentence else { throw error }"
+
+
+@pytest.mark.parametrize("line", [
+    COMPARISON,
+    'let messages = NodeQuotation.messages(in: json.text("explanation") ?? "")',
+    'let messages = NodeQuotation.messages(in: payment.explanation ?? "")',
+    'explanation.split(separator: " It responded with ")',
+    'json.text("explanation")?.contains("insufficient funds")',
+    'error.message.hasPrefix("The node")',
+])
+def test_reading_a_sentence_is_found(line):
+    assert len(sentences.findings("Sources/Any.swift", line)) == 1
+
+
+@pytest.mark.parametrize("line", ["error.sentence != nil", "kind == .message", "print(error.sentence)",
+                                  "before?.explanation != payment.explanation"])
+def test_passing_on_a_sentence_is_allowed(line):
+    assert sentences.findings("Sources/Any.swift", line) == []
+
+
+def test_an_exception_covers_one_place_and_must_still_be_needed():
+    assert sentences.findings(CATCH_UP, COMPARISON) == []
+    assert len(sentences.findings(CATCH_UP, f"{COMPARISON}\n{COMPARISON}")) == 1
+    assert sentences.findings(CATCH_UP, "") == [f"{CATCH_UP}: remove its exception from sentences.py"]
