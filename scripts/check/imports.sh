@@ -75,7 +75,9 @@ allowed_imports() {
 }
 
 # Begins each line, which is a path below Sources, with its module instead of its group.
-without_groups() { sed -E 's,^(Base|Keys|Signing|Levels|Web|Client|Members|Payments|Books|Tool/Commands|Tool|Programs)/,,'; }
+without_groups() {
+    sed -E 's,^(Base|Keys|Signing|Levels|Web|Client|Members|Payments|Books|Tool/Commands|Tool|Programs)/,,'
+}
 
 # foreign_imports <folder of the modules>: prints module and import for all that is not allowed.
 foreign_imports() {

@@ -45,7 +45,5 @@ scripts/check/sentences.py
 scripts/test/areas.py check
 if includes '^docs/|\.md$'; then scripts/docs/build.sh >/dev/null; fi
 if includes '^Sources/|^Package\.swift$'; then scripts/check/imports.sh --sources; fi
-if includes '^Package\.swift$'; then
-    scripts/check/boundary.py
-    scripts/check/enclave_lines.py
-fi
+if includes '^Sources/(Client|Payments)/|^Package\.swift$|^docs/architecture\.md$'; then scripts/check/boundary.py; fi
+if includes '^Package\.swift$'; then scripts/check/enclave_lines.py; fi

@@ -45,8 +45,9 @@ def test_each_algorithm_from_libsodium_is_listed():
 def test_the_map_for_reviewers_has_the_code_that_decides_about_money_and_only_places_that_exist():
     places = set(re.findall(r"`Sources/(\S+)`", part("docs/internals/review.md", "| Question | Place |")))
     assert places >= {"Signing/Chains", "Signing/Rules", "EnclaveCore/Budgets", "EnclaveCore/Approvals",
-                      "Members/Members/Budgets", "Payments/PaymentEngine/Engine", "Contract/Freeze", "EnclaveCore/Freeze",
-                      "Tool/Members/Chain", "Tool/Members/QuorumFile", "Tool/Books", "Tool/CConsolePage"}
+                      "Members/Members/Budgets", "Payments/PaymentEngine/Engine", "Contract/Freeze",
+                      "EnclaveCore/Freeze", "Members/Members/Chain", "Members/Members/QuorumFile", "Books/Books",
+                      "Tool/CConsolePage"}
     assert all((ROOT / "Sources" / place).exists() for place in places)
 
 
