@@ -116,14 +116,15 @@ snapshots: setup-debian ## Rewrite the tests' expected texts and the generated r
 test-long: setup-debian ## Run the random tests with more cases, for about two hours
 	@scripts/test.sh --long
 
-test-upgrade: FROM = fafaf9c6
-test-upgrade: setup-to-test dev-build ## Build a release (FROM=fafaf9c6 or 21572bdb), and test a rolling upgrade from it
+test-upgrade: FROM = 781091b6
+test-upgrade: SHARED = $(if $(filter 21572bdb,$(FROM)),,test_rolling_upgrade.py test_shared_store.py)
+test-upgrade: setup-to-test dev-build ## Test an upgrade from a release (FROM=781091b6, fafaf9c6 or 21572bdb)
 ifndef RELEASED
 	@test -d .build/$(FROM) || { mkdir .build/$(FROM) && git archive $(FROM) | tar -x -C .build/$(FROM); }
 	@$(MAKE) --no-print-directory -C .build/$(FROM) dev-build
 endif
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" RENCLAVE_RELEASED_BIN_DIR="$(abspath $(or $(RELEASED),.build/$(FROM)/.build/debug))" \
-		$(PYTEST) Tests/System/upgrade/test_*from_$(FROM).py
+		$(PYTEST) Tests/System/upgrade/test_*from_$(FROM).py $(addprefix Tests/System/upgrade/,$(SHARED))
 
 test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options for "swift test")
 	@scripts/build.sh --test $(ARGS)

@@ -10,18 +10,6 @@ import pytest
 from instances import find_executables
 from invited_team import Team
 from servers import make_identity
-from upgrading import released
-
-
-@pytest.fixture
-def old(monkeypatch):
-    @contextlib.contextmanager
-    def using():
-        with monkeypatch.context() as patch:
-            patch.setenv("RENCLAVE_BIN_DIR", released())
-            yield
-
-    return using
 
 
 @pytest.fixture(params=["an old server", "a new server"])

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A rolling upgrade from commit fafaf9c6, with its real executables."""
+"""A rolling upgrade from a release since fafaf9c6, with its real executables."""
 
 import pytest
 from instances import wait_until

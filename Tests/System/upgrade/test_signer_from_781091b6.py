@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Signers, tools and instances of this build and of commit 781091b6 pay together."""
+
+import contextlib
+import json
+
+import pytest
+from geth_node import SEND
+from geth_pool import Refusal
+from members import Members
+from payer import ETHER, Payer, PayoutOffice, raising
+
+
+def new_payer(trial, folder, stack, database=None):
+    instance = stack.enter_context(trial.unlocked("paying", AUDIT_FILE=str(trial.folder / "paying.jsonl")))
+    return Payer(PayoutOffice(Members(trial, instance), instance), folder, stack, database)
+
+
+@pytest.mark.parametrize("released_part", ["signer", "tool"])
+def test_a_released_signer_or_tool_pays_a_list_once(trial, folder, stack, old, released_part):
+    def release_of(part):
+        return old() if part == released_part else contextlib.nullcontext()
+
+    payer = new_payer(trial, folder, stack)
+    with release_of("signer"):
+        payer.start()
+    (trial.folder / "list.csv").write_text("id,to,amount\nsmall,Ann,0.5 ETH\nlarge,Ben,2 ETH\n")
+    send = f"renclave send --file list.csv --signer {payer.signer.url} --yes --no-wait"
+    with release_of("tool"):
+        trial.run(payer.gateway.url, f"{send} || true")
+        payer.office.approve(payer.reaches("large", "waiting")["request"])
+        payer.reaches("large", "sent")
+        assert payer.paid() == [ETHER // 2, 2 * ETHER]
+        payer.reaches("large", "mined")
+        trial.run(payer.gateway.url, send)
+        listed = json.loads(payer.tool("list --json").stdout)["payments"]
+    assert [(each["id"], each["state"]) for each in listed] == [("large", "mined"), ("small", "mined")]
+    assert len(payer.paid()) == 2
+
+
+def test_a_new_signer_pays_through_a_released_gateway_and_enclave(trial, folder, stack, old):
+    with old():
+        payer = new_payer(trial, folder, stack)
+    payer.start().order("small")
+    payer.office.approve(payer.order("large", "2 ETH")["request"])
+    payer.reaches("large", "sent")
+    assert payer.paid() == [ETHER // 2, 2 * ETHER]
+
+
+@pytest.mark.both_stores
+def test_a_new_signer_continues_the_payments_that_a_released_one_has_stored(trial, folder, stack, old, database):
+    payer = new_payer(trial, folder, stack, database)
+    payer.node.faults[SEND] = raising(Refusal("insufficient funds for gas * price + value"))
+    with old():
+        payer.start()
+    payer.order("refused")
+    request = payer.order("large", "2 ETH")["request"]
+    before = payer.reaches("refused", "stuck")
+    payer.stop()
+
+    assert payer.start().payment("refused")["transaction_id"] == before["transaction_id"]
+    del payer.node.faults[SEND]
+    payer.office.approve(request)
+    payer.until("the node has both", lambda: len(payer.node.pooled()) == 2)
+    assert payer.paid() == [ETHER // 2, 2 * ETHER]
