@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ChainNaming
 import Contract
 import GatewayAccess
 import NIOHTTP1
@@ -33,8 +32,7 @@ struct IdempotencyKey: Sendable {
     func requireHonored(on call: SignerCall, body: [UInt8]) throws(RequestError) {
         switch call {
         case .pay:
-            guard let id = try? PaymentOrder(request: body).terms.id else { return }
-            try requireSame(as: JSONNode(text: id, named: "id"))
+            if let id = try? JSONNode(body: body).object()[OrderTerms.idField] { try requireSame(as: id) }
         case .wallet(.sign):
             guard let fields = try? JSONNode(body: body).object() else { return }
             if let id = fields[WalletCalls.request.paymentID.name] { return try requireSame(as: id) }
@@ -48,8 +46,7 @@ struct IdempotencyKey: Sendable {
             let signing = methods.compactMap { EthereumMethods.SigningMethod(rawValue: $0) }
             guard signing.allSatisfy({ $0 == .sign || $0 == .personalSign }) else { throw Self.notForSignatures }
         case .list, .show, .cancel, .check, .confirm, .recover, .wallet, .publicKeys, .upcheck, .healthcheck, .ready,
-            .metrics, .budgets, .balances, .events,
-            .openAPI:
+            .metrics, .budgets, .balances, .events, .openAPI:
             // Repeating these pays nothing.
             break
         }

@@ -13,9 +13,13 @@ package struct OrderTerms: APIObject {
     package var chain: String?
     package var list: String?
 
+    /// The signer compares this field with an `Idempotency-Key` before it reads the others.
+    package static let idField = "id"
+
     package static let members: [Member<Self>] = [
         Member(
-            \.id, "id", Forms.term, "Your own ID for the payment, 1 to 128 bytes long. Each ID is paid at most once."),
+            \.id, idField, Forms.term,
+            "Your own ID for the payment, 1 to 128 bytes long. Each ID is paid at most once."),
         Member(\.to, "to", Forms.term, "The recipient: an address, or a name defined in the rules."),
         Member(
             \.amount, "amount", Forms.term,
