@@ -159,6 +159,13 @@ def test_a_journal_of_version_26_opens_whole(office, folder, stack, postgres, da
     assert payer.metric("journal_usable") == 1
 
 
+def test_an_older_dump_that_is_loaded_into_a_new_journal_opens_whole(payer, server):
+    payer.start().stop()
+    server.sql("\\set ON_ERROR_STOP off\n" + (FILES / "26/journal.sql").read_text(), payer.database)
+    assert states(payer.start()) == [("denied", "rejected"), ("row", "waiting")]
+    assert payer.metric("journal_usable") == 1
+
+
 @pytest.mark.both_stores
 def test_a_journal_of_version_28_opens_whole(office, folder, stack, postgres, database):
     payer = Payer(office, folder, stack, database)

@@ -64,6 +64,9 @@ enum PostgresSchema {
         INSERT INTO events SELECT WHERE false;
         """
 
+    /// The columns already exist if an older dump was loaded into a new journal.
+    private static let nodeCauses = JournalSchema.nodeCauses.replacing("ADD COLUMN", with: "ADD COLUMN IF NOT EXISTS")
+
     private static let numbering = ["accounts", "payments", "events"].map { table in
         """
         CREATE FUNCTION next_of_\(table)() RETURNS bigint LANGUAGE plpgsql
@@ -88,7 +91,7 @@ enum PostgresSchema {
             }
             try database.execute(script: tables + JournalSchema.ownWallets + reviews + numbering.joined())
             try database.execute(script: JournalSchema.listsAndScreening + JournalSchema.logPositions)
-            try database.execute(script: JournalHistory.tables + replication + JournalSchema.nodeCauses)
+            try database.execute(script: JournalHistory.tables + replication + nodeCauses)
             try history.begin(at: origin)
         }
         try requireOwn(database)
@@ -111,7 +114,7 @@ enum PostgresSchema {
             try database.execute(script: "DROP TABLE IF EXISTS log_positions, failovers, restorations, room")
             try database.execute(script: JournalSchema.logPositions + replication)
         }
-        try database.execute(script: JournalSchema.nodeCauses)
+        try database.execute(script: nodeCauses)
         if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
         try history.raiseVersion(isOriginal: isOriginal)
     }
