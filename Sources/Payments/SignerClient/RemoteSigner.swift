@@ -83,11 +83,12 @@ package struct RemoteSigner: PaymentService {
         }
         let slowDown =
             reply.status == SlowDown.status ? SlowDown(retryAfter: reply.headers.first(name: "Retry-After")) : nil
-        guard let refusal = try? SignerRefusal(body: reply.body, slowDown: slowDown) else {
+        guard var refusal = try? SignerRefusal(body: reply.body, slowDown: slowDown) else {
             throw CommandFailure.unexpectedAnswer
         }
-        guard refusal.reason != Reason.unknownField.rawValue else {
-            throw CommandFailure.failed(refusal.sentence, hint: "If the signer is older than this tool, upgrade it.")
+        // Without a field, it's about the gateway, and already says what to upgrade.
+        if refusal.reason == Reason.unknownField.rawValue, refusal.fields.field != nil {
+            refusal.fields.hint = "upgrade the signer to this tool's release"
         }
         throw refusal
     }

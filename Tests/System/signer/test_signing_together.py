@@ -65,7 +65,7 @@ def test_a_transaction_that_is_sent_keeps_its_place(sender, node, gateway):
     assert [node.eth.get_transaction(each).nonce for each in results[2:4]] == [first, first + 1]
 
 
-@pytest.mark.parametrize("refusal", [(404, "not_found"), (403, "not_balanced"), (413, "body_too_large")])
+@pytest.mark.parametrize("refusal", [(403, "not_balanced"), (413, "body_too_large")])
 def test_calls_are_made_one_by_one_if_the_gateway_takes_no_such_batch(signer, gateway, refusal):
     together = batch(signer, *messages(signer))
     gateway.refusals["/sign/batch"] = refusal

@@ -27,8 +27,11 @@ extension WalletClient {
 
         /// Whether the gateway, or the configuration of its balancer, is of a release without batches.
         package var isUnknownCall: Bool {
-            answer.status == Reason.notFound.status || GatewayRefusal(answer)?.reason == "not_balanced"
+            answer.status == Reason.notFound.status || isStoppedByBalancer
         }
+
+        /// Whether the load balancer doesn't pass batches on.
+        package var isStoppedByBalancer: Bool { GatewayRefusal(answer)?.reason == "not_balanced" }
     }
 
     /// Asks for several signatures in one call.

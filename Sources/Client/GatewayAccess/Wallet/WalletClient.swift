@@ -66,13 +66,8 @@ package struct WalletClient: Sendable {
             refusal.field == WalletCalls.source.expected.name
         {
             guard refusal.reason == Reason.unknownField.rawValue else { throw CommandFailure.otherWallet(source) }
-            // An earlier enclave does not compare the id.
-            var unchecked = source
-            unchecked.expected = nil
-            guard try await names(of: unchecked).identifier == source.expected else {
-                throw CommandFailure.otherWallet(source)
-            }
-            return try await ask(call, unchecked, fields)
+            throw CommandFailure.failed(
+                "The enclave is too old to check the wallet's ID.", hint: "Upgrade the enclave and its gateway.")
         }
         return exchange
     }

@@ -60,7 +60,7 @@ extension Engine {
             case .success(.wouldSign): break
             case .success(.needsApprovals): signing.draft.maxFee = nil
             case .success(.refused(let error)), .failure(let error):
-                if error.setback == .outage { throw error }
+                if error.setback == .outage || error.circumstance == .outdatedGateway { throw error }
                 signing.draft.maxFee = nil
             }
             guard let payment = book[signing.key] else { throw .tooLate }

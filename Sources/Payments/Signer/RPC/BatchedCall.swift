@@ -74,7 +74,9 @@ extension EthereumMethods {
         } catch let refusal as WalletClient.BatchRefusal {
             // Together, bodies can be too long or too deeply nested.
             let exceedsLimit = [Reason.bodyTooLarge.status, Reason.invalidJSON.status].contains(refusal.answer.status)
-            all = exceedsLimit ? nil : .failure(SignerError(refused: refusal.answer, by: address))
+            all =
+                refusal.isStoppedByBalancer || exceedsLimit
+                ? nil : .failure(SignerError(refused: refusal.answer, by: address))
         } catch {
             all = .failure(SignerError(error))
         }

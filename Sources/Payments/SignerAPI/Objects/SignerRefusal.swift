@@ -60,7 +60,7 @@ package struct SignerRefusal: Error, Sendable {
 
     /// With all of its fields.
     package let body: WrittenJSON
-    package let fields: ErrorFields
+    package var fields: ErrorFields
     /// Set if a node's rate limit has stopped the call.
     package let slowDown: SlowDown?
 
