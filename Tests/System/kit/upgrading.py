@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """The steps of a rolling upgrade from a release, whose executables `make test-upgrade` builds."""
 
+import filecmp
 import json
 import os
 import pathlib
@@ -32,12 +33,18 @@ def released_world(folder, stack, monkeypatch):
     return world
 
 
+def has_new_enclave():
+    """False while nothing that the enclave links has changed since the release."""
+    name = "renclave-enclave-server"
+    return not filecmp.cmp(pathlib.Path(released(), name), find_executables() / name, shallow=False)
+
+
 def upgrade(world, machine):
     """Members approve the new build, and the machine gets the key from its peer."""
     del machine.settings["PEERS"]
     install(machine, find_executables(), "enclave", "gateway")
     other = next(each for each in world.machines if each is not machine)
-    if len(json.loads(world.alice.file.read_text())["manifests"]) == 1:
+    if has_new_enclave() and len(json.loads(world.alice.file.read_text())["manifests"]) == 1:
         words = json.loads(world.alice.run(machine, "ceremony", "update", FILE, "--json").stdout)["words"]
         world.approve(words, world.alice, world.bob, at=machine)
         world.bob.send(FILE, *world.people)

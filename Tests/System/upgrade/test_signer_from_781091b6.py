@@ -26,10 +26,10 @@ def test_a_released_signer_or_tool_pays_a_list_once(trial, folder, stack, old, r
     with release_of("signer"):
         payer.start()
     (trial.folder / "list.csv").write_text("id,to,amount\nsmall,Ann,0.5 ETH\nlarge,Ben,2 ETH\n")
-    send = f"renclave send --file list.csv --signer {payer.signer.url} --yes --no-wait"
+    send = f"renclave send --file list.csv --signer {payer.signer.url} --yes"
     with release_of("tool"):
-        trial.run(payer.gateway.url, f"{send} || true")
-        payer.office.approve(payer.reaches("large", "waiting")["request"])
+        trial.run(payer.gateway.url, f"{send} --timeout 1 || true")
+        payer.office.approve(payer.payment("large")["request"])
         payer.reaches("large", "sent")
         assert payer.paid() == [ETHER // 2, 2 * ETHER]
         payer.reaches("large", "mined")
