@@ -226,14 +226,15 @@ let members: [Target] = [
 let payments: [Target] = [
     .module(
         "Payments/SignerAPI",
-        ["ChainNaming", "Chains", "Contract", "Intent", "Primitives", "Protocol", "QuotedText", "TextFormats"]),
+        ["ChainNaming", "Chains", "Contract", "Intent", "Primitives", "Protocol", "QuotedText", "TextFormats"],
+        optimized: .keepingActorHops),
     .module(
         "Payments/PaymentLists",
         [
             "ChainNaming", "Intent", "Networks", "Primitives", "QuotedText", "RuleAnalysis", "Session", "SignerAPI",
             "Tables", "TextFormats",
         ]),
-    .module("Payments/NodeCache", ["SignerAPI", "TextFormats"]),
+    .module("Payments/NodeCache", ["SignerAPI", "TextFormats"], optimized: .keepingActorHops),
     .module(
         "Payments/NodeAccess",
         [
@@ -246,13 +247,13 @@ let payments: [Target] = [
         [
             "ChainNaming", "Contract", "GatewayAccess", "HTTPClient", "NodeAccess", "NodeCache", "PaymentLists",
             "ServerCredentials", "Session", "SignerAPI", "TextFormats", .nioHTTP1, .nioSSL,
-        ]),
+        ], optimized: .keepingActorHops),
     .module(
         "Payments/PaymentEngine",
         [
             "Chains", "Contract", "Intent", "Networks", "NodeCache", "Primitives", "Protocol", "QuotedText", "Rules",
             "SignerAPI", "TextFormats",
-        ]),
+        ], optimized: .keepingActorHops),
     .module(
         "Payments/PaymentJournal",
         [

@@ -89,6 +89,11 @@ package struct Engine<Family: ChainFamily>: Sendable {
     package var needsTicks: Bool { !book.payments.isEmpty }
 
     /// The shell must commit the step's changes before it starts its actions.
+    ///
+    /// Its callers are in another module, so without these copies it would run as slower, generic code.
+    @specialized(where Family == EVMFamily)
+    @specialized(where Family == ExpiringFamily<SolanaChain>)
+    @specialized(where Family == ExpiringFamily<TronChain>)
     package mutating func step(_ event: Event<Family>, at now: Moment) -> Step<Family> {
         self.now = now
         handle(event)
