@@ -22,12 +22,15 @@ final class InboxNotices: Sendable {
             // A program may approve or follow single requests.
             if webhook.isForChat { return }
         }
-        switch step {
-        case .waiting: webhook.send(.waiting(entry))
-        case .approved: webhook.send(.approved(entry))
-        case .rejected: webhook.send(.rejected(entry))
-        case .signed: webhook.send(.signed(entry))
-        }
+        var event: WebhookEvent =
+            switch step {
+            case .waiting: .waiting(entry)
+            case .approved: .approved(entry)
+            case .rejected: .rejected(entry)
+            case .signed: .signed(entry)
+            }
+        event.isAboutRowOfList = entry.list != nil
+        webhook.send(event)
     }
 
     func announceFullInbox(for caller: String) {

@@ -18,22 +18,11 @@ import WebhookSigning
 /// Posts events to `WEBHOOK_URL`, signed as Standard Webhooks describes. Nothing waits for it, and its queue is
 /// bounded.
 final class Webhook: ServiceLifecycle.Service {
-    /// A further event replaces the oldest one about a request, a list or a signer, of which a caller can cause many.
-    static let mostWaiting = 256
-    /// The pauses double from a second to an hour, so the attempts span about three days.
-    static let mostAttempts = 85
-    private static let longestPause = 3600
     private static let timeLimit = Duration.seconds(20)
 
     /// How far a budget is spent, as people were last told.
     enum Level: Comparable {
         case plenty, low, spent
-    }
-
-    private struct Waiting {
-        let event: WebhookEvent
-        var attempts = 0
-        var due = ContinuousClock.now
     }
 
     /// This machine's name, for events about its instance.
@@ -43,13 +32,12 @@ final class Webhook: ServiceLifecycle.Service {
     private let console: ConsoleAddress?
     private let http: HTTPClient
     private let logger: Logger
-    private let waiting = Mutex<[Waiting]>([])
+    private let waiting = Mutex(WebhookQueue())
     /// The receiver has asked for no event before this.
     private let pauseEnd = Mutex(ContinuousClock.now)
     /// By the budget's name.
     private let told = Mutex<[String: (level: Level, at: ContinuousClock.Instant)]>([:])
     private let delivery = Mutex(InstallationReport.Delivery.untried)
-    private let lost = Atomic(0)
     private let wake = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     init(
@@ -70,7 +58,7 @@ final class Webhook: ServiceLifecycle.Service {
             "renclave_webhook_lost", help: "Events dropped without being delivered since the gateway started."
         ) {
             [self] in
-            Double(lost.load(ordering: .relaxed))
+            Double(waiting.withLock { $0.lostCount })
         }
     }
 
@@ -80,19 +68,11 @@ final class Webhook: ServiceLifecycle.Service {
     var lastDelivery: InstallationReport.Delivery { delivery.withLock { $0 } }
 
     func isWaiting(_ identifier: String) -> Bool {
-        waiting.withLock { $0.contains { $0.event.identifier == identifier } }
+        waiting.withLock { $0.contains(identifier) }
     }
 
     func send(_ event: WebhookEvent) {
-        waiting.withLock { waiting in
-            waiting.append(Waiting(event: event))
-            guard waiting.count > Self.mostWaiting else { return }
-            let spares = ["approval.", "list.", "signer."].compactMap { kind in
-                waiting.firstIndex { $0.event.type.hasPrefix(kind) }
-            }
-            waiting.remove(at: spares.first ?? 0)
-            lost.add(1, ordering: .relaxed)
-        }
+        waiting.withLock { $0.add(event, at: .now) }
         wake.continuation.yield()
     }
 
@@ -146,29 +126,21 @@ final class Webhook: ServiceLifecycle.Service {
 
     private func nextDue() -> WebhookEvent? {
         guard pauseEnd.withLock({ $0 <= .now }) else { return nil }
-        return waiting.withLock { $0.first { $0.due <= .now }?.event }
+        return waiting.withLock { $0.next(at: .now) }
     }
 
     private func attempt(_ event: WebhookEvent) async {
         let problem = await post(event)
         delivery.withLock { $0 = problem == nil ? .succeeded : .failed }
-        if let pause = problem?.pause { pauseEnd.withLock { $0 = .now + .seconds(min(pause, Self.longestPause)) } }
+        if let pause = problem?.pause {
+            pauseEnd.withLock { $0 = .now + .seconds(min(pause, WebhookQueue.longestPause)) }
+        }
         if let problem, !Task.isCancelled {
             logger.warning(
                 "could not deliver an event to WEBHOOK_URL",
                 metadata: ["type": "\(event.type)", "cause": "\(problem.cause)"])
         }
-        waiting.withLock { waiting in
-            guard let place = waiting.firstIndex(where: { $0.event.identifier == event.identifier }) else { return }
-            let attempts = waiting[place].attempts + 1
-            guard problem != nil, attempts < Self.mostAttempts else {
-                if problem != nil { lost.add(1, ordering: .relaxed) }
-                waiting.remove(at: place)
-                return
-            }
-            waiting[place].attempts = attempts
-            waiting[place].due = .now + .seconds(min(1 << min(attempts - 1, 12), Self.longestPause))
-        }
+        waiting.withLock { $0.recordAttempt(of: event.identifier, isDelivered: problem == nil, at: .now) }
     }
 
     /// - Returns: nil if the event was taken.

@@ -42,6 +42,8 @@ struct WebhookEvent: Sendable {
     /// Each is inert.
     let lines: [String]
     let subject: Subject?
+    /// Whether an event about the whole list also covers it.
+    var isAboutRowOfList = false
     private let data: JSONValue
 
     init(
