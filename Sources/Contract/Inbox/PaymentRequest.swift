@@ -23,6 +23,8 @@ package struct PaymentRequest: Equatable, Sendable {
         let note = Field("note", Text(0...256).optional, "The request's note.")
         let name = Field("rejected_by", Text(Limits.aliasBytes).optional, "Who rejected the request, if anyone did.")
         let reason = Field("rejection_reason", Text(1...256).optional, "The reason that the approver gave.")
+        let isPassing = Field(
+            "passing", Truth().optional, "True if only a high fee or a missing grant made the request wait.")
     }
 
     /// The fields of one request.
@@ -35,11 +37,13 @@ package struct PaymentRequest: Equatable, Sendable {
     package let identifier: [UInt8]
     package let note: String?
     package let rejection: Rejection?
+    package let isPassing: Bool
 
-    package init(_ identifier: [UInt8], note: String?, rejection: Rejection?) {
+    package init(_ identifier: [UInt8], note: String?, rejection: Rejection?, isPassing: Bool = false) {
         self.identifier = identifier
         self.note = note
         self.rejection = rejection
+        self.isPassing = isPassing
     }
 
     package init(_ body: JSONBody) throws(RequestError) {
@@ -48,6 +52,7 @@ package struct PaymentRequest: Equatable, Sendable {
         identifier = try body[keys.identifier]
         note = try body[keys.note]
         rejection = try body[keys.name].map { Rejection(name: $0, reason: reason) }
+        isPassing = try body[keys.isPassing] ?? false
     }
 
     /// Writes its fields.
@@ -57,5 +62,6 @@ package struct PaymentRequest: Equatable, Sendable {
         object.write(keys.note, note)
         object.write(keys.name, rejection?.name)
         object.write(keys.reason, rejection?.reason)
+        object.write(keys.isPassing, isPassing ? true : nil)
     }
 }

@@ -75,7 +75,8 @@ struct RuledOperation {
                 return Ruling(.sign(permission), findings(of: match))
             case .waits(var needed):
                 needed.because =
-                    shortage?.cause ?? requirement(under: match.rule) ?? failedCondition(before: match.rule)
+                    shortage?.cause ?? requirement(skipping: first, for: match.rule)
+                    ?? failedCondition(before: match.rule)
                 return Ruling(.needsApprovals(needed), findings(of: match))
             case .short(let found):
                 shortage = shortage ?? found
@@ -183,10 +184,11 @@ struct RuledOperation {
         return Findings(use: use, decision: decision, names: rules.names, rulesVersion: rules.version)
     }
 
-    /// nil unless the caller has asked for approvals.
-    private func requirement(under rule: Rule) -> WaitingCause? {
-        guard approvals.areRequired else { return nil }
-        let text = "The caller requires approvals. A signer does that if the payment was, or may have been, rejected."
+    /// nil unless `require_approvals` has skipped the first rule. Approvers should still learn of its short budget.
+    private func requirement(skipping first: SigningRules.Match, for rule: Rule) -> WaitingCause? {
+        guard approvals.areRequired, first.rule.approvals == 0 else { return nil }
+        if let shortage = shortage(of: first), case .overBudget = shortage { return shortage.cause }
+        let text = "The caller requires approvals. A signer does that once a payment has waited for them."
         return WaitingCause(.approvalRequired, rule: rule.name, text)
     }
 

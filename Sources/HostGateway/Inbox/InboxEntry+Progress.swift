@@ -71,11 +71,12 @@ extension InboxEntry {
         renew(request.rules)
     }
 
-    /// Keeps the first cause. Only a short budget takes the place of another one, because approvers must hear of it.
+    /// Keeps the first cause, unless it is a passing one. A short budget replaces any, because approvers must know.
     mutating func learn(_ cause: WaitingCause?) {
         guard let cause else { return }
         guard let known = because else { return because = cause }
         if cause.isOverBudget, !known.isOverBudget { because = cause }
+        if known.isPassing, !cause.isPassing { because = cause }
     }
 
     func precedes(_ other: InboxEntry) -> Bool {

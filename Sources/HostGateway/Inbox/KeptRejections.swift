@@ -24,7 +24,8 @@ extension InboxEntry {
     var paymentRequest: PaymentRequest {
         PaymentRequest(
             identifier, note: text.note,
-            rejection: rejection.map { PaymentRequest.Rejection(name: $0.name, reason: $0.reason) })
+            rejection: rejection.map { PaymentRequest.Rejection(name: $0.name, reason: $0.reason) },
+            isPassing: rejection == nil && because?.isPassing == true)
     }
 }
 

@@ -78,7 +78,7 @@ struct WaitingCall: Sendable {
         guard var new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife else {
             return refusal
         }
-        let cause = refusal.wanted?.because.map { naming(rejectionOf: new, in: $0) }
+        let cause = naming(rejectionOf: new, in: refusal.wanted?.because)
         new.because = cause
         let runs = view.runs.union([new.text.flexible?.run].compactMap(\.self))
         guard let (entry, isNew) = inbox.own.enter(inbox.warningOfRecentSignature(new), runs: runs) else {
@@ -101,13 +101,15 @@ struct WaitingCall: Sendable {
     }
 
     /// A sender who asks again argues in the note, so approvers must also see the objection.
-    private func naming(rejectionOf entry: InboxEntry, in cause: WaitingCause) -> WaitingCause {
+    private func naming(rejectionOf entry: InboxEntry, in cause: WaitingCause?) -> WaitingCause? {
         guard let payment = entry.callersPayment,
             let rejection = inbox.own.rejectedRequests(for: payment).last?.rejection
         else { return cause }
         let objection = "\(rejection.name) rejected it before: \(rejection.reason.readableQuote)."
-        let isOnlyCause = cause.reason == Reason.approvalRequired.rawValue
-        var named = WaitingCause(.rejected, rule: cause.rule, isOnlyCause ? objection : "\(objection) \(cause.brief)")
+        guard let cause, cause.reason != Reason.approvalRequired.rawValue else {
+            return WaitingCause(.rejected, rule: entry.text.rule, objection)
+        }
+        var named = WaitingCause(.rejected, rule: cause.rule, "\(objection) \(cause.brief)")
         named.budget = cause.budget
         named.left = cause.left
         named.condition = cause.condition

@@ -137,17 +137,17 @@ def test_a_cancelled_payment_is_not_called_cancelled_before_its_transaction_has_
 
 
 def test_approvals_outlive_the_first_transaction_and_are_needed_again_after_an_expiry(office, payer, chain):
-    first = order(payer, chain, dollars=5000, note="March")["request"]
+    first = order(payer, chain, "large", dollars=5000, note="March")["request"]
     chain.expire()
     chain.node.drops = True
     office.approve(first)
-    payer.reaches("invoice", "sent")
+    payer.reaches("large", "sent")
     chain.expire()
     chain.node.drops = False
-    second = payer.until("it waits again", lambda: payer.payment("invoice").get("request"))
+    second = payer.until("it waits again", lambda: payer.payment("large").get("request"))
     assert second != first and "Replaces an expired transaction" in json.dumps(office.inbox.all()[second])
     office.approve(second)
-    payer.reaches("invoice", "sent")
+    payer.reaches("large", "sent")
     payer.until("it is mined", lambda: chain.mine() or chain.mined())
     assert chain.dollars(chain.ann) == 5000 * DOLLAR and len(payer.gateway.signed) == 2
 

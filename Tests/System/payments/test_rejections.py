@@ -7,16 +7,17 @@ import shutil
 
 import pytest
 from evm import ETHER
-from evm_chain import CHAIN_ID
+from evm_chain import CHAIN_ID, GWEI
 from payer import ANN, FUNDS, NAMES, RULES, SUBJECTS, Payer, PayoutOffice
 
 
 class BudgetOffice(PayoutOffice):
     """Dora approves what exceeds the daily budget."""
 
-    def load(self, limit="1 ETH"):
+    def load(self, limit="1 ETH", **daily):
         self.members.load_with_grant(
-            self.instance, SUBJECTS | {"name": "daily", "budgets": ["daily"]}, RULES[2], approvers=[self.dora.entry],
+            self.instance, SUBJECTS | {"name": "daily", "budgets": ["daily"]} | daily, RULES[2],
+            approvers=[self.dora.entry],
             budgets=[{"name": "daily", "limit": limit, "window": "24h"}], **NAMES)
 
     def reject(self, request):
@@ -99,11 +100,35 @@ def test_a_signature_that_comes_with_a_rejection_is_never_sent(payer):
     assert len(payer.gateway.signed) == 1 and not payer.node.offered
 
 
-def test_a_budget_pays_a_waiting_payment_only_while_the_inbox_shows_that_nobody_rejected_it(payer):
-    payer.order("forgotten", "2 ETH")
-    payer.order("known", "3 ETH")
-    payer.kill()
+def test_a_payment_that_has_asked_people_is_released_by_no_higher_limit_restart_or_repeat(payer):
+    waiting = payer.order("held", "2 ETH")
+    assert waiting["explanation"].startswith('Over the "daily" limit.')
     payer.office.load("50 ETH")
+    payer.restart()
+    payer.order("held", "2 ETH")
+    payer.order("new", "3 ETH")
+    payer.until("it has been tried again", lambda: payer.payment("held")["explanation"].startswith("Held for approval"))
+    assert payer.until("the node has the new one", payer.paid) == [3 * ETHER] and len(payer.gateway.signed) == 1
+    request, = payer.office.waiting()
+    payer.office.approve(request)
+    payer.reaches("held", "sent")
+
+
+def test_a_payment_that_waits_only_for_a_high_fee_is_paid_without_approvals_when_the_fee_drops(payer):
+    payer.office.load("50 ETH", max_fee="0.001 ETH")
+    usual, payer.node.tip = payer.node.tip, 100 * GWEI
+    assert payer.order("spike", "2 ETH")["explanation"].startswith("Over the fee limit")
+    payer.node.tip = usual
+    payer.reaches("spike", "sent")
+
+
+def test_after_a_fee_spike_a_budget_pays_only_while_the_inbox_shows_that_nobody_rejected_it(payer):
+    payer.office.load("50 ETH", max_fee="0.001 ETH")
+    usual, payer.node.tip = payer.node.tip, 100 * GWEI
+    for name, amount in ("forgotten", "2 ETH"), ("known", "3 ETH"):
+        assert payer.order(name, amount)["explanation"].startswith("Over the fee limit")
+    payer.kill()
+    payer.node.tip = usual
     hide_requests(payer.gateway, b"forgotten")
     payer.start().reaches("known", "sent")
     assert payer.until("the node has it", payer.paid) == [3 * ETHER]

@@ -42,14 +42,14 @@ def mine_all(payer, count):
 @pytest.mark.parametrize("amount", ["0.5 ETH", "2 ETH"], ids=["at once", "with an approval"])
 def test_a_payment_waits_while_the_gateway_lacks_a_field_and_says_what_to_upgrade(payer, amount):
     payer.start().gateway.refusals["/sign"] = 400, "unknown_field"
-    payer.order("invoice", amount)
-    waiting = payer.reaches("invoice", "waiting")
+    payer.order("early", amount)
+    waiting = payer.reaches("early", "waiting")
     assert (waiting["reason"], waiting["goes_on"]) == ("unknown_field", True)
     assert "Upgrade both" in waiting["explanation"] and not payer.gateway.signed
     del payer.gateway.refusals["/sign"]
     if amount == "2 ETH":
-        payer.office.approve(payer.until("it is in the inbox", lambda: payer.payment("invoice").get("request")))
-    payer.reaches("invoice", "sent")
+        payer.office.approve(payer.until("it is in the inbox", lambda: payer.payment("early").get("request")))
+    payer.reaches("early", "sent")
     assert len(payer.paid()) == 1
 
 

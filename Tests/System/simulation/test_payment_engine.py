@@ -91,6 +91,7 @@ FAULTS_ON_TRON = {
     "a missing receipt proves absence": ("TronNode", "block.transactions[id]", "nil"),
 }
 FAULTS_IN_DECISIONS = {
+    "a budget can pay an ID that has asked people": ("Review", "exposure = Exposure.held", "()"),
     "a budget can pay a rejected ID with a changed note": ("Review", "!rejections.isEmpty", "false"),
     "a request that has left the inbox counts as undecided": ("Review", "!present.contains(request)", "false"),
     "a rejection that the inbox reports is ignored": ("Engine+Review", "$0.add(rejections)", "nil"),

@@ -16,7 +16,7 @@ import VectorKit
 @Suite("what the signer knows about people's decisions")
 struct ReviewTests {
     private let start = Moment(milliseconds: 1_800_000_000_000)
-    private let open = PaymentRequest([0xAB], note: nil, rejection: nil)
+    private let open = PaymentRequest([0xAB], note: nil, rejection: nil, isPassing: true)
 
     @Test("after a lost response, an empty inbox proves that nobody rejected, but only while it would keep a rejection")
     func lostResponse() {
@@ -30,9 +30,10 @@ struct ReviewTests {
         }
     }
 
-    @Test("a payment that has waited requires approvals unless the inbox still shows its request")
+    @Test("a payment that has waited requires approvals, unless the inbox shows a passing cause")
     func missingRequest() {
-        for requests in [[open], [], nil] {
+        let asking = PaymentRequest([0xAB], note: nil, rejection: nil)
+        for requests in [[open], [asking], [open, asking], [], nil] {
             var review = Review(exposure: .possible(since: start))
             review.endRequest(begunAt: start.adding(.seconds(1)), waitingAs: "ab")
             review.compare(withInbox: requests, at: start)
@@ -40,9 +41,21 @@ struct ReviewTests {
         }
     }
 
+    @Test("a payment that an earlier release left in the inbox is held, unless a passing condition put it there")
+    func upgrade() throws {
+        let stored = try payment("waiting", in: journal(ofVersion: 23)).review
+        guard case .inInbox(let request) = stored.exposure else { throw MissedCase(description: "it isn't waiting") }
+        for isPassing in [true, false] {
+            var review = stored
+            let present = PaymentRequest(Hex.decode(request) ?? [], note: nil, rejection: nil, isPassing: isPassing)
+            review.compare(withInbox: [present], at: start)
+            #expect(review.requiresApprovals == !isPassing)
+        }
+    }
+
     @Test("the journal returns every review as it was stored")
     func column() {
-        for exposure in [Review.Exposure.unseen, .possible(since: start), .inInbox(request: "ab"), .unknown] {
+        for exposure in [Review.Exposure.unseen, .possible(since: start), .inInbox(request: "ab"), .held] {
             let rejections = [Rejection(note: nil), Rejection(note: "\"é\"", name: "a", reason: "b", request: "ab")]
             let review = Review(exposure: exposure, rejections: rejections)
             #expect(Review(column: review.column) == review)

@@ -24,6 +24,8 @@ package struct GatewayRefusal: Equatable, Sendable {
     package let cause: String?
     /// The same in a few words, for a payment.
     package let briefCause: String?
+    /// Whether the operation needs approvals only for now, as while fees are high.
+    package let hasPassingCause: Bool
     /// How many approvals the operation needs in all.
     package let approvalsNeeded: Int?
     private let rejection: String?
@@ -45,6 +47,7 @@ package struct GatewayRefusal: Equatable, Sendable {
             let because = try body[WaitingCause.field].map { cause throws(RequestError) in try WaitingCause(cause) }
             cause = because?.text
             briefCause = because?.brief
+            hasPassingCause = because?.isPassing == true
             approvalsNeeded = try body[keys.approvalsNeeded].map { Int($0) }
             let why = try body[keys.rejectionReason] ?? ""
             rejection = try body[keys.rejectedBy].map { "\($0.quoted) rejected this request: \(why.quoted)." }

@@ -17,10 +17,19 @@ extension Engine {
         throw SignerError(rejection)
     }
 
+    /// - Returns: false if the dry run has led to a hold, and its verdict is one that only applies without the hold.
     /// - Throws: a rejection that the journal didn't have yet.
-    mutating func review(_ run: DryRun) throws(SignerError) {
-        updateReview { [now] in $0.compare(withInbox: run.requests, at: now) }
+    mutating func review(_ run: DryRun) throws(SignerError) -> Bool {
+        var isNewHold = false
+        updateReview { [now] review in
+            let wasRequired = review.requiresApprovals
+            review.compare(withInbox: run.requests, at: now)
+            if case .needsApprovals(entry: .some) = run.verdict, !run.hasPassingCause { review.hold() }
+            isNewHold = review.requiresApprovals && !wasRequired
+        }
         try record(run.requests?.rejections ?? [])
+        guard case .wouldSign = run.verdict else { return true }
+        return !isNewHold
     }
 
     /// Records the response to the request for a payment's first signature.
@@ -37,6 +46,9 @@ extension Engine {
         case .failure(let error):
             if error.isDecisionOfGateway {
                 updateReview { $0.endRequest(begunAt: start, waitingAs: error.openRequest) }
+            }
+            if let refusal = error.refusal, error.openRequest != nil, !refusal.hasPassingCause {
+                updateReview { $0.hold() }
             }
             if let rejection = error.rejection(ofNote: payment.marked(payment.note)) {
                 updateReview { $0.add([rejection]) }

@@ -39,7 +39,7 @@ extension Engine {
         case .polling(let key):
             if case .failure(let error) = result { return try offerLowerFee(after: error) }
             let run = try result.get()
-            try review(run)
+            guard try review(run) else { return pollAgain() }
             if case .refused(let error) = run.verdict { return try offerLowerFee(after: error) }
             jobs[0].mustOpenRequest = if case .needsApprovals = run.verdict { true } else { false }
             if !endsAsStillWaiting(key, after: run) { jobs[0].stage = .ready }
@@ -47,7 +47,7 @@ extension Engine {
         case .opening(let signing): try openingEnded(result, signing)
         case .reviewing:
             let run = try result.get()
-            try review(run)
+            guard try review(run) else { return pollAgain() }
             if case .refused(let error) = run.verdict, error.setback == .outage { throw error }
             let isPoll = jobs[0].call == nil && jobs[0].draft?.maxFee != nil
             if isPoll, endsAsStillWaiting(jobs[0].key, after: run) { return }
@@ -78,6 +78,10 @@ extension Engine {
         }
         guard error.isOfLimit, jobs[0].draft?.fallbacks.isEmpty == false else { throw error }
         jobs[0].refusedFees += 1
+        pollAgain()
+    }
+
+    private mutating func pollAgain() {
         jobs[0].hasPolled = false
         jobs[0].stage = .ready
     }

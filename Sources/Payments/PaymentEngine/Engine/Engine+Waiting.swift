@@ -56,6 +56,8 @@ extension Engine {
         guard !jobs[0].hasPolled, jobs[0].draft == nil, payment.refusal?.request != nil else { return false }
         // The new transaction gets a dry run of its own.
         if Family.transactionsExpire, jobs[0].hint == .approved, payment.permittedSlots == .any { return false }
+        // Only a transaction at today's prices can show that a high fee has passed.
+        if jobs[0].call == nil, payment.maxFee != nil, !payment.review.requiresApprovals { return false }
         if payment.maxFee != nil, let last = lastRequests[payment.key] {
             poll(payment.order(for: last.transaction, in: last.slot, maxFee: payment.maxFee), of: payment.key)
             return true

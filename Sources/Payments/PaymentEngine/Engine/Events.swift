@@ -143,14 +143,18 @@ package struct DryRun: Sendable {
     package var rule: String?
     /// Explains an open entry.
     var status: ApprovalStatus?
+    /// Whether it needs approvals only for now, as while fees are high.
+    var hasPassingCause: Bool
 
     package init(
-        verdict: Verdict, requests: [PaymentRequest]? = nil, rule: String? = nil, status: ApprovalStatus? = nil
+        verdict: Verdict, requests: [PaymentRequest]? = nil, rule: String? = nil, status: ApprovalStatus? = nil,
+        hasPassingCause: Bool = false
     ) {
         self.verdict = verdict
         self.requests = requests
         self.rule = rule
         self.status = status
+        self.hasPassingCause = hasPassingCause
     }
 }
 

@@ -17,19 +17,23 @@ package import TextFormats
 // 3. The journal keeps each rejection for good, and a recovery imports them from the audit log.
 // 4. A rejected note is never requested again. Any other note gives approvers a new text to sign, and is requested
 //    with `require_approvals`, so no budget can sign it.
+//
+// Why no budget pays a payment that has asked people: a dry run precedes each later request, and holds the payment
+// unless the inbox shows that only a passing condition made it wait. A held payment always has `require_approvals`.
 
 /// What the signer knows about people's decisions on a payment with an ID.
 package struct Review: Equatable, Sendable {
-    /// Whether people can have rejected the payment without the signer's knowledge.
+    /// Whether people have been asked about the payment.
     package enum Exposure: Equatable, Sendable {
         /// No request for it has entered the inbox.
         case unseen
         /// A request may have entered the inbox, but the signer has no response that names it.
         case possible(since: Moment)
-        /// Its oldest request, which expires before any other.
+        /// Its oldest request, which expires before any other. As far as the signer knows, only a passing condition,
+        /// such as a high fee, has put it there.
         case inInbox(request: String)
-        /// The inbox can no longer tell what people decided.
-        case unknown
+        /// Only people can release it: it has asked them, or the inbox can no longer tell what they decided.
+        case held
     }
 
     /// For how long the gateway certainly keeps a rejection, allowing an hour for clocks that differ.
@@ -44,13 +48,16 @@ package struct Review: Equatable, Sendable {
         self.rejections = rejections
     }
 
-    package var requiresApprovals: Bool { exposure == .unknown || !rejections.isEmpty }
+    package var requiresApprovals: Bool { exposure == .held || !rejections.isEmpty }
 
     /// Whether a dry run must show the inbox before the payment is requested again.
-    var needsInbox: Bool { exposure != .unseen && !requiresApprovals }
+    var needsInbox: Bool { exposure != .unseen && rejections.isEmpty }
 
     /// The newest rejection with this note. A missing note equals an empty one.
     package func rejection(ofNote note: String?) -> Rejection? { rejections.last { $0.note ?? "" == note ?? "" } }
+
+    /// Nothing ends a hold: no budget that refills, no change of rules, no restart and no repeat.
+    mutating func hold() { exposure = Exposure.held }
 
     /// Must be in the journal before a signature is requested.
     mutating func beginRequest(at now: Moment) {
@@ -74,12 +81,14 @@ package struct Review: Equatable, Sendable {
     ///
     /// - Parameter requests: the oldest first; nil if the gateway doesn't report them.
     mutating func compare(withInbox requests: [PaymentRequest]?, at now: Moment) {
-        let present = (requests ?? []).map { Hex.encode($0.identifier) }
+        let listed = requests ?? []
+        guard listed.allSatisfy(\.isPassing) else { return hold() }
+        let present = listed.map { Hex.encode($0.identifier) }
         switch exposure {
-        case .inInbox(let request): if !present.contains(request) { exposure = .unknown }
-        case .possible(let since) where now.hasReached(since.adding(Self.retention)): exposure = .unknown
+        case .inInbox(let request): if !present.contains(request) { exposure = .held }
+        case .possible(let since) where now.hasReached(since.adding(Self.retention)): exposure = .held
         case .unseen, .possible: if requests != nil { exposure = present.first.map(Exposure.inInbox) ?? .unseen }
-        case .unknown: break
+        case .held: break
         }
     }
 
@@ -95,7 +104,7 @@ package struct Review: Equatable, Sendable {
     package mutating func merge(recovered: Review) {
         add(recovered.rejections)
         if case .inInbox = exposure { return }
-        if recovered.exposure == .unknown { exposure = .unknown }
+        if recovered.exposure == .held { exposure = .held }
     }
 }
 

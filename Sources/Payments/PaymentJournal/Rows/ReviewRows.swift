@@ -13,7 +13,8 @@ extension Review: JSONColumn {
             exposure = .possible(since: Moment(milliseconds: try since.count()))
         }
         if let request = fields["request"] { exposure = .inInbox(request: try request.string()) }
-        if try fields["unknown"]?.truth() == true { exposure = .unknown }
+        // The key is from when only a lost request could hold a payment.
+        if try fields["unknown"]?.truth() == true { exposure = .held }
         rejections = try fields.required("rejections").elements(atMost: .max).map { node in
             let each = try node.object()
             return try Rejection(
@@ -34,7 +35,7 @@ extension Review: JSONColumn {
         case .unseen: object
         case .possible(let since): object.adding("possible_since_ms", .number(since.milliseconds))
         case .inInbox(let request): object.adding("request", .string(request))
-        case .unknown: object.adding("unknown", .bool(true))
+        case .held: object.adding("unknown", .bool(true))
         }
     }
 

@@ -105,11 +105,12 @@ extension WalletClient {
             labels.write(to: &$0)
         }
         let answer = try await granted(.sign, request)
-        let cause = try answer[WaitingCause.field].map { try WaitingCause($0).brief }
+        let cause = try answer[WaitingCause.field].map { try WaitingCause($0) }
         return try DryRun(
             verdict: Self.verdict(in: answer), requests: answer[PaymentRequest.list]?.map(PaymentRequest.init),
             rule: answer[WalletCalls.answer.rule],
-            status: ApprovalStatus(cause: cause, progress: answer[WalletCalls.answer.progress]))
+            status: ApprovalStatus(cause: cause?.brief, progress: answer[WalletCalls.answer.progress]),
+            hasPassingCause: cause?.isPassing == true)
     }
 
     private static func verdict(in answer: Exchange) throws -> DryRun.Verdict {

@@ -77,7 +77,7 @@ struct ImportedRequest: Sendable {
             review = Review(rejections: [Rejection(note: note, name: name, reason: logged.rejectionReason)])
         } else {
             // The log doesn't name the inbox request, so the signer can't follow it.
-            review = Review(exposure: .unknown)
+            review = Review(exposure: .held)
         }
     }
 }

@@ -252,17 +252,20 @@ package struct GatewayDecision: Sendable {
     package let cause: String?
     /// The same in a few words.
     package let briefCause: String?
+    /// Whether it needs approvals only for now, as while fees are high.
+    package let hasPassingCause: Bool
     package let approvalsNeeded: Int?
 
     package init(
         lacksApprovals: Bool, isOfMaxFee: Bool, inboxRequest: String?, cause: String?, briefCause: String?,
-        approvalsNeeded: Int?
+        hasPassingCause: Bool, approvalsNeeded: Int?
     ) {
         self.lacksApprovals = lacksApprovals
         self.isOfMaxFee = isOfMaxFee
         self.inboxRequest = inboxRequest
         self.cause = cause
         self.briefCause = briefCause
+        self.hasPassingCause = hasPassingCause
         self.approvalsNeeded = approvalsNeeded
     }
 }

@@ -5,12 +5,17 @@ import Contract
 package import Protocol
 
 extension WaitingCause {
+    /// Whether it ends by itself, and says nothing about the payment: a missing grant, or a high fee.
+    package var isPassing: Bool {
+        reason == Reason.noGrant.rawValue || reason == Reason.notPermitted.rawValue && condition == "max_fee"
+    }
+
     /// The cause for a payment, in one short sentence. ``text`` has the figures.
     package var brief: String {
         switch Reason(rawValue: reason) {
         case .overBudget: budget.map { "Over the \"\($0)\" limit." } ?? text
         case .noGrant: "The budgets of the rule \"\(rule)\" have no grant."
-        case .approvalRequired: "The caller asks for approval. It may have been rejected before."
+        case .approvalRequired: "Held for approval."
         case .notPermitted: unmetCondition
         default: text
         }

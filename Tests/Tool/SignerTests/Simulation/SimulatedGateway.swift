@@ -43,6 +43,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
     /// The signatures that it has kept, and can send at any time.
     var kept: [ChainTransaction] = []
     private(set) var log: [LoggedSignature<Family>] = []
+    private var expensive: Set<TransactionID> = []
     private let chain: SimulatedChain
 
     init(_ chain: SimulatedChain, dice: Dice) {
@@ -54,7 +55,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
 
     func requests(for order: SignatureOrder<Family>) -> [PaymentRequest] {
         people?.requests(for: order.id ?? "") ?? [
-            PaymentRequest(Hex.decode(Refusals.request) ?? [], note: nil, rejection: nil)
+            PaymentRequest(Hex.decode(Refusals.request) ?? [], note: nil, rejection: nil, isPassing: true)
         ]
     }
 
@@ -68,15 +69,26 @@ final class SimulatedGateway<World: SimulatedWorld> {
         }
     }
 
+    /// A transaction keeps its fee after the spike has ended.
+    private func hasHighFee(_ order: SignatureOrder<Family>) -> Bool {
+        guard let people, people.isFeeHigh || !expensive.isEmpty else { return false }
+        let id = World.sign(order.transaction).id
+        if people.isFeeHigh { expensive.insert(id) }
+        return expensive.contains(id)
+    }
+
     private func objection(to order: SignatureOrder<Family>, isDryRun: Bool, at now: Moment) -> SignerError? {
         if isFrozen { return Refusals.frozen }
         if isLocked { return Refusals.locked }
         if let people, let id = order.id {
             switch people.judge(
-                id, note: order.note, requiresApprovals: order.requiresApprovals, isDryRun: isDryRun)
+                id, note: order.note, requiresApprovals: order.requiresApprovals, hasHighFee: hasHighFee(order),
+                isDryRun: isDryRun)
             {
             case .sign: return nil
-            case .waits(let request): return Refusals.refusal(403, "approval_required", #","request":"\#(request)""#)
+            case .waits(let request):
+                let cause = hasHighFee(order) ? Refusals.highFee : ""
+                return Refusals.refusal(403, "approval_required", #","request":"\#(request)"\#(cause)"#)
             case .rejected: return Refusals.rejected
             case nil: return Refusals.refusal(403, "approval_required")
             }
@@ -99,7 +111,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
             let entry = error.openRequest == nil ? nil : Refusal(error, after: nil)
             verdict = needsApprovals ? .needsApprovals(entry: entry) : .refused(error)
         }
-        return .success(DryRun(verdict: verdict, requests: requests(for: order)))
+        return .success(DryRun(verdict: verdict, requests: requests(for: order), hasPassingCause: hasHighFee(order)))
     }
 
     /// - Parameter orders: by their ids, for the audit log.
@@ -132,6 +144,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
 private enum Refusals {
     static let request = String(repeating: "ab", count: 16)
     static let needsApprovals = refusal(403, "approval_required", #","request":"\#(request)""#)
+    static let highFee = #","because":{"reason":"not_permitted","rule":"daily","condition":"max_fee","text":"No."}"#
     static let rejected = refusal(403, "rejected")
     static let frozen = refusal(403, "frozen")
     static let locked = refusal(403, "rules_required")

@@ -23,10 +23,13 @@ final class SimulatedPeople {
         let note: String?
         /// Other rules write another text, which is a new request.
         let rulesVersion: Int
+        let isPassing: Bool
         var state = State.open
     }
 
     var hasBudget = false
+    /// A transaction that is built while it's true has a fee that the rule with the budget doesn't permit.
+    var isFeeHigh = false
     var rulesVersion = 1
     var isInboxFull = false
     /// The audit log's waits and rejections.
@@ -35,6 +38,10 @@ final class SimulatedPeople {
     private(set) var barred: Set<String> = []
     /// The IDs that were approved after a rejection.
     private(set) var reconsidered: Set<String> = []
+    /// The IDs that have asked people for a cause of their own.
+    var asked: Set<String> = []
+    /// Those of them that a budget has paid all the same.
+    private(set) var escaped: Set<String> = []
     private var inbox: [String: [Entry]] = [:]
 
     /// How many requests people can decide.
@@ -57,16 +64,19 @@ final class SimulatedPeople {
         inbox[id, default: []].map {
             PaymentRequest(
                 $0.request, note: $0.note,
-                rejection: $0.state == .rejected ? .init(name: "approver", reason: "no") : nil)
+                rejection: $0.state == .rejected ? .init(name: "approver", reason: "no") : nil,
+                isPassing: $0.isPassing && $0.state != .rejected)
         }
     }
 
     /// - Returns: nil for a dry run whose request would open an entry, and if the inbox is full.
-    func judge(_ id: String, note: String?, requiresApprovals: Bool, isDryRun: Bool) -> Verdict? {
+    func judge(_ id: String, note: String?, requiresApprovals: Bool, hasHighFee: Bool, isDryRun: Bool) -> Verdict? {
         var entries = inbox[id, default: []]
         defer { if !isDryRun { inbox[id] = entries } }
         let entry = entries.last { $0.note == note && $0.rulesVersion == rulesVersion }
-        if hasBudget && !requiresApprovals || entry?.state == .approved || entry?.state == .signed {
+        let isApproved = entry?.state == .approved || entry?.state == .signed
+        if hasBudget && !hasHighFee && !requiresApprovals || isApproved {
+            if !isApproved, !isDryRun, asked.contains(id) { escaped.insert(id) }
             // From now on, a rejection is too late.
             for place in entries.indices where entries[place].state != .rejected { entries[place].state = .signed }
             return .sign
@@ -76,7 +86,8 @@ final class SimulatedPeople {
         guard entry == nil else { return .rejected }
         guard !isInboxFull else { return nil }
         let request = (0..<16).map { UInt8(truncatingIfNeeded: log.count >> (8 * $0)) }
-        entries.append(Entry(request: request, note: note, rulesVersion: rulesVersion))
+        entries.append(Entry(request: request, note: note, rulesVersion: rulesVersion, isPassing: hasHighFee))
+        if !hasHighFee { asked.insert(id) }
         log.append((id, note, false))
         return .waits(request: Hex.encode(request))
     }

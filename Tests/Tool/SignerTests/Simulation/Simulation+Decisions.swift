@@ -35,6 +35,7 @@ extension Simulation {
 
     private func changeCircumstances(of people: SimulatedPeople, repeatsList: Bool) throws {
         if dice.chance(people.hasBudget ? 10 : 4) { people.hasBudget.toggle() }
+        if dice.chance(people.isFeeHigh ? 8 : 5) { people.isFeeHigh.toggle() }
         if dice.chance(2) { people.rulesVersion += 1 }
         if dice.chance(3) { crash() }
         for id in invoices.ids where dice.chance(8) && !gateway.hasSigned(id) {
@@ -50,10 +51,19 @@ extension Simulation {
         guard repeatsList else { return }
         for id in people.barred.sorted() where dice.chance(1) { invoices.changeNote(of: id) }
         if dice.chance(2) { try signer.takeBackup() }
-        if dice.chance(0.4) { try loseDisk(withBackup: dice.chance(60)) }
+        guard dice.chance(0.4) else { return }
+        try loseDisk(withBackup: dice.chance(60))
+        // A new journal for an unused account can't know that it needs a recovery.
+        if chain.signed.isEmpty { people.asked = [] }
     }
 
     private func checkDecisions(of people: SimulatedPeople) throws {
+        if let id = people.escaped.first {
+            throw Violation(description: "\(id) has asked people, and is signed without their approvals")
+        }
+        if people.hasBudget, !people.isFeeHigh, people.asked.contains(where: { !gateway.hasSigned($0) }) {
+            seen["held beside a budget"] = 1
+        }
         for transaction in chain.signed.values where chain.places[transaction.id] != nil {
             guard let id = transaction.paymentID, people.barred.contains(id) else { continue }
             throw Violation(description: "\(id) was rejected, and is mined without new approvals")

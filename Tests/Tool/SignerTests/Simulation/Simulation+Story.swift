@@ -215,7 +215,7 @@ extension Simulation {
         for entry in gateway.people?.log ?? [] {
             let review =
                 entry.isRejection
-                ? Review(rejections: [Rejection(note: entry.note)]) : Review(exposure: .unknown)
+                ? Review(rejections: [Rejection(note: entry.note)]) : Review(exposure: .held)
             try signer.records.addRecovered(review, of: PaymentID(entry.id), caller: "")
         }
     }

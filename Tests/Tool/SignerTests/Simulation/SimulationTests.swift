@@ -28,7 +28,8 @@ struct PaymentSimulationTests {
         try await run(SimulatedTron.self, seeds: Array(0..<10), reaching: ["last moment"])
     }
 
-    @Test("a rejected ID is never mined without new approvals", arguments: [true, false])
+    @Test(
+        "an ID that has asked people, or was rejected, is never signed without new approvals", arguments: [true, false])
     func rejections(repeatsList: Bool) async throws {
         var seen: Set<String> = []
         func run<World: SimulatedWorld>(_: World.Type, seeds: Range<UInt64>) async {
@@ -43,7 +44,7 @@ struct PaymentSimulationTests {
         await run(SimulatedEVM.self, seeds: 0..<12)
         await run(SimulatedSolana.self, seeds: 0..<2)
         await run(SimulatedTron.self, seeds: 0..<2)
-        #expect(seen.isSuperset(of: ["mined", "rejected for good", "long outage"]))
+        #expect(seen.isSuperset(of: ["mined", "rejected for good", "long outage", "held beside a budget"]))
         #expect(!repeatsList || seen.isSuperset(of: ["paid with new approvals", "recovery"]))
     }
 
