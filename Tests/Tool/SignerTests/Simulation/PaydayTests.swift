@@ -93,11 +93,25 @@ struct PaydaySimulationTests {
         #expect(try await list.time(until: { list.count(.waiting) == 0 }) <= .seconds(10))
     }
 
-    @Test("a budget that refills pays the whole list")
+    @Test("a budget that refills pays no row of a list that has asked people")
     func refill() async throws {
         let people = SimulatedPeople()
         let list = try await waitingList(on: SimulatedEVM.self, people)
         people.hasBudget = true
+        try await list.cost(ofSeconds: 150)
+        #expect(list.count(.waiting) == 60 && people.openCount == 60)
+    }
+
+    @Test("a list that waits only for a high fee asks the node little, and is paid when the fee drops")
+    func feeSpike() async throws {
+        let people = SimulatedPeople()
+        people.hasBudget = true
+        people.isFeeHigh = true
+        let list = try await waitingList(on: SimulatedEVM.self, people)
+        let cost = try await list.cost(ofSeconds: 60)
+        #expect(list.count(.waiting) == 60 && cost.nodeCalls <= 240 && cost.commits == 0, "\(cost)")
+        people.isFeeHigh = false
+        list.chain.baseFee /= 2
         #expect(try await list.time(until: { list.count(.waiting) == 0 }) <= .seconds(10))
     }
 
