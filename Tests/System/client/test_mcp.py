@@ -156,7 +156,7 @@ def test_every_tool_refuses_unknown_arguments_and_has_one_type_for_each_argument
 def test_an_empty_optional_argument_is_absent(agent, payer, empty):
     assert agent.call("addresses", chain=empty) == {"chain": "ethereum", "addresses": [payer.address]}
     assert agent.call("check_payment", **TERMS | {"id": empty})["forecast"] == "permitted"
-    sent = agent.call("pay", note=empty, chain=empty, **TERMS)
+    sent = agent.call("pay", note=empty, chain=empty, **TERMS | {"id": "new"})
     assert sent["state"] == "sent" and "untrusted_text" not in sent
 
 
