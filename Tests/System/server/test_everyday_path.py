@@ -175,6 +175,8 @@ def replace_member(company, signer, chat):
     carol = company.server.invitation("carol")
     company.follow("server invite dave")
     company.invite("dave")
+    dave = company.server.invitation("dave")
+    wait_until("the gateway has read the new token", lambda: company.server.get("/uploads", dave)[0] == 200)
     company.expect("alice", None, "dave to join")
     company.follow("renclave join")
     chat.hears("dave has joined")
