@@ -6,6 +6,7 @@ import contextlib
 import json
 
 import pytest
+from company import PRODUCTION, Company
 from geth_node import SEND
 from geth_pool import Refusal
 from members import Members
@@ -39,9 +40,10 @@ def test_a_released_signer_or_tool_pays_a_list_once(trial, folder, stack, old, r
     assert len(payer.paid()) == 2
 
 
-def test_a_new_signer_pays_through_a_released_gateway_and_enclave(trial, folder, stack, old):
+def test_a_new_signer_pays_through_a_released_gateway_and_enclave(folder, stack, old):
     with old():
-        payer = new_payer(trial, folder, stack)
+        # The shared ceremony has approved this build's enclave, not the released one.
+        payer = new_payer(Company(folder / "t", PRODUCTION), folder, stack)
     payer.start().order("small")
     payer.office.approve(payer.order("large", "2 ETH")["request"])
     payer.reaches("large", "sent")
