@@ -122,6 +122,10 @@ def sources():
     files = [*PAYMENTS.rglob("*.swift"), *(ROOT / "Tests/Tool/SignerTests/Simulation").iterdir()]
     own_import = re.compile(rf"(?m)^(@testable |package )?import ({'|'.join(MODULES)})\n")
     texts = {each.stem: own_import.sub("", each.read_text()) for each in files if not each.stem.endswith("Tests")}
+    # In one module, a package protocol would need package members from types that have none.
+    texts = {name: re.sub(r"(?m)^( *(?:@\w+ )*)package ", r"\1", text) for name, text in texts.items()}
+    # The engine has a type of the same name, which this file doesn't import.
+    texts["PaymentLog"] = re.sub(r"\bReceipt\b", "Protocol.Receipt", texts["PaymentLog"])
     return texts | {"Seeds": MAIN}
 
 
