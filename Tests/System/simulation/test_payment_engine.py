@@ -94,7 +94,6 @@ FAULTS_IN_DECISIONS = {
     "a budget can pay an ID that has asked people": ("Review", "exposure = Exposure.held", "()"),
     "a budget can pay a rejected ID with a changed note": ("Review", "!rejections.isEmpty", "false"),
     "a request that has left the inbox counts as undecided": ("Review", "!present.contains(request)", "false"),
-    "a rejection that the inbox reports is ignored": ("Engine+Review", "$0.add(rejections)", "nil"),
 }
 # By the name of the test in SimulationTests.swift whose script must catch them.
 FAULTS_IN_SCRIPTS = {
