@@ -314,7 +314,8 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/CommandKit",
         [
-            "Attestation", "CLinux", "Chains", "Console", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
+            "Attestation", "CLinux", "ChainNaming", "Chains", "Console", "Contract", "GatewayAPI", "GatewayAccess",
+            "InboxLists",
             "Intent", "KeyImport", "Members", "Networks", "Primitives", "Protocol", "Quorum", "QuotedText",
             "RuleAnalysis", "Rules", "SecretMemory", "Session", "TAPNetwork", "Tables", "TextFormats", "Wallets",
             .argumentParser,

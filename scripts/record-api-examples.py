@@ -134,6 +134,8 @@ def use_inbox(company: Watched, dora: KeyHolder) -> None:
     approval = EXCHANGES["POST /inbox/approve"]["request"]
     company.call("/inbox/decisions", {"decisions": [approval, approval | {"request": NONCE}]})
     inbox.reject(request, dora, "Northwind has sent a corrected invoice")
+    company.call("/sign", payment(6000, 2) | {"payment_id": "INV-7"}, "withdrawn", is_caller=True)
+    company.call("/inbox/withdraw", {"payment_ids": ["INV-7"]}, is_caller=True)
     wait_until("the peer has a copy", lambda: "POST /inbox/copies" in EXCHANGES)
     company.call("/inbox/copy", EXCHANGES["POST /inbox/copies"]["request"]["requests"][0])
     company.call("/passkeys", PasskeyHolder("fay").entry)

@@ -26,10 +26,13 @@ package struct RunRequest: Codable, Equatable, Sendable {
         case unfreeze
         /// Tell whose passkey has signed in. It changes nothing.
         case identify
+        /// Tell which caller has signed a withdrawal from the inbox. It changes nothing.
+        case withdraw
     }
 
     package let task: Task
     package let json: [UInt8]
+    package var context: CallContext?
 
     package init(_ task: Task, json: [UInt8]) {
         self.task = task

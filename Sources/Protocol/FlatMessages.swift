@@ -44,7 +44,7 @@ extension WalletResult: FlatMessage {
         (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
         (refusal, decision) = try (fields.readOptional(), fields.readOptionalFlat())
         rehearsed = try fields.readOptional()
-        paymentID = try fields.readOptionalText()
+        (paymentID, list) = try (fields.readOptionalText(), fields.readOptionalText())
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -53,7 +53,7 @@ extension WalletResult: FlatMessage {
         try fields.append(optional: refusal, fields.write)
         try fields.append(optional: decision, fields.write(flat:))
         try fields.append(optional: rehearsed, fields.write)
-        fields.append(optional: paymentID) { fields.append($0) }
+        for text in [paymentID, list] { fields.append(optional: text) { fields.append($0) } }
     }
 }
 
@@ -89,6 +89,8 @@ extension Decision: FlatMessage {
         (operation, receipt) = try (fields.readOptionalBytes(), fields.readOptionalFlat())
         lacksGrant = try fields.readPresence() ? fields.readBool() : nil
         (fixedHash, flexibleID) = try (fields.readOptionalBytes(), fields.readOptionalText())
+        slot = try fields.readOptionalBytes()
+        isApproved = try fields.readPresence() ? fields.readBool() : nil
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -98,6 +100,8 @@ extension Decision: FlatMessage {
         fields.append(optional: lacksGrant) { fields.append(presence: $0) }
         fields.append(optional: fixedHash) { fields.append($0) }
         fields.append(optional: flexibleID) { fields.append($0) }
+        fields.append(optional: slot) { fields.append($0) }
+        fields.append(optional: isApproved) { fields.append(presence: $0) }
     }
 }
 

@@ -37,6 +37,11 @@ package struct Decision: Codable, Equatable, Sendable {
     /// For a request with `flexible`: the hash of its fixed bytes, and its id.
     package var fixedHash: [UInt8]?
     package var flexibleID: String?
+    /// For a signature with a `payment_id`, unless it cancels: a hash that is equal for transactions of which only one
+    /// is executed.
+    package var slot: [UInt8]?
+    /// Set beside ``slot`` if a rule with approvals has permitted it.
+    package var isApproved: Bool?
 
     package init() {}
 }

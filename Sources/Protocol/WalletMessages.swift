@@ -40,6 +40,8 @@ package struct WalletResult: Codable, Equatable, Sendable {
     package var rehearsed: InboxQuery?
     /// The `payment_id` of a signature or a dry run, under which the inbox may have a rejection.
     package var paymentID: String?
+    /// The same for its `list`.
+    package var list: String?
 
     package init(answer: [UInt8], usesKey: Bool, _ decision: Decision?) {
         self.decision = decision

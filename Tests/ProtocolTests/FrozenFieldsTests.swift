@@ -71,6 +71,18 @@ struct FrozenFieldsTests {
         )
     }
 
+    @Test("a wallet's answer carries what the gateway needs to enforce a rejection")
+    func fieldsForRejections() throws {
+        var decision = Decision()
+        (decision.slot, decision.isApproved) = ([7], true)
+        var result = WalletResult(answer: [5], usesKey: true, decision)
+        (result.paymentID, result.list) = ("p", "l")
+        let earlierFields = joined(absent, absent, absent, absent, absent, absent, absent, absent)
+        try expect(
+            reply: Payload(.wallet, result: result), [17], counted([5]), [1], absent, present,
+            counted(earlierFields, present, counted([7]), present, [1]), absent, present, text("p"), present, text("l"))
+    }
+
     @Test("a wallet's refusal keeps its bytes")
     func walletRefusal() throws {
         let refused = WalletResult(

@@ -177,6 +177,9 @@ package enum WalletCalls {
         package let explanation = Field("explanation", Text().optional, "Dry run: the refusal message.")
         package let inboxRequest = Field(
             "request", Digits(16).optional, "Dry run: the inbox entry that is still waiting for approvals.")
+        package let condition = Field(
+            "condition", Text(1...64).optional,
+            "Dry run, for `not_permitted`: the condition of the nearest rule that wasn't met, such as `max_fee`.")
         package let progress = Field(
             "progress", Text().optional,
             "Dry run: a sentence that reports how many approvals the inbox entry has, if it has any.")
@@ -283,7 +286,8 @@ package enum WalletCalls {
                 answer.signature, answer.psbt, answer.publicKey, answer.address, answer.transaction,
                 answer.transactionID,
                 answer.remark, RulesCalls.receipt, answer.intent, answer.words, answer.decision, answer.rule,
-                answer.explanation, WaitingCause.field, answer.inboxRequest, answer.progress, PaymentRequest.list,
+                answer.explanation, answer.condition, WaitingCause.field, answer.inboxRequest, answer.progress,
+                PaymentRequest.list, ListRejection.field,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,

@@ -24,6 +24,20 @@ package enum InboxCalls {
 
     /// What the enclave verifies before the gateway keeps it. With a reason, it is a rejection.
     package static let verification = Fields([text, reason.optional] + signature)
+
+    /// The body of ``withdraw``.
+    package static let paymentIDs = Field(
+        "payment_ids", List(Text(1...128), 1...1000), "The `payment_id` of each payment whose requests should leave.")
+    /// In its response.
+    package static let withdrawn = Field("withdrawn", Whole<Int>(), "How many requests have left the inbox.")
+
+    /// `POST /inbox/withdraw`.
+    package static let withdraw = Call(
+        .post, "/inbox/withdraw", "Takes a caller's own undecided requests out of the inbox. Rejections stay.",
+        body: .required(Fields([paymentIDs])), sample: #"'{"payment_ids":["INV-7"]}'"#,
+        answer: .object(Fields([withdrawn])),
+        reasons: [.wrongState, .rulesRequired, .rulesExpired, .callerRequired, .badCaller, .frozen],
+        roles: [.seed], needsEntry: false)
 }
 
 extension ApproverSignature {

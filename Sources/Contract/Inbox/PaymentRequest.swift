@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Protocol
+package import TextFormats
 
 /// An inbox request for a caller's `payment_id`, as the gateway reports it to that caller.
 package struct PaymentRequest: Equatable, Sendable {
@@ -9,10 +10,13 @@ package struct PaymentRequest: Equatable, Sendable {
     package struct Rejection: Equatable, Sendable {
         package let name: String
         package let reason: String
+        /// The time of the ``ListRejection`` that it's part of.
+        package let listTime: Int64?
 
-        package init(name: String, reason: String) {
+        package init(name: String, reason: String, listTime: Int64? = nil) {
             self.name = name
             self.reason = reason
+            self.listTime = listTime
         }
     }
 
@@ -23,6 +27,7 @@ package struct PaymentRequest: Equatable, Sendable {
         let note = Field("note", Text(0...256).optional, "The request's note.")
         let name = Field("rejected_by", Text(Limits.aliasBytes).optional, "Who rejected the request, if anyone did.")
         let reason = Field("rejection_reason", Text(1...256).optional, "The reason that the approver gave.")
+        let listTime = ListRejection.time.optional
         let isPassing = Field(
             "passing", Truth().optional, "True if only a high fee or a missing grant made the request wait.")
     }
@@ -51,7 +56,8 @@ package struct PaymentRequest: Equatable, Sendable {
         let reason = try body[keys.reason] ?? ""
         identifier = try body[keys.identifier]
         note = try body[keys.note]
-        rejection = try body[keys.name].map { Rejection(name: $0, reason: reason) }
+        let listTime = try body[keys.listTime]
+        rejection = try body[keys.name].map { Rejection(name: $0, reason: reason, listTime: listTime) }
         isPassing = try body[keys.isPassing] ?? false
     }
 
@@ -62,6 +68,43 @@ package struct PaymentRequest: Equatable, Sendable {
         object.write(keys.note, note)
         object.write(keys.name, rejection?.name)
         object.write(keys.reason, rejection?.reason)
+        object.write(keys.listTime, rejection?.listTime)
         object.write(keys.isPassing, isPassing ? true : nil)
+    }
+}
+
+/// A person's rejection of a whole list, which also covers the rows that haven't reached the inbox.
+package struct ListRejection: Equatable, Sendable {
+    private static let name = Field("rejected_by", Text(Limits.aliasBytes), "Who rejected the list.")
+    private static let reason = Field("rejection_reason", Text(1...256), "The reason that the approver gave.")
+    /// Also in the rejection of each row.
+    package static let time = Field(
+        "list_rejected_ms", Whole<Int64>(ApprovalText.times),
+        "When a person rejected the whole list, in milliseconds since 1970.")
+    /// In the response of `POST /sign`.
+    package static let field = Field(
+        "list_rejection", Object(Fields([name, reason, time])).optional,
+        "The last rejection of this caller's whole `list`, for three days.")
+
+    package let name: String
+    package let reason: String
+    /// By the gateway's clock. It tells one rejection of a list from the next.
+    package let time: Moment
+
+    package init(name: String, reason: String, at time: Moment) {
+        self.name = name
+        self.reason = reason
+        self.time = time
+    }
+
+    package init(_ body: JSONBody) throws(RequestError) {
+        try self.init(name: body[Self.name], reason: body[Self.reason], at: Moment(milliseconds: body[Self.time]))
+    }
+
+    /// Writes its fields.
+    package func write(to object: inout JSONObject) {
+        object.write(Self.name, name)
+        object.write(Self.reason, reason)
+        object.write(Self.time, time.milliseconds)
     }
 }

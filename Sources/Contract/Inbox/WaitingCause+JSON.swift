@@ -63,3 +63,25 @@ extension JSONObject {
         write(WaitingCause.field.reading(Sealed().optional), cause?.json.compact())
     }
 }
+
+/// What makes a request wait, but ends by itself and says nothing about the payment.
+package enum PassingCondition: Sendable {
+    case highFee
+    case noGrant
+
+    /// nil for any other refusal.
+    package init?(reason: String?, condition: String?) {
+        if reason == Reason.noGrant.rawValue {
+            self = .noGrant
+        } else if reason == Reason.notPermitted.rawValue, condition == "max_fee" {
+            self = .highFee
+        } else {
+            return nil
+        }
+    }
+}
+
+extension WaitingCause {
+    /// nil if the cause is the request itself.
+    package var passingCondition: PassingCondition? { PassingCondition(reason: reason, condition: condition) }
+}

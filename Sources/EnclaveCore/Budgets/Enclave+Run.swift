@@ -4,6 +4,7 @@
 import AuditLog
 package import Contract
 import Intent
+import Primitives
 import Protocol
 import Quorum
 import Rules
@@ -81,6 +82,10 @@ extension Enclave {
             try unfreeze(body)
         case .verify: return WalletResult(answer: try verifyForInbox(request.json), usesKey: false, nil)
         case .identify: return WalletResult(answer: try identify(SignIn(json: request.json)), usesKey: false, nil)
+        case .withdraw:
+            var pipeline = SigningPipeline(self, request.context)
+            try pipeline.authenticate(InboxCalls.withdraw, bodyDigest: SHA256.digest(request.json))
+            return WalletResult(answer: [], usesKey: false, pipeline.bareDecision)
         case .describe: return WalletResult(answer: try description(), usesKey: false, nil)
         }
         guard var status = status(of: try read { $0.holdings }) else { throw EnclaveError(.internalFailure) }

@@ -15,6 +15,7 @@ struct DryRun {
     let refusal: RefusalMessage?
     /// The rule that permits it, perhaps with approvals.
     let rule: String?
+    let unmetCondition: String?
 }
 
 extension SigningPipeline {
@@ -38,7 +39,9 @@ extension SigningPipeline {
         // The gateway must not count it as an operation, but the holder of the grant may answer otherwise.
         var decision = bareDecision
         decision.lacksGrant = findings.decision.lacksGrant
-        let run = DryRun(use: findings.use, names: findings.names, refusal: refusal, rule: rule)
+        let run = DryRun(
+            use: findings.use, names: findings.names, refusal: refusal, rule: rule,
+            unmetCondition: findings.unmetCondition)
         return CallOutcome(end: .done(run), record: CallRecord(decision: decision))
     }
 
@@ -71,6 +74,7 @@ extension JSONObject {
         write(keys.decision, run.refusal?.reason ?? "sign")
         write(keys.rule, run.rule)
         write(keys.explanation, run.refusal?.message)
+        write(keys.condition, run.unmetCondition)
         write(because: run.refusal?.wanted?.because)
         write(keys.intent, run.use.intent?.json(names: run.names).compact())
         write(keys.words, Screen.words(of: run.use, names: run.names))

@@ -28,7 +28,9 @@ struct RuledOperation {
     func ruling() -> Ruling {
         guard let first = rules.match(operation.use, by: caller) else {
             let nearest = rules.nearest(to: operation.use, by: caller)
-            return Ruling(.refuse(notPermitted(nearest)), findings(nearest?.rule, rules.explained(operation.use)))
+            var found = findings(nearest?.rule, rules.explained(operation.use))
+            found.unmetCondition = nearest?.failure.condition
+            return Ruling(.refuse(notPermitted(nearest)), found)
         }
         do {
             return try ruling(from: first)

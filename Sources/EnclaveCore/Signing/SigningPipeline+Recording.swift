@@ -40,6 +40,10 @@ extension SigningPipeline {
             let entries = entries(of: findings, record.decision, walletID, permission, transaction: transaction)
             try enter(entries, after: last, in: &record)
         }
+        if let intent = findings.use.intent, operation.use.paymentID != nil, !intent.isCancellation {
+            record.decision.slot = intent.replacementKey.map { SHA256.digest($0) } ?? record.decision.operation
+            if permission.requestKey != nil { record.decision.isApproved = true }
+        }
         if isInBatch {
             record.reservation = permission.reservation
         } else {

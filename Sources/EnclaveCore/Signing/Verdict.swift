@@ -45,6 +45,8 @@ struct Findings {
     var names = Names.none
     /// nil if no rules have decided.
     var rulesVersion: UInt64?
+    /// Of the nearest rule, if none matches.
+    var unmetCondition: String?
 }
 
 /// What lets an operation go on.

@@ -98,6 +98,7 @@ final class WalletWork: Sendable {
     private func result(_ answer: consuming JSONObject, _ record: CallRecord) -> WalletResult {
         var result = WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, record.summary)
         result.paymentID = call.paymentID
+        result.list = call.list
         return result
     }
 

@@ -43,16 +43,18 @@ extension WalletPassage {
         return keys
     }
 
-    /// Tells callers what people have decided about their payment IDs. A signature reports a rejection too, because
-    /// that can arrive after the caller's last dry run.
+    /// Tells callers what people have decided about their payment IDs and lists. A signature reports a rejection too,
+    /// because that can arrive after the caller's last dry run.
     func addingPaymentRequests(to results: CallResults) -> CallResults {
         var reported = results
         let inbox = services.inbox.own
         for case (let place, .answered(let result)) in results.parts.enumerated() {
             guard let payment = result.callersPayment else { continue }
-            if result.isSignature, inbox.rejectedRequests(for: payment).isEmpty { continue }
+            let ofList = CallersList(caller: payment.caller, name: result.list).flatMap(inbox.rejection(ofList:))
+            if result.isSignature, ofList == nil, inbox.rejectedRequests(for: payment).isEmpty { continue }
             var added = JSONObject()
             added.write(PaymentRequest.list.required(), inbox.requests(for: payment)) { $1.write(to: &$0) }
+            if let ofList { added.write(ListRejection.field) { ofList.write(to: &$0) } }
             reported.parts[place] = .answered(result.adding(added))
         }
         return reported
@@ -132,8 +134,7 @@ extension WalletPassage {
                 call.learn(from: lack, of: request.entry)
                 sorted.waiting.append((request.place, call.following(refusal.decision?.receipt)))
             } else {
-                note(part, entry: request.entry.identifier)
-                sorted.results.parts[request.place] = part
+                sorted.results.parts[request.place] = release(part, entry: request.entry.identifier)
             }
         }
         sorted.results.follow(with: second)
@@ -173,6 +174,7 @@ extension WalletResult {
         let members = answer.dropLast() + [UInt8(ascii: ",")] + added.finished().dropFirst()
         var result = WalletResult(answer: Array(members), usesKey: usesKey, decision)
         result.paymentID = paymentID
+        result.list = list
         return result
     }
 }

@@ -50,9 +50,11 @@ struct WalletPassage: Sendable {
     func step(repeats: [BatchRequest.Repeat]? = nil) throws -> Step {
         try ask(repeats: repeats) { round in
             switch try round.get() {
-            case .judged(let results):
-                for part in results.parts { note(part, entry: nil) }
-                guard inboxKeys(of: results).isEmpty else { return .continued { await stepToInbox(results) } }
+            case .judged(var results):
+                results.parts = results.parts.map { release($0, entry: nil) }
+                guard inboxKeys(of: results).isEmpty else {
+                    return .continued { [results] in await stepToInbox(results) }
+                }
                 return try answer(results)
             case .needsGrant(let otherwise):
                 return .continued { await stepToGrant(otherwise: otherwise) }
@@ -81,20 +83,29 @@ struct WalletPassage: Sendable {
         }
     }
 
-    /// Tells the inbox and the webhook what has become of a request.
+    /// Withholds a signature for a rejected payment ID. Otherwise, it tells the inbox and the webhook what has become
+    /// of the request.
     ///
     /// - Parameter entry: the one in the inbox whose approvals it had.
-    func note(_ part: CallResults.Part, entry: [UInt8]?) {
+    func release(_ part: CallResults.Part, entry: [UInt8]?) -> CallResults.Part {
         switch part {
         case .answered(let result):
-            guard let decision = result.decision, decision.operation != nil else { return }
+            guard let decision = result.decision, decision.operation != nil else { break }
+            if let payment = result.callersPayment, let rejected = services.inbox.own.release(decision, of: payment),
+                let rejection = rejected.rejection
+            {
+                var refusal = Refusal(rejection, of: rejected.identifier, decision)
+                refusal.hint = "to request approval again, change the note and set require_approvals"
+                return .refused(refusal)
+            }
             let signed = services.inbox.noteSignature(result, decision, used: entry)
             if let signed { services.inbox.notices?.announce(.signed, signed) }
         case .refused(let refusal):
             if let short = refusal.budget { services.webhook?.note(short) }
         case .waits:
-            return
+            break
         }
+        return part
     }
 
     /// - Throws: the refusal of a single call.

@@ -26,7 +26,7 @@ struct Refusal: Error, Sendable {
     var wanted: WantedOperation?
     /// Its id in the inbox.
     var inboxRequest: [UInt8]?
-    var rejection: InboxEntry.Rejection?
+    var rejection: PaymentRequest.Rejection?
     var budget: ShortBudget?
     var decision: Decision?
     /// For 405: the methods of the path.
@@ -103,6 +103,7 @@ struct Refusal: Error, Sendable {
         object.write(because: wanted?.because)
         object.write(keys.rejectedBy, rejection?.name)
         object.write(keys.rejectionReason, rejection?.reason)
+        object.write(keys.listRejected, rejection?.listTime)
         object.write(keys.budget, budget?.name)
         object.write(keys.left, budget?.left)
         object.write(keys.retryAfter, budget?.wait)

@@ -18,6 +18,7 @@ final class Inbox: Sendable {
         var table = InboxTable()
         var room = InboxRoom()
         var rejections = KeptRejections()
+        var released = ReleasedSlots()
         var unsavedRejections: [KeptRejection] = []
         /// That of the rules in ``room``.
         var outline: RulesOutline?
@@ -34,7 +35,9 @@ final class Inbox: Sendable {
 
         @discardableResult
         mutating func keepRejection(of entry: InboxEntry, at now: Int64) -> Bool {
-            guard let rejection = KeptRejection(entry), rejections.add(rejection, at: now) else { return false }
+            guard var rejection = KeptRejection(entry) else { return false }
+            rejection.releasedSlot = released[rejection.payment]
+            guard rejections.add(rejection, at: now) else { return false }
             unsavedRejections.append(rejection)
             return true
         }
@@ -93,6 +96,13 @@ final class Inbox: Sendable {
 
     var rejections: [KeptRejection] { state.withLock { $0.rejections.all(at: now()) } }
 
+    /// Of the entries and the rejections.
+    var storedBytes: Int { withCurrent { $0.table.size.bytes + $0.rejections.bytes } }
+
+    func rejection(ofList list: CallersList) -> ListRejection? {
+        state.withLock { $0.rejections.rejection(of: list, at: now()) }
+    }
+
     func rejectedRequests(for payment: CallersPayment) -> [PaymentRequest] {
         state.withLock { $0.rejections.requests(for: payment, at: now()) }
     }
@@ -109,7 +119,7 @@ final class Inbox: Sendable {
     func addingWarning(to entry: InboxEntry, runs: Set<[UInt8]>) -> InboxEntry {
         guard entry.warning == nil, entry.isUndecided, entry.payment.isFlexible else { return entry }
         var shown = entry
-        shown.warning = entries(with: .payment(entry.payment)).warning(for: entry, runs: runs)
+        shown.warning = entries(with: .payment(entry.payment)).warning(for: entry, runs: runs, rules: rules)
         return shown
     }
 
@@ -164,7 +174,9 @@ final class Inbox: Sendable {
             if entry.rejection == nil,
                 let rejection = kept.first(where: { $0.identifier == entry.identifier })?.rejection
             {
-                entry.rejection = InboxEntry.Rejection(name: rejection.name, reason: rejection.reason, at: now)
+                entry.rejection = InboxEntry.Rejection(
+                    name: rejection.name, reason: rejection.reason, at: rejection.listTime ?? now,
+                    isOfList: rejection.listTime != nil)
             }
             guard let known = state.table.row(entry.identifier)?.entry else {
                 return entry.text.validUntil > now && state.put(entry, isNew: !wasAdmitted) || isNewRejection
@@ -185,11 +197,12 @@ final class Inbox: Sendable {
             if let open = twins.first(where: \.isOpen) ?? same { return (open, false) }
             var new = new
             if new.warning == nil, new.payment.isFlexible {
-                new.warning = state.table.entries(with: .payment(new.payment)).warning(for: new, runs: runs)
+                new.warning = state.table.entries(with: .payment(new.payment))
+                    .warning(for: new, runs: runs, rules: state.room.rules)
             }
             // Readers of a list see a rejected twin only until its entry makes room.
             if new.list != nil, let payment = new.callersPayment,
-                !state.rejections.requests(for: payment, at: now()).isEmpty
+                state.rejections.requests(for: payment, at: now()).contains(where: { $0.rejection?.listTime == nil })
             {
                 new.list = nil
                 new.warning = new.warning ?? PaymentWarning.rejectedBefore
@@ -241,6 +254,41 @@ final class Inbox: Sendable {
                 changed.append(other)
             }
             return changed
+        }
+    }
+
+    /// Takes the undecided requests of a payment out of the inbox.
+    ///
+    /// - Returns: the entries that have changed.
+    func withdraw(_ payment: CallersPayment) -> [InboxEntry] {
+        withCurrent { state in
+            state.table.entries(with: .paymentID(payment)).filter { $0.isUndecided && !$0.isWithdrawn }.map { entry in
+                var entry = entry
+                entry.isWithdrawn = true
+                // It adds a few bytes, and must not fail in a full inbox.
+                state.table.put(InboxTable.Row(entry))
+                return entry
+            }
+        }
+    }
+
+    /// Decides whether a signature may leave the gateway, and remembers its slot if so.
+    ///
+    /// - Returns: the rejection for which it must be withheld.
+    func release(_ decision: Decision, of payment: CallersPayment) -> PaymentRequest? {
+        guard let slot = decision.slot.map(ReleasedSlots.Slot.init) else { return nil }
+        return withCurrent { state in
+            let kept = state.rejections.kept(for: payment, at: now())
+            if var last = kept.last {
+                let requests = state.table.entries(with: .payment(Payment(decision)))
+                guard kept.permit(slot, isApproved: decision.isApproved == true, requests: requests) else {
+                    return last.request
+                }
+                last.releasedSlot = slot
+                if state.rejections.add(last, at: now()) { state.unsavedRejections.append(last) }
+            }
+            state.released[payment] = slot
+            return nil
         }
     }
 

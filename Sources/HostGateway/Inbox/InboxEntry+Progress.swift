@@ -17,6 +17,13 @@ struct Payment: Hashable, Sendable {
     var isFlexible: Bool { identifier != nil }
 }
 
+extension Payment {
+    init(_ decision: Decision) {
+        self.init(
+            caller: decision.caller, hash: decision.fixedHash ?? decision.operation, identifier: decision.flexibleID)
+    }
+}
+
 extension InboxEntry {
     var payment: Payment { Payment(caller: text.caller, hash: text.hash, identifier: text.flexible?.identifier) }
 
@@ -33,7 +40,7 @@ extension InboxEntry {
     ///
     /// - Parameter inBody: whose approvals in the call's body were valid.
     func hasEnoughApprovals(with inBody: [String]) -> Bool {
-        !isStale && rejection == nil && !signatures.isEmpty && count(with: inBody) >= text.needed
+        !isStale && !isWithdrawn && rejection == nil && !signatures.isEmpty && count(with: inBody) >= text.needed
     }
 
     /// How many approvals it has, as a sentence; nil while it has none.
@@ -42,6 +49,9 @@ extension InboxEntry {
         return "Needs \(ApprovalText.words(forApprovals: text.needed)) (\(given) so far). "
             + "This is required by the rule \"\(text.rule)\"."
     }
+
+    /// Whether people no longer see it.
+    var hasLeftInbox: Bool { isWithdrawn && isUndecided }
 
     /// Records the first signature of its payment.
     mutating func noteSignature(at time: Int64, transaction identifier: String?) {
@@ -104,10 +114,16 @@ extension InboxEntry {
         var merged = self
         for approval in other.approvals { merged.add(approval) }
         merged.rejection = [rejection, other.rejection].compactMap(\.self).min { $0.time < $1.time }
+        // A gateway of an earlier release drops this from its copy.
+        if [rejection, other.rejection].contains(where: { $0?.isOfList == true && $0?.time == merged.rejection?.time })
+        {
+            merged.rejection?.isOfList = true
+        }
         merged.signedAt = [signedAt, other.signedAt].compactMap(\.self).min()
         merged.transaction = transaction ?? other.transaction
         merged.warning = warning ?? other.warning
         merged.hasLostGrant = hasLostGrant || other.hasLostGrant
+        merged.isWithdrawn = isWithdrawn || other.isWithdrawn
         merged.learn(other.because)
         merged.renew(other.rules)
         merged.list = [list, other.list].compactMap(\.self).min()
@@ -156,7 +172,7 @@ extension [InboxEntry] {
 
     /// What the approvers of an entry must know of the other entries of its payment. Without `flexible`, all give the
     /// same transaction.
-    func warning(for entry: InboxEntry, runs: Set<[UInt8]>) -> String? {
+    func warning(for entry: InboxEntry, runs: Set<[UInt8]>, rules: RulesInForce = .unknown) -> String? {
         guard entry.isUndecided, entry.text.flexible != nil else { return nil }
         let twins = filter { $0.payment == entry.payment && $0.identifier != entry.identifier }
         if let signed = twins.last(where: { $0.signedAt != nil }) {
@@ -172,8 +188,9 @@ extension [InboxEntry] {
                 && (twin.isUndecided ? twin.key == entry.key || hasEnded : twin.warnsOfSilentRun)
         }
         if let predecessor { return predecessor.warning }
-        // A stale entry can open again, but never beside another one of the same request.
-        return twins.last { $0.isUndecided && $0.key != entry.key }.map {
+        // A stale entry can open again, but never beside another one of the same request. One that the rules have
+        // outdated can't be approved, and gets the warning itself if it opens again.
+        return twins.last { $0.isUndecided && $0.key != entry.key && !$0.isWithdrawn && !rules.outdate($0) }.map {
             PaymentWarning.twin($0, "is already waiting")
         }
     }

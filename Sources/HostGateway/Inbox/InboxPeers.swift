@@ -215,17 +215,25 @@ final class InboxPeers: Sendable {
         var (gateway, rest) = (peer.endpoint.url, entries[...])
         do {
             while case let batch = rest.prefix(filling: Self.page), !batch.isEmpty {
-                do {
-                    gateway = try await send(batch: batch, to: peer) ?? gateway
-                } catch JoinFailure.Cause.refused(status: 400, reason: _) {
-                    gateway = try await send(batch: batch.map(\.forEarlierRelease), to: peer) ?? gateway
-                }
+                gateway = try await send(inAcceptedForm: batch, to: peer) ?? gateway
                 rest.removeFirst(batch.count)
             }
             return .stored(by: gateway)
         } catch {
             return miss(rest.map(\.identifier), at: peer)
         }
+    }
+
+    private func send(inAcceptedForm batch: [InboxEntry], to peer: PeerClient) async throws -> String? {
+        let (previous, earlier) = (batch.map(\.forPreviousRelease), batch.map(\.forEarlierRelease))
+        for form in previous == batch ? [batch] : [batch, previous] {
+            do {
+                return try await send(batch: form, to: peer)
+            } catch JoinFailure.Cause.refused(status: 400, reason: _) {
+                continue
+            }
+        }
+        return try await send(batch: earlier, to: peer)
     }
 
     /// - Returns: the peer's gateway, if it tells that.

@@ -124,7 +124,7 @@ struct InboxRoom: Sendable {
     private func loss(of entry: InboxEntry, newest: (Payment) -> InboxEntry?) -> Loss? {
         guard entry.isUndecided else { return entry.warnsOfSilentRun ? .staleWithApprovalsOrWarning : .decided }
         let hasEnded = entry.hasLostGrant || hasEnded(entry.text.flexible?.run)
-        guard hasEnded || rules.outdate(entry) else { return nil }
+        guard hasEnded || entry.isWithdrawn || rules.outdate(entry) else { return nil }
         let mayBeSigned = hasEnded && entry.count() >= entry.text.needed
         if let successor = newest(entry.payment), entry.precedes(successor), successor.rejection == nil {
             let needsWarning = mayBeSigned || entry.warning != nil

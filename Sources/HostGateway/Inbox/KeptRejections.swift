@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 import Protocol
+import TextFormats
 
 /// A caller's `payment_id`. It stays the same when budgets, rules or releases change the text of the request.
 struct CallersPayment: Hashable, Sendable {
@@ -18,13 +19,33 @@ struct CallersPayment: Hashable, Sendable {
     }
 }
 
+/// A caller's name for a list.
+struct CallersList: Hashable, Sendable {
+    let caller: String
+    let name: String
+
+    /// nil without a name.
+    init?(caller: String?, name: String?) {
+        guard let caller, let name else { return nil }
+        self.caller = caller
+        self.name = name
+    }
+}
+
+extension InboxEntry.Rejection {
+    var reported: PaymentRequest.Rejection {
+        PaymentRequest.Rejection(name: name, reason: reason, listTime: isOfList ? time : nil)
+    }
+}
+
 extension InboxEntry {
+    var callersList: CallersList? { CallersList(caller: text.caller, name: list) }
+
     var callersPayment: CallersPayment? { CallersPayment(caller: text.caller, identifier: text.paymentID) }
 
     var paymentRequest: PaymentRequest {
         PaymentRequest(
-            identifier, note: text.note,
-            rejection: rejection.map { PaymentRequest.Rejection(name: $0.name, reason: $0.reason) },
+            identifier, note: text.note, rejection: rejection?.reported,
             isPassing: rejection == nil && because?.isPassing == true)
     }
 }
@@ -39,22 +60,26 @@ struct KeptRejection: Equatable, Sendable {
         static let caller = Field("caller", Text(), "The caller that made the request.")
         static let paymentID = WalletCalls.request.paymentID
         static let validUntil = Field("valid_until_ms", Whole<Int64>(ApprovalText.times), "When the request expires.")
-        static let fields = Fields(PaymentRequest.fields.all + [caller, paymentID, validUntil])
+        static let list = WalletCalls.request.list
+        static let releasedSlot = Field("released_slot", Digits(8).optional, "Of the payment's last signature.")
+        static let fields = Fields(PaymentRequest.fields.all + [caller, paymentID, validUntil, list, releasedSlot])
     }
-
-    /// Of its JSON, if every character of its texts is escaped.
-    static let mostBytes = 5 << 10
 
     let payment: CallersPayment
     let request: PaymentRequest
     let validUntil: Int64
+    /// Set if its whole list was rejected.
+    let list: CallersList?
+    var releasedSlot: ReleasedSlots.Slot?
 
     /// nil unless the entry is a rejected payment.
     init?(_ entry: InboxEntry) {
-        guard entry.rejection != nil, let payment = entry.callersPayment else { return nil }
+        guard let rejection = entry.rejection, let payment = entry.callersPayment else { return nil }
         self.payment = payment
         request = entry.paymentRequest
-        validUntil = entry.text.validUntil
+        list = rejection.isOfList ? entry.callersList : nil
+        // The list's other rows can be younger than this request.
+        validUntil = max(entry.text.validUntil, rejection.isOfList ? rejection.time + Limits.approvalMilliseconds : 0)
     }
 
     init(json: [UInt8]) throws {
@@ -65,6 +90,8 @@ struct KeptRejection: Equatable, Sendable {
         self.payment = payment
         request = try PaymentRequest(body)
         validUntil = try body[Keys.validUntil]
+        list = CallersList(caller: payment.caller, name: try body[Keys.list])
+        releasedSlot = try body[Keys.releasedSlot].map(ReleasedSlots.Slot.init)
     }
 
     var json: [UInt8] {
@@ -72,42 +99,92 @@ struct KeptRejection: Equatable, Sendable {
         object.write(Keys.caller, payment.caller)
         object.write(Keys.paymentID, payment.identifier)
         object.write(Keys.validUntil, validUntil)
+        object.write(Keys.list, list?.name)
+        object.write(Keys.releasedSlot, releasedSlot?.bytes)
         request.write(to: &object)
         return object.finished()
     }
 }
 
-/// All rejections of payments whose requests haven't expired. None is ever removed to make room.
+/// The rejections of payments whose requests haven't expired.
 struct KeptRejections: Sendable {
-    /// Only people can fill it. A gateway then refuses further rejections, and tells the approver.
-    static let mostAccepted = 4096
-    /// Leaves room for the rejections that peers have accepted at the same time.
-    static let capacity = mostAccepted + 1024
+    /// Of their JSON, which is about 100,000 usual ones. Only people can fill it.
+    static let mostBytes = 24 << 20
 
+    private let capacity: Int
     /// The oldest first.
-    private var list: [KeptRejection] = []
     private var byPayment: [CallersPayment: [KeptRejection]] = [:]
+    private var byList: [CallersList: (rejection: ListRejection, validUntil: Int64)] = [:]
+    private var nextExpiry = Int64.max
+    private(set) var bytes = 0
 
-    func all(at now: Int64) -> [KeptRejection] { list.filter { $0.validUntil > now } }
+    init(capacity: Int = mostBytes) { self.capacity = capacity }
 
-    func usedShare(at now: Int64) -> Double { Double(all(at: now).count) / Double(Self.mostAccepted) }
-
-    func requests(for payment: CallersPayment, at now: Int64) -> [PaymentRequest] {
-        byPayment[payment, default: []].filter { $0.validUntil > now }.map(\.request)
+    /// Those that expire first come first.
+    func all(at now: Int64) -> [KeptRejection] {
+        byPayment.values.joined().filter { $0.validUntil > now }.sorted { $0.validUntil < $1.validUntil }
     }
 
-    /// - Returns: whether it is new.
+    mutating func usedShare(at now: Int64) -> Double {
+        if nextExpiry <= now { keepOnly(all(at: now)) }
+        return Double(bytes) / Double(capacity)
+    }
+
+    func kept(for payment: CallersPayment, at now: Int64) -> [KeptRejection] {
+        byPayment[payment, default: []].filter { $0.validUntil > now }
+    }
+
+    func requests(for payment: CallersPayment, at now: Int64) -> [PaymentRequest] {
+        kept(for: payment, at: now).map(\.request)
+    }
+
+    /// The last one.
+    func rejection(of list: CallersList, at now: Int64) -> ListRejection? {
+        byList[list].flatMap { $0.validUntil > now ? $0.rejection : nil }
+    }
+
+    /// It's never refused. If there's no room, the oldest rejections of the caller with the most give way. A signer
+    /// has them in its journal, and holds a payment whose request has vanished.
+    ///
+    /// - Returns: whether anything has changed.
     @discardableResult
     mutating func add(_ new: KeptRejection, at now: Int64) -> Bool {
-        let isKnown = requests(for: new.payment, at: now).contains { $0.identifier == new.request.identifier }
-        guard !isKnown, new.validUntil > now else { return false }
-        if list.count >= Self.mostAccepted {
-            list = all(at: now)
-            byPayment = Dictionary(grouping: list, by: \.payment)
+        guard new.validUntil > now else { return false }
+        let known = byPayment[new.payment] ?? []
+        if let place = known.firstIndex(where: { $0.request.identifier == new.request.identifier }) {
+            guard let slot = new.releasedSlot, slot != known[place].releasedSlot else { return false }
+            byPayment[new.payment]?[place].releasedSlot = slot
+            return true
         }
-        guard list.count < Self.capacity else { return false }
-        list.append(new)
-        byPayment[new.payment, default: []].append(new)
+        if bytes >= capacity { keepOnly(Self.withRoom(all(at: now), below: capacity - capacity / 8)) }
+        insert(new)
         return true
+    }
+
+    private mutating func insert(_ new: KeptRejection) {
+        byPayment[new.payment, default: []].append(new)
+        bytes += new.json.count
+        nextExpiry = min(nextExpiry, new.validUntil)
+        guard let list = new.list, let given = new.request.rejection, let time = given.listTime,
+            time >= byList[list]?.rejection.time.milliseconds ?? 0
+        else { return }
+        let rejection = ListRejection(name: given.name, reason: given.reason, at: Moment(milliseconds: time))
+        byList[list] = (rejection, new.validUntil)
+    }
+
+    private mutating func keepOnly(_ rejections: [KeptRejection]) {
+        self = KeptRejections(capacity: capacity)
+        for each in rejections { insert(each) }
+    }
+
+    private static func withRoom(_ all: [KeptRejection], below limit: Int) -> [KeptRejection] {
+        var byCaller = Dictionary(grouping: all, by: \.payment.caller).mapValues { $0[...] }
+        var sizes = byCaller.mapValues { $0.reduce(0) { $0 + $1.json.count } }
+        while sizes.values.reduce(0, +) > limit, let caller = sizes.max(by: { $0.value < $1.value })?.key,
+            let oldest = byCaller[caller]?.popFirst()
+        {
+            sizes[caller, default: 0] -= oldest.json.count
+        }
+        return Array(byCaller.values.joined())
     }
 }

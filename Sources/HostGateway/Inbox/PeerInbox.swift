@@ -51,9 +51,19 @@ extension Sequence<InboxEntry> {
 }
 
 extension InboxEntry {
-    /// Without the fields for lists, which an earlier release refuses. It must still learn of rejections.
-    var forEarlierRelease: InboxEntry {
+    /// Without the fields for withdrawals and whole lists, which release 0.3 refuses. There, a withdrawn entry is
+    /// one whose grant is lost, which makes it stale too.
+    var forPreviousRelease: InboxEntry {
         var entry = self
+        entry.hasLostGrant = hasLostGrant || isWithdrawn
+        entry.isWithdrawn = false
+        entry.rejection?.isOfList = false
+        return entry
+    }
+
+    /// Also without the fields for lists, which an earlier release refuses. It must still learn of rejections.
+    var forEarlierRelease: InboxEntry {
+        var entry = forPreviousRelease
         entry.list = nil
         entry.acceptsPasskeyLists = false
         entry.approvals.removeAll(where: \.hasListPath)

@@ -45,8 +45,7 @@ extension SharedInbox {
     /// - Parameter used: the entry whose approvals it had.
     /// - Returns: that entry, or else the newest, if this is its first signature.
     func noteSignature(_ result: WalletResult, _ decision: Decision, used: [UInt8]?) -> InboxEntry? {
-        let payment = Payment(
-            caller: decision.caller, hash: decision.fixedHash ?? decision.operation, identifier: decision.flexibleID)
+        let payment = Payment(decision)
         func transaction() -> String? {
             try? JSONBody(answer: result.answer, WalletRequest.Call.sign.declaration)[WalletCalls.answer.transactionID]
         }

@@ -121,7 +121,7 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
     /// The entries of a view as people see them.
     func addingWarnings(to view: View) -> [InboxEntry] {
         let runs = view.runs
-        return view.entries.map { own.addingWarning(to: $0, runs: runs) }
+        return view.entries.filter { !$0.hasLeftInbox }.map { own.addingWarning(to: $0, runs: runs) }
     }
 
     /// Opens the outdated entries of a request again, because newer rules have written the same text.
@@ -204,7 +204,7 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
             let origins = pages.all
             changes.origins = origins
             let unchanged = StoredInbox(origins: savedOrigins.withLock { exchange(&$0, with: origins) })
-            try file.append(changes == unchanged ? nil : changes, liveBytes: own.size.bytes) { stored.sections }
+            try file.append(changes == unchanged ? nil : changes, liveBytes: own.storedBytes) { stored.sections }
         }
     }
 

@@ -43,7 +43,7 @@ extension StoredInbox: StoredLines {
     private static let removal = Field("removed", Digits(16), "The ID of an entry that has left the inbox.")
 
     /// The content, half as much again until the next rewrite, and a last section that changes everything.
-    static let mostBytes = 3 * (InboxRoom.total.bytes + KeptRejections.capacity * KeptRejection.mostBytes)
+    static let mostBytes = 3 * (InboxRoom.total.bytes + KeptRejections.mostBytes)
 
     init(salvaging lines: [[UInt8]]) {
         self.init()

@@ -71,7 +71,7 @@ struct WaitingCall: Sendable {
     /// - Parameter unpublished: receives an entry that the disk and the peers must get.
     func enter(adding unpublished: inout [InboxEntry]) -> Refusal {
         if let rejected = view.entries.last(where: { $0.state == .rejected }), let rejection = rejected.rejection {
-            return refusal.rejected(rejection, of: rejected)
+            return Refusal(rejection.reported, of: rejected.identifier, refusal.decision)
         }
         // Clocks of gateways differ, and an entry that seems older than its signed twin would be stale.
         let time = max(inbox.own.time, inbox.own.entries(with: .key(request.key)).compactMap(\.signedAt).max() ?? 0)
@@ -85,7 +85,7 @@ struct WaitingCall: Sendable {
             inbox.notices?.announceFullInbox(for: new.text.caller)
             return refusal.inFullInbox
         }
-        guard entry.signedAt == nil else { return refusal.signedBefore }
+        guard entry.signedAt == nil, !entry.isWithdrawn else { return refusal.repeatingClosed(entry) }
         if isNew {
             inbox.notices?.announce(.waiting, entry)
             unpublished.append(entry)
@@ -105,7 +105,8 @@ struct WaitingCall: Sendable {
         guard let payment = entry.callersPayment,
             let rejection = inbox.own.rejectedRequests(for: payment).last?.rejection
         else { return cause }
-        let objection = "\(rejection.name) rejected it before: \(rejection.reason.readableQuote)."
+        let subject = rejection.listTime == nil ? "it" : "its list"
+        let objection = "\(rejection.name) rejected \(subject) before: \(rejection.reason.readableQuote)."
         guard let cause, cause.reason != Reason.approvalRequired.rawValue else {
             return WaitingCause(.rejected, rule: entry.text.rule, objection)
         }
@@ -140,21 +141,26 @@ extension Refusal {
     }
 
     /// The body's own end makes the very text again that is used up.
-    fileprivate var signedBefore: Refusal {
+    fileprivate func repeatingClosed(_ entry: InboxEntry) -> Refusal {
         var refusal = self
+        guard entry.signedAt != nil else {
+            refusal.message = "This request was withdrawn."
+            refusal.hint = #"to ask again, omit "valid_until_ms""#
+            return refusal
+        }
         refusal.message = "This request was already signed, and its approvals can't be used again."
         refusal.hint = #"to request a second payment, omit "approvals" and "valid_until_ms""#
         return refusal
     }
 
-    fileprivate func rejected(_ rejection: InboxEntry.Rejection, of entry: InboxEntry) -> Refusal {
-        var refusal = Refusal(
+    init(_ rejection: PaymentRequest.Rejection, of request: [UInt8], _ decision: Decision?) {
+        let subject = rejection.listTime == nil ? "this request" : "the whole list"
+        self.init(
             RequestError(
-                .rejected, message: "\(rejection.name) rejected this request: \"\(rejection.reason)\".",
+                .rejected, message: "\(rejection.name) rejected \(subject): \"\(rejection.reason)\".",
                 hint: "to request approval again, change the note"))
-        refusal.inboxRequest = entry.identifier
-        refusal.rejection = rejection
-        refusal.decision = decision
-        return refusal
+        inboxRequest = request
+        self.rejection = rejection
+        self.decision = decision
     }
 }

@@ -19,8 +19,8 @@ struct ProposalList {
 
     subscript(identifier: [UInt8]) -> RulesProposal? { all.first { $0.identifier == identifier } }
 
-    /// Adds a proposal that is not here yet. Closed ones make room, the oldest first. The last one that was loaded
-    /// stays, because members who unlock the enclave need its approvals.
+    /// Adds a proposal that is not here yet. Closed ones make room, the oldest first, and only then
+    /// outdated ones. The last one that was loaded stays, because members who unlock the enclave need its approvals.
     ///
     /// - Parameters:
     ///   - lowest: proposals below this version are outdated.
@@ -34,10 +34,12 @@ struct ProposalList {
         new.all.insert(proposal, at: all.firstIndex { $0.proposedAt > proposal.proposedAt } ?? all.count)
         let lastLoaded = new.all.filter { $0.state == .loaded }.max { $0.version < $1.version }?.identifier
         while new.all.count > Self.mostProposals || new.byteCount > Self.roomForUnverified {
-            let spare = new.all.firstIndex {
-                $0.identifier != lastLoaded
-                    && ($0.state != .waiting || $0.version < lowest || $0.hasBase(below: activeVersion))
-            }
+            let closed = new.all.firstIndex { $0.identifier != lastLoaded && $0.state != .waiting }
+            let spare =
+                closed
+                ?? new.all.firstIndex {
+                    $0.state == .waiting && ($0.version < lowest || $0.hasBase(below: activeVersion))
+                }
             guard let spare else { return false }
             new.all.remove(at: spare)
         }

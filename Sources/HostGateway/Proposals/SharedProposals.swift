@@ -56,9 +56,10 @@ final class SharedProposals: StoreHolder {
     }
 
     /// As people see them, the oldest first.
-    var all: [RulesProposal] {
-        let floor = floor.withLock { $0 } ?? Floor()
-        return own.withLock { $0.all }.map { proposal in
+    var all: [RulesProposal] { all(above: floor.withLock { $0 } ?? Floor()) }
+
+    private func all(above floor: Floor) -> [RulesProposal] {
+        own.withLock { $0.all }.map { proposal in
             var proposal = proposal
             proposal.isOutdated = proposal.version < floor.lowest || proposal.hasBase(below: floor.activeVersion)
             if let voided = floor.voided, proposal.state == .waiting {
@@ -105,11 +106,21 @@ final class SharedProposals: StoreHolder {
         let lowest = max(Int64(clamping: rules.lowestVersion ?? 0), Int64(clamping: rules.version ?? 0) + 1)
         let now = Floor(lowest: lowest, voided: info.freezes?.openVoidedVersion, activeVersion: rules.version ?? 0)
         let before = floor.withLock { exchange(&$0, with: now) }
-        guard before == nil else { return }
+        if let before { return announceOutdated(between: before, and: now) }
         // A stop drops the events that the webhook has not taken.
         let earlier = store.files?.proposals.content
         for proposal in all where proposal.state == .waiting && earlier?[proposal.identifier] != nil {
             webhook?.send(.waiting(proposal))
+        }
+    }
+
+    /// Such a proposal may have removed a stolen address, so no one may take it for done.
+    private func announceOutdated(between before: Floor, and now: Floor) {
+        guard (before.lowest, before.activeVersion) != (now.lowest, now.activeVersion) else { return }
+        for (earlier, proposal) in zip(all(above: before), all(above: now)) {
+            guard earlier.identifier == proposal.identifier, earlier.state == .waiting, proposal.state == .outdated
+            else { continue }
+            webhook?.send(.outdated(proposal))
         }
     }
 

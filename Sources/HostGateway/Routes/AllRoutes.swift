@@ -21,7 +21,7 @@ extension GatewayParts {
             freezeRoutes,
             GrantOfferRoutes(store: store, freeze: freeze),
             MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, restartGate: restartGate),
-            InboxRoutes(inbox: inbox, gateway: identifier),
+            InboxRoutes(inbox: inbox, enclave: enclave, gateway: identifier),
             DecisionRoutes(inbox: inbox, enclave: enclave, audit: audit, loops: eventLoopGroup),
             ProposalRoutes(proposals: proposals, webhook: webhook),
             UploadRoutes(uploads: uploads, webhook: webhook),

@@ -15,16 +15,34 @@ struct DecisionRoutes: RouteGroup {
         let signature: ApproverSignature
         /// nil for an approval.
         let reason: String?
+        /// Whether a rejection covers the request's whole list.
+        let isOfList: Bool
 
-        init(_ body: JSONBody, reason: String?) throws {
+        init(_ body: JSONBody, reason: String?, isOfList: Bool = false) throws {
+            self.isOfList = isOfList && reason != nil
             signature = try ApproverSignature(body)
             request = try body[InboxCalls.request]
             self.reason = reason
         }
 
-        func apply(to entry: inout InboxEntry, at now: Int64) {
+        /// A run that does not answer may come back, so a stale entry can still be rejected. A list's first rejection
+        /// closes all of its rows, and those that follow are for the audit log.
+        func requireOpen(_ entry: InboxEntry) throws(RequestError) {
+            if reason != nil, entry.state == .stale { return }
+            if isOfList, entry.state == .rejected, entry.rejection?.isOfList == true { return }
+            try entry.requireOpen()
+        }
+
+        /// - Parameter earlier: the last rejection of the entry's list.
+        func apply(to entry: inout InboxEntry, after earlier: ListRejection?, at now: Int64) {
             if let reason {
-                entry.rejection = InboxEntry.Rejection(name: signature.name, reason: reason, at: now)
+                guard entry.rejection == nil else { return }
+                let isOfList = isOfList && entry.list != nil
+                let before = earlier?.time.milliseconds ?? 0
+                // Only a row that was sent after that rejection makes this another one.
+                let listTime = entry.askedAt <= before ? before : max(now, entry.askedAt)
+                entry.rejection = InboxEntry.Rejection(
+                    name: signature.name, reason: reason, at: isOfList ? listTime : now, isOfList: isOfList)
                 return
             }
             let earlier = entry.approvals.first { $0.signature.name == signature.name }
@@ -63,7 +81,10 @@ struct DecisionRoutes: RouteGroup {
     }
 
     private func decideSeveral(_ received: Received, _ body: JSONBody) async throws -> Answer {
-        let votes = try body[ListCalls.decisions].map { try Vote($0, reason: $0[InboxCalls.reason.optional]) }
+        let isOfList = try body[ListCalls.isOfWholeList] ?? false
+        let votes = try body[ListCalls.decisions].map {
+            try Vote($0, reason: $0[InboxCalls.reason.optional], isOfList: isOfList)
+        }
         let (outcomes, reach) = try await decide(votes, received)
         return .json { object in
             object.write(ListCalls.outcomes, Array(votes.indices)) { object, place in
@@ -87,7 +108,8 @@ struct DecisionRoutes: RouteGroup {
     ) async throws -> (outcomes: [Outcome], reach: InboxPeers.Reach) {
         let view = await inbox.view(ofRequests: votes.map(\.request), requestIdentifier: received.requestIdentifier)
         let results = try await apply(votes, in: view, received)
-        let changes = results.compactMap { try? $0.get() }
+        var changes = results.compactMap { try? $0.get() }
+        changes += rejectRestOfLists(beside: changes.map(\.after))
         let reach = await inbox.publish(changes.map(\.after))
         for (before, after) in changes where before.state != after.state {
             inbox.notices?.announce(after.state == .rejected ? .rejected : .approved, after)
@@ -105,21 +127,31 @@ struct DecisionRoutes: RouteGroup {
         return (outcomes, reach)
     }
 
+    /// Rows can have arrived since the person looked, and a passkey may be able to sign for only one.
+    private func rejectRestOfLists(beside decided: [InboxEntry]) -> [Change] {
+        var rejections: [CallersList: InboxEntry.Rejection] = [:]
+        for entry in decided where entry.rejection?.isOfList == true {
+            if let list = entry.callersList { rejections[list] = entry.rejection }
+        }
+        guard !rejections.isEmpty else { return [] }
+        return inbox.own.entries.compactMap { entry in
+            guard entry.isUndecided, !entry.isWithdrawn, let rejection = entry.callersList.flatMap({ rejections[$0] }),
+                entry.askedAt <= rejection.time
+            else { return nil }
+            return inbox.own.change(entry.identifier) { if $0.isUndecided { $0.rejection = rejection } }
+        }
+    }
+
     /// - Throws: if the enclave can't verify any vote, and none was applied.
     private func apply(
         _ votes: [Vote], in view: SharedInbox.View, _ received: Received
     ) async throws -> [Result<Change, Refusal>] {
         let entries = Dictionary(view.entries.map { ($0.identifier, $0) }) { first, _ in first }
-        var rejectionCount = inbox.own.rejections.count
         var (results, hasApplied) = ([Result<Change, Refusal>](), false)
         for vote in votes {
             do {
-                if vote.reason != nil, rejectionCount >= KeptRejections.mostAccepted {
-                    throw RequestError.tooManyRejections
-                }
                 guard let entry = entries[vote.request] else { throw RequestError.notInInbox }
                 results.append(.success(try await apply(vote, to: entry, received)))
-                if vote.reason != nil { rejectionCount += 1 }
                 hasApplied = true
             } catch {
                 let refusal = Refusal(error)
@@ -137,17 +169,16 @@ struct DecisionRoutes: RouteGroup {
 
     /// Changes an open entry, if the enclave accepts the signature.
     private func apply(_ vote: Vote, to entry: InboxEntry, _ received: Received) async throws -> Change {
-        // A run that does not answer may come back, so a stale entry can still be rejected.
-        let rejectsStale = vote.reason != nil && entry.state == .stale
-        if !rejectsStale { try entry.requireOpen() }
+        try vote.requireOpen(entry)
         var question = JSONObject()
         question.write(InboxCalls.text, String(decoding: entry.text.bytes, as: UTF8.self))
         question.write(InboxCalls.reason.optional, vote.reason)
         vote.signature.write(to: &question)
         _ = try await enclave.answer(to: .verify, question.finished(), requestIdentifier: received.requestIdentifier)
+        let earlier = entry.callersList.flatMap(inbox.own.rejection(ofList:))
         let changed = try inbox.own.change(vote.request) { entry in
-            try entry.requireOpen()
-            vote.apply(to: &entry, at: inbox.own.time)
+            try vote.requireOpen(entry)
+            vote.apply(to: &entry, after: earlier, at: inbox.own.time)
         }
         guard let changed else {
             throw RequestError(
@@ -181,9 +212,6 @@ extension RequestError {
     fileprivate static let notInInbox = RequestError(
         .unknownRequest, "request", "doesn't match any request in the inbox, or the request has expired",
         hint: "run renclave inbox")
-    fileprivate static let tooManyRejections = RequestError(
-        .busy, message: "The gateway can't store another rejection until earlier ones expire.",
-        hint: "have the caller cancel the payment; to stop all payments, run renclave freeze")
     fileprivate static let alreadySigned = RequestError(
         .requestClosed, message: "This request has already been signed, so it's too late to approve or reject it.",
         hint: "ask the caller whether the payment was mined")
@@ -196,6 +224,8 @@ extension InboxEntry {
         case .signed: throw RequestError.alreadySigned
         case .rejected:
             throw RequestError(.requestClosed, message: "\(rejection?.name ?? "") has already rejected this request.")
+        case .stale where isWithdrawn:
+            throw RequestError(.requestClosed, message: "The caller has withdrawn this request.")
         case .stale:
             throw RequestError(
                 .requestClosed,

@@ -10,12 +10,13 @@ import TextFormats
 /// The calls by which people, callers and peers see what waits.
 struct InboxRoutes: RouteGroup {
     let inbox: SharedInbox
+    let enclave: any EnclaveAccess
     let gateway: String
 
     var routes: [Route] {
         [
             Route(reading: InboxCalls.list) { received, _ in try await list(received) },
-            Route(reading: ListCalls.states, states),
+            Route(reading: ListCalls.states, states), Route(reading: InboxCalls.withdraw, withdraw),
             Route(reading: InboxCalls.copy) { _, body in
                 await inbox.take([try InboxEntry(body)])
                 return .json { _ in }
@@ -78,6 +79,26 @@ struct InboxRoutes: RouteGroup {
         }
         body.writeBytes(frame.dropFirst(start.count))
         return Answer(body: body)
+    }
+
+    /// Only the enclave can tell whose requests these are.
+    private func withdraw(_ received: Received, _ body: JSONBody) async throws -> Answer {
+        let identifiers = try body[InboxCalls.paymentIDs]
+        var question = RunRequest(.withdraw, json: received.body)
+        question.context = received.context
+        let result = try await enclave.ask(.run, question, requestIdentifier: received.requestIdentifier)
+        if let refusal = result.refusal { throw Refusal(refusal, nil) }
+        guard let caller = result.decision?.caller else {
+            throw RequestError(
+                .rulesRequired, message: "The enclave has no rules loaded, so it doesn't recognize any callers.",
+                hint: "ask a member to run renclave status")
+        }
+        // A peer may have requests that this gateway lacks.
+        if inbox.canMissEntries { _ = await inbox.view(requestIdentifier: received.requestIdentifier) }
+        let changed = identifiers.compactMap { CallersPayment(caller: caller, identifier: $0) }
+            .flatMap(inbox.own.withdraw)
+        await inbox.publish(changed)
+        return .json { $0.write(InboxCalls.withdrawn, changed.count) }
     }
 
     private func states(_ received: Received, _ body: JSONBody) async throws -> Answer {

@@ -78,12 +78,15 @@ struct ProposalRoutes: RouteGroup {
         guard earlier == nil, let after = proposals[proposal.identifier], after.approvals.contains(approval) else {
             return
         }
+        // In a chat, the notices of the proposal and of its loading already say this.
+        let isExpected = given.memberAlias == after.proposer || after.approvals.count >= after.needed
+        guard webhook?.isForChat == false || !isExpected else { return }
         webhook?.send(.approved(after, by: given.memberAlias))
     }
 
     private func drop(_ received: Received, _ body: JSONBody) async throws -> Answer {
         var proposal = try proposal(in: body)
-        try proposal.requireWaiting()
+        if proposal.state != .outdated { try proposal.requireWaiting() }
         let drop = try RulesProposal.Drop(body, at: Moment.now.milliseconds)
         guard proposals.own.withLock({ $0.change(proposal.identifier) { $0.drop = drop } }) else {
             throw RequestError.tooManyProposals

@@ -28,6 +28,7 @@ struct KeptReport: Sendable {
     /// When its signer has promised the next one, on the same clock as ``time``.
     let nextDue: Int64?
     private let writtenProblems: [[UInt8]]
+    private let lists: [[UInt8]]
     private let balances: [[UInt8]]
     private let balancesAge: Int64?
     private let open: [UInt8]
@@ -48,6 +49,8 @@ struct KeptReport: Sendable {
         open = try body[keys.open.reading(Sealed())]
         nextDue = try body[keys.next].map { time + $0 }
         writtenProblems = body.has(keys.problems) ? try body[keys.problems.reading(List(Sealed()))] : []
+        for list in try body[keys.lists] ?? [] { _ = try ReportedList(list) }
+        lists = body.has(keys.lists) ? try body[keys.lists.reading(List(Sealed()))] : []
         let listed: [JSONBody]? = try body[keys.problems]
         problems = try (listed ?? []).map { problem throws(RequestError) in
             let keys = ReportCalls.ProblemKeys.keys
@@ -77,11 +80,12 @@ struct KeptReport: Sendable {
         object.write(keys.payments.reading(List(Sealed())), payments)
         object.write(keys.open.reading(Sealed()), open)
         if !problems.isEmpty { object.write(keys.problems.reading(List(Sealed())), writtenProblems) }
+        if !lists.isEmpty { object.write(keys.lists.reading(List(Sealed())), lists) }
         object.write(keys.next, nextDue.map { $0 - time })
     }
 
     fileprivate var bytesWithoutPayments: Int {
-        (balances + writtenProblems).reduce(Self.frameBytes + open.count) { $0 + $1.count + 1 }
+        (balances + writtenProblems + lists).reduce(Self.frameBytes + open.count) { $0 + $1.count + 1 }
     }
 
     /// A signer that has gained a chain or a wallet has a new name, but still covers what it had.

@@ -169,7 +169,7 @@ extension WebhookEvent {
 
 extension WebhookEvent {
     static func budget(_ name: String, left: String, isSpent: Bool) -> WebhookEvent {
-        let state = isSpent ? "is used up" : "is running low"
+        let state = isSpent ? "has too little left for the next payment" : "is running low"
         return WebhookEvent(
             isSpent ? "budget.spent" : "budget.low",
             lines: ["The budget \"\(name)\" \(state). It has \(left.asMoney) left."],
@@ -260,6 +260,13 @@ extension WebhookEvent {
         let names = proposal.approvals.map(\.given.memberAlias).joined(separator: ", ")
         let head = "The rules proposed by \(proposal.proposer) are now active. Approved by \(names)."
         return WebhookEvent("proposal.loaded", proposal, [head]).repeatable(for: proposal)
+    }
+
+    static func outdated(_ proposal: RulesProposal) -> WebhookEvent {
+        let changes = proposal.changes.prefix(mostLines).map { "Not applied (unverified): \($0.text)" }
+        let head = "The change that \(proposal.proposer) proposed is NOT active, because other rules were loaded first."
+        let end = "To propose it again, a member can run: \(proposal.commandToRepeat)"
+        return WebhookEvent("proposal.outdated", proposal, [head] + changes + [end]).repeatable(for: proposal)
     }
 
     static func dropped(_ proposal: RulesProposal, _ drop: RulesProposal.Drop) -> WebhookEvent {

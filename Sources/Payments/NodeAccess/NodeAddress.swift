@@ -8,6 +8,7 @@ import NIOHTTP1
 import NodeCache
 import Protocol
 package import Session
+import SignerAPI
 import TextFormats
 
 /// The URL of a node, and the headers for it. All but the host may hold a key, so messages name only that.

@@ -219,6 +219,7 @@ package struct Signer: Sendable {
         case .show: await rest(call) { try await $0.show(route.parameter) }
         case .cancel: await rest(call) { try await $0.cancel(route.parameter) }
         case .check: await rest(call) { try await $0.check(ListToCheck(request: body)) }
+        case .announce: await rest(call) { try await $0.announce(AnnouncedList(request: body)) }
         case .confirm:
             await rest(call) { try await $0.confirm(body.isEmpty ? ConfirmationOrder() : .init(request: body)) }
         case .recover: await rest(call) { try await $0.recover(RecoveryStep(request: body)) }

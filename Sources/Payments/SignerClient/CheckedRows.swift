@@ -25,6 +25,12 @@ package struct CheckedRows: Sendable {
         /// Whether a person has rejected its ID, and who, if that is known.
         package let wasRejected: Bool
         package let rejectedBy: String?
+        /// When a person last rejected its whole list, unless the row was rejected alone.
+        package let listRejected: Int64?
+        /// Whether it's over the whole limit of a budget.
+        package let exceedsLimit: Bool
+        /// Whether it must wait for room in a budget, once it's approved.
+        package let waitsForBudget: Bool
         /// About the recipient.
         package let warning: String?
     }
@@ -45,8 +51,9 @@ package struct CheckedRows: Sendable {
                 Entry(
                     to: to, name: row.recipientName, amount: amount, chain: chain, from: from, token: row.token,
                     forecast: row.forecast, explanation: row.explanation, payment: row.payment,
-                    wasRejected: row.wasRejected || row.payment?.isRejectedByPerson == true, rejectedBy: row.rejectedBy,
-                    warning: row.warning))
+                    wasRejected: row.wasRejected || row.listRejected == nil && row.payment?.isRejectedByPerson == true,
+                    rejectedBy: row.rejectedBy, listRejected: row.listRejected, exceedsLimit: row.exceedsLimit,
+                    waitsForBudget: row.waitsForBudget, warning: row.warning))
         }
     }
 }

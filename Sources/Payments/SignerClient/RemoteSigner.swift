@@ -63,6 +63,8 @@ package struct RemoteSigner: PaymentService {
 
     package func check(_ list: ListToCheck) async throws -> CheckedList { try await send(.check, list) }
 
+    package func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement { try await send(.announce, list) }
+
     package func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {
         try await send(.confirm, order)
     }

@@ -2,12 +2,28 @@
 // Copyright (c) the renclave authors
 
 package import ChainNaming
+import Contract
 package import NodeAccess
 import NodeCache
 package import PaymentLists
 package import Session
 package import SignerAPI
 import TextFormats
+
+/// What holds for all rows that a command sends.
+package struct ListTerms: Equatable, Sendable {
+    /// Under which approvers see them together.
+    package var name: String?
+    package var requiresApprovals: Bool
+    /// Whether rows that were rejected with their whole list ask again.
+    package var sendsAgain: Bool
+
+    package init(name: String? = nil, requiresApprovals: Bool = false, sendsAgain: Bool = false) {
+        self.name = name
+        self.requiresApprovals = requiresApprovals
+        self.sendsAgain = sendsAgain
+    }
+}
 
 /// How a command pays: through a running signer, or one in its own process.
 ///
@@ -38,19 +54,22 @@ package struct SignerClient: Sendable {
     package func carryOn() { start?() }
 
     /// Checks a list, and pays nothing.
-    package func check(_ rows: [PaymentList.Row], from sender: String?) async throws -> CheckedRows {
+    package func check(
+        _ rows: [PaymentList.Row], from sender: String?, under terms: ListTerms = ListTerms()
+    ) async throws -> CheckedRows {
         let list = ListToCheck {
             $0.from = sender
-            $0.payments = rows.map { .success($0.terms) }
+            $0.payments = rows.map { .success($0.terms(under: terms)) }
         }
         return try CheckedRows(await patience.retrying { try await signer.check(list) }, count: rows.count)
     }
 
     /// Asks for a payment. A repeat gets what became of the first.
-    package func pay(_ row: PaymentList.Row, from sender: String, list: String? = nil) async throws -> ReportedPayment {
+    package func pay(
+        _ row: PaymentList.Row, from sender: String, under terms: ListTerms = ListTerms()
+    ) async throws -> ReportedPayment {
         let order = PaymentOrder {
-            $0.terms = row.terms
-            $0.terms.list = list
+            $0.terms = row.terms(under: terms)
             $0.from = sender
         }
         return try await patience.retrying { try await signer.pay(order) }
@@ -101,6 +120,39 @@ package struct SignerClient: Sendable {
         try await patience.retrying { try await signer.list(selection).payments }
     }
 
+    /// The unsigned rows of a list that can still be paid, the oldest first.
+    package func waitingPayments(ofList name: String) async throws -> [ReportedPayment] {
+        var found: [ReportedPayment] = []
+        while true {
+            let selection = PaymentSelection(
+                state: .waiting, list: name, before: found.last?.number, limit: PaymentSelection.limits.upperBound)
+            let page: [ReportedPayment]
+            do {
+                page = try await list(selection)
+            } catch let refusal as SignerRefusal where refusal.reason == Reason.unknownField.rawValue {
+                // A signer of an earlier release can't select by list.
+                page = try await list(
+                    PaymentSelection(state: .waiting, before: selection.before, limit: selection.limit))
+            }
+            found += page
+            guard page.count < Self.longestPage else { continue }
+            return found.reversed().filter { $0.list == name && !$0.isCancelling && !$0.isRejectedByPerson }
+        }
+    }
+
+    /// Tells approvers which rows are still to come. A signer of an earlier release can't.
+    package func announce(_ rows: [AnnouncedRow], ofList name: String) async throws {
+        let list = AnnouncedList {
+            $0.list = name
+            $0.payments = rows
+        }
+        do {
+            _ = try await signer.announce(list)
+        } catch let refusal as SignerRefusal where refusal.reason == Reason.notFound.rawValue {
+            return
+        }
+    }
+
     /// The payment with an id or a transaction's hash.
     package func show(_ identifier: String) async throws -> ReportedPayment {
         try await patience.retrying { try await signer.show(identifier) }
@@ -131,13 +183,16 @@ package struct SignerClient: Sendable {
 }
 
 extension PaymentList.Row {
-    fileprivate var terms: OrderTerms {
+    fileprivate func terms(under list: ListTerms) -> OrderTerms {
         OrderTerms {
             $0.id = id
             $0.to = to
             $0.amount = amount
             $0.note = note
             $0.chain = network
+            $0.list = list.name
+            $0.requiresApprovals = list.requiresApprovals
+            $0.sendsAgain = list.sendsAgain
         }
     }
 }

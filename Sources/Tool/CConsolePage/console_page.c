@@ -36,6 +36,7 @@ static const unsigned char script[] = {
 #embed "Page/lists.js" suffix(,)
 #embed "Page/list-decisions.js" suffix(,)
 #embed "Page/list-delivery.js" suffix(,)
+#embed "Page/list-whole.js" suffix(,)
 #embed "Page/list-page.js" suffix(,)
 #embed "Page/reports.js" suffix(,)
 #embed "Page/chains.js" suffix(,)

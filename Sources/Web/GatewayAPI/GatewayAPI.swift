@@ -38,7 +38,7 @@ package enum GatewayAPI {
         BudgetCalls.show, BudgetCalls.grant, BudgetCalls.offer, BudgetCalls.offered, BudgetCalls.challenge,
         BudgetCalls.handover, FreezeCalls.freeze, FreezeCalls.freezeByApprover, FreezeCalls.unfreeze, FreezeCalls.offer,
         InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copy, InboxCalls.copies,
-        ListCalls.decide, ListCalls.states, ReportCalls.add, ReportCalls.list,
+        ListCalls.decide, ListCalls.states, InboxCalls.withdraw, ReportCalls.add, ReportCalls.list,
         ProposalCalls.list, ProposalCalls.propose, ProposalCalls.approve, ProposalCalls.drop, ProposalCalls.copy,
         UploadCalls.list, UploadCalls.add,
         ConsoleCalls.overview, ConsoleCalls.activity, PasskeyCalls.offer, PasskeyCalls.offered, SignIn.call,

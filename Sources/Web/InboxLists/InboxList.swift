@@ -44,7 +44,8 @@ package struct InboxList: Sendable {
         for entry in entries {
             let hash = sha256(entry.text.bytes)
             guard seen.insert(hash).inserted else { continue }
-            if let payment = entry.text.paymentID {
+            // A row that was rejected with its whole list can come again with that list.
+            if let payment = entry.text.paymentID, entry.state != .rejected || entry.rejection?.isOfList != true {
                 states[[entry.text.caller, payment], default: []].append(entry.state)
             }
             guard let name = entry.list else { continue }

@@ -164,8 +164,15 @@ private struct LineReader {
         let address = word()
         guard !address.isEmpty else { return nil }
         guard skip(" (\"") else { return address }
-        let name = take { $0 != UInt8(ascii: "\"") }
-        return skip("\")") ? "\(address) (\"\(name)\")" : nil
+        // A name can have quotation marks of its own, as in `UAB "Pavyzdys"`.
+        guard let end = rest.indices.first(where: { Self.closesName(rest[$0...]) }) else { return nil }
+        let name = String(decoding: rest[..<end], as: UTF8.self)
+        rest = rest[end...].dropFirst(2)
+        return "\(address) (\"\(name)\")"
+    }
+
+    private static func closesName(_ text: Substring.UTF8View) -> Bool {
+        text.starts(with: "\")".utf8) && text.dropFirst(2).first.map(" ;,".utf8.contains) ?? true
     }
 
     /// Letters and digits of ASCII, and these marks.

@@ -131,7 +131,7 @@ def test_one_touch_decides_on_exactly_the_rows_on_the_screen_and_can_be_sent_aga
     browser.poll()
     browser.text("#refresh", "Update")
     assert (browser.text(".sums .amount"), browser.text(".approve")) == ("58 ETH", "Approve 29, reject 1")
-    browser.find(".field input").send_keys("Duplicate invoice")
+    browser.find(".pay-run .field input").send_keys("Duplicate invoice")
     gateway.refusals["/inbox/decisions"] = (503, "busy")
     browser.click(".approve")
     browser.text(".outcome", "Not confirmed: 1 rejection and 29 approvals")

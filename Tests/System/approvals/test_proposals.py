@@ -7,28 +7,13 @@ import json
 import shutil
 
 import pytest
-from http_double import JSONServer
 from instances import ROOT, wait_until
 from json_servers import HostileGateway
 from people import FILE, CompanyWithHomes, Person, has_key, restart
-from proposals import FIRST, NORTHWIND, SOUTH, Board, supplier_table
+from proposals import FIRST, NORTHWIND, SOUTH, Board, Chat, supplier_table
 
 CONFIRM = "Type yes to confirm: "
 SAMPLES = ROOT / "Tests/Vectors/files/15/proposals"
-
-
-class Chat(JSONServer):
-    def __init__(self):
-        super().__init__()
-        self.messages = []
-
-    def answer(self, _method, _path, _headers, body):
-        self.messages.append(json.loads(body))
-        return 200, b""
-
-    def told(self, words):
-        wait_until(words, lambda: any(words in each["message"] for each in self.messages))
-        return next(each for each in self.messages if words in each["message"])
 
 
 @pytest.fixture
@@ -75,7 +60,6 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         notice = chat.told("carol has proposed new rules")
         assert notice["click"] == f"https://console.example/#proposal={proposal}"
         assert "·channel· http···a·b" in notice["message"] and f"inbox approve {proposal}" in notice["message"]
-        chat.told("carol has approved their own proposal")
         assert f"{proposal}  waiting" in bob.run(board.gateway, "inbox").stdout
 
     with subtests.test("the change can be read without a decision"):
@@ -91,10 +75,11 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         shown = board.at_terminal(bob, "inbox", "approve", proposal[:8], answers=[(CONFIRM, "yes")])
         screen = shown.split(CONFIRM)[0]
         print(shown)
-        assert "Changes from the active rules" in screen and NORTHWIND in screen and "permit MORE" in screen
+        assert "Changes from the active rules" in screen and NORTHWIND in screen and "PERMITS MORE" in screen
         assert "Rule 1 " not in screen and len(screen.splitlines()) < 24
         assert "The new rules are active" in shown
         chat.told("The rules proposed by carol are now active. Approved by")
+        assert not any("has approved" in each["message"] for each in chat.messages)
 
     renewed = board.call("/budgets")[1]["grant"]
     assert renewed["id"] == grant["id"] and renewed["valid_until_ms"] > grant["valid_until_ms"]
@@ -234,7 +219,7 @@ def test_rival_and_dropped_proposals_leave_no_one_stuck(board):
 
     dropped = carol.run(board.gateway, "inbox", "reject", north, "--reason", "wrong address", "--yes")
     assert "doesn't revoke its approvals" in dropped.stderr
-    assert "rules get again.json --proposal" in board.approve(carol, north, code=1)
+    assert f"rules propose --again {north}" in board.approve(carol, north, code=1)
     carol.run(board.gateway, "rules", "get", "again.json", "--proposal", north)
     again = board.propose(carol, "again.json", "--approve")
     assert board.listed()[again]["version"] == 3
@@ -319,6 +304,34 @@ def test_an_approval_of_a_harmless_change_brings_no_removed_recipient_back(board
                  for each in (early["approvals"][0], late)]
     assert board.call("/rules", {"document": early["document"], "approvals": approvals})[1]["reason"] == "older_rules"
     assert board.pay(SOUTH) == "approval_required"
+
+
+def test_an_overtaken_removal_stays_in_view_until_it_is_proposed_again_or_dropped(board, stack):
+    (alice, bob, carol), gateway = board.company.people, board.gateway
+    chat = stack.enter_context(Chat().running())
+    gateway.settings |= {"WEBHOOK_URL": f"{chat.url}/treasury", "WEBHOOK_FORMAT": "ntfy"}
+    restart_gateway(gateway)
+
+    def change(person, *words):
+        return person.run(gateway, "rules", *words, "--propose", "--approve").stdout.split("inbox approve ")[1][:32]
+
+    board.approve(bob, change(alice, "add", "receiver", "South", SOUTH))
+    removal, lower = change(alice, "remove", "receiver", "South"), change(alice, "budget", 50, "USDC")
+    board.edit(carol, "add", "receiver", "Northwind", NORTHWIND)
+    carol.run(None, "rules", "budget", 70, "USDC")
+    board.approve(bob, board.propose(carol, "--approve"))
+    command = f"renclave rules propose --again {removal}"
+    assert "NOT active" in chat.told(command)["message"] and command in bob.run(gateway, "inbox").stdout
+    assert board.pay(SOUTH) == "signed"
+
+    shown = board.at_terminal(bob, *command.split()[1:], answers=[(f'Remove "South"? {CONFIRM}', "yes")])
+    assert "It has 1 of 2 approvals" in shown and board.listed()[removal]["state"] == "dropped"
+    board.approve(carol, shown.split("inbox approve ")[1][:32])
+    assert (board.pay(SOUTH), board.pay(NORTHWIND)) == ("approval_required", "signed")
+
+    assert 'both changed "budgets"' in bob.run(gateway, "rules", "propose", "--again", lower, code=1).stderr
+    bob.run(gateway, "inbox", "reject", lower, "--reason", "no longer needed", "--yes")
+    assert "--again" not in bob.run(gateway, "inbox").stdout
 
 
 def test_a_change_starts_from_the_active_rules_and_an_undone_removal_is_marked(board, subtests):

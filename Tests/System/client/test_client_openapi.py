@@ -60,13 +60,15 @@ def require_described(document, calls):
 
 
 def test_every_call_of_the_python_client_is_described(document, payer, front):
-    signer, terms = client.Signer(front.url), TERMS | {"sender": payer.address}
+    signer, terms = client.Signer(front.url), TERMS | {
+        "sender": payer.address, "require_approvals": True, "send_again": True}
     for call in (signer.address, signer.senders, signer.budgets, signer.balances, lambda: signer.check(**terms),
                  lambda: signer.pay(**terms), lambda: signer.payment("a"), lambda: signer.events(after="1"),
                  lambda: signer.cancel("a"), lambda: signer.payments(state="sent", before=9, limit=1),
                  lambda: signer.sign("ethereum", message="Hello", note="March", payment_id="b")):
         with contextlib.suppress(client.RenclaveError):
             call()
+    assert sum(bool(body and body.get("require_approvals") and body["send_again"]) for *_, body in front.calls) == 1
     assert require_described(document, front.calls) == {
         "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
         "/payments/{}", "/payments/{}/cancel"}
@@ -80,7 +82,9 @@ def test_every_call_of_the_typescript_client_is_described(document, typescript, 
           () => signer.payments({ state: "sent", before: 9, limit: 1 }), () => signer.events({ after: "1", limit: 1 }),
           () => signer.sign({ chain: "ethereum", message: "Hello", note: "March", paymentId: "b" }),
           () => signer.provider().request({ method: "eth_accounts" }),
-        ]) await failure(call);""", url=front.url, terms=TERMS | {"from": payer.address})
+        ]) await failure(call);""", url=front.url,
+                   terms=TERMS | {"from": payer.address, "requireApprovals": True, "sendAgain": True})
+    assert sum(bool(body and body.get("require_approvals") and body["send_again"]) for *_, body in front.calls) == 1
     assert require_described(document, front.calls) == {
         "/", "/derive-address", "/sign", "/budgets", "/balances", "/events", "/payments", "/payments/check",
         "/payments/{}",

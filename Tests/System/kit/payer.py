@@ -92,6 +92,20 @@ class PayoutOffice(Office):
         self.inbox.approve(request, self.dora)
 
 
+class BudgetOffice(PayoutOffice):
+    """Dora approves what exceeds the daily budget."""
+
+    def load(self, limit="1 ETH", ceiling=None, **daily):
+        self.members.load_with_grant(
+            self.instance, SUBJECTS | {"name": "daily", "budgets": ["daily"]} | daily,
+            RULES[2] | ({"budgets": ["ceiling"]} if ceiling else {}), approvers=[self.dora.entry],
+            budgets=[{"name": name, "limit": amount, "window": "24h"}
+                     for name, amount in (("daily", limit), ("ceiling", ceiling)) if amount], **NAMES)
+
+    def reject(self, request):
+        return self.inbox.reject(request, self.dora, "Duplicate invoice")[1]
+
+
 class WatchedGateway(HostileGateway):
     """It notes each signed transaction. on_signature(transaction) may return a status and a reason to answer with."""
 

@@ -6,12 +6,27 @@ import json
 import re
 
 from calls import information, payment
-from instances import MEMBER_ENVIRONMENT, ask, find_executables
+from http_double import JSONServer
+from instances import MEMBER_ENVIRONMENT, ask, find_executables, wait_until
 from people import FILE
 from terminal import run_at_terminal
 
 FIRST, NORTHWIND, SOUTH = "0x" + "11" * 20, "0x52908400098527886E0F7030069857D2E4169EE7", "0x" + "33" * 20
 USDC = "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
+
+
+class Chat(JSONServer):
+    def __init__(self):
+        super().__init__()
+        self.messages = []
+
+    def answer(self, _method, _path, _headers, body):
+        self.messages.append(json.loads(body))
+        return 200, b""
+
+    def told(self, words):
+        wait_until(words, lambda: any(words in each["message"] for each in self.messages))
+        return next(each for each in self.messages if words in each["message"])
 
 
 def supplier_table(count):

@@ -83,3 +83,15 @@ def test_a_failover_pays_no_id_twice_and_resumes_no_cancelled_payment(chain, fen
 def test_a_planted_fault_in_a_failover_is_caught(fault):
     result = check("failover", optimization=0, FAULT=fault, EXPIRY=EXPIRY if fault in (4, 5, 6) else NONCE)
     assert result.violation in ("assertion violated isOnce", "assertion violated isWanted")
+
+
+def test_only_people_release_a_held_payment_or_a_rejected_list():
+    result = check("holds", optimization=0, depth=100_000)
+    print(f"{result.states} states")
+    assert result.violation is None
+
+
+@pytest.mark.parametrize("fault", only_long(list(range(1, 6))) or [1, 2])
+def test_a_planted_fault_in_a_hold_is_caught(fault):
+    broken = "isHeldForCause" if fault == 5 else "isReleasedByPeople"
+    assert check("holds", optimization=0, depth=100_000, FAULT=fault).violation == f"assertion violated {broken}"

@@ -175,3 +175,19 @@ def test_a_journal_of_version_28_opens_whole(office, folder, stack, postgres, da
         shutil.copytree(FILES / "28/signer", payer.state)
     assert states(payer.start()) == [("no funds", "stuck"), ("paid", "mined")]
     assert payer.metric("journal_usable") == 1
+
+
+@pytest.mark.both_stores
+def test_a_journal_of_version_29_opens_whole(office, folder, stack, postgres, database):
+    payer = Payer(office, folder, stack, database)
+    if database:
+        postgres.sql((FILES / "29/journal.sql").read_text(), database)
+    else:
+        shutil.copytree(FILES / "29/signer", payer.state)
+    assert dict(states(payer.start())) == {"row 101": "rejected", "row 102": "rejected", "later": "waiting",
+                                           "held": "waiting", "gone": "cancelled", "leaving": "cancelled"}
+    assert payer.payment("held")["require_approvals"] and payer.payment("leaving")["withdrawing"]
+    row = {"id": "new", "to": "Ann", "amount": "0.5 ETH", "list": "May"}
+    checked, = payer.signer.ask("payments/check", {"payments": [row]})[1]["payments"]
+    assert checked["list_rejected_ms"] == payer.payment("later")["list_rejected_ms"]
+    assert [each["id"] for each in payer.signer.ask("payments?list=May&state=waiting")[1]["payments"]] == ["later"]

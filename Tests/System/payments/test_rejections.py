@@ -8,20 +8,7 @@ import shutil
 import pytest
 from evm import ETHER
 from evm_chain import CHAIN_ID, GWEI
-from payer import ANN, FUNDS, NAMES, RULES, SUBJECTS, Payer, PayoutOffice
-
-
-class BudgetOffice(PayoutOffice):
-    """Dora approves what exceeds the daily budget."""
-
-    def load(self, limit="1 ETH", **daily):
-        self.members.load_with_grant(
-            self.instance, SUBJECTS | {"name": "daily", "budgets": ["daily"]} | daily, RULES[2],
-            approvers=[self.dora.entry],
-            budgets=[{"name": "daily", "limit": limit, "window": "24h"}], **NAMES)
-
-    def reject(self, request):
-        return self.inbox.reject(request, self.dora, "Duplicate invoice")[1]
+from payer import ANN, FUNDS, NAMES, RULES, BudgetOffice, Payer
 
 
 @pytest.fixture
@@ -59,6 +46,7 @@ def test_a_rejection_holds_after_the_signer_was_down_and_only_new_approvals_pay_
     assert again != request and len(payer.gateway.signed) == 1
     because = office.inbox[again]["because"]
     assert (because["reason"], because["text"]) == ("rejected", 'dora rejected it before: "Duplicate invoice".')
+    assert office.inbox.text(again)["note"] == "Sent again after a rejection. not a duplicate"
     office.approve(again)
     assert "rejected_by" not in payer.reaches("INV-1", "sent")
     payer.until("the node has both", lambda: payer.paid() == [3 * ETHER, 2 * ETHER])
@@ -90,14 +78,54 @@ def hide_requests(gateway, text):
     gateway.answer = forgetful
 
 
-def test_a_signature_that_comes_with_a_rejection_is_never_sent(payer):
+def test_the_gateway_withholds_the_signature_of_a_rejected_id_from_a_new_journal(payer):
     payer.office.reject(payer.order("INV-1", "2 ETH")["request"])
     payer.kill()
     shutil.rmtree(payer.state)
     payer.office.load("50 ETH")
     hide_requests(payer.gateway, b"dry_run")
     assert payer.start().order("INV-1", "2 ETH")["reason"] == "rejected"
-    assert len(payer.gateway.signed) == 1 and not payer.node.offered
+    assert not payer.gateway.signed and not payer.node.offered
+
+
+def signing(ether, nonce=0, price=1, to=ANN, **fields):
+    transaction = {"to": to, "value": hex(int(ether * ETHER)), "nonce": hex(nonce), "gas": "0x5208",
+                   "gasPrice": hex(price), "chainId": hex(CHAIN_ID)}
+    return {"chain": "ethereum", "transaction": transaction} | fields
+
+
+def test_no_route_signs_a_rejected_id_without_new_approvals(payer):
+    def sign(body):
+        return payer.signer.ask("sign", body)[1]
+
+    office, body = payer.office, signing(2, payment_id="INV-1")
+    office.reject(sign(body)["request"])
+    again = sign(body | {"note": "corrected"})["request"]
+    office.load("50 ETH")
+    direct = office.members.caller(office.instance, **payer.wallet)
+    assert direct.refuses("rejected", "/sign", **body)["rejected_by"] == sign(body)["rejected_by"] == "dora"
+    results = payer.signer.ask("sign/batch", {"requests": [signing(2, 1, payment_id="INV-1"),
+                                                           signing(3, 2, payment_id="INV-2")]})[1]["results"]
+    assert [each.get("reason") for each in results] == ["rejected", None]
+    assert "signed_transaction" not in results[0] and "signature" not in results[0]
+
+    office.approve(again)
+    assert sign(body | {"note": "corrected"})["signed_transaction"]
+    office.instance.kill("gateway")
+    office.instance.start("gateway")
+    payer.until("the same nonce can be bumped", lambda: "signature" in sign(signing(2, price=2, payment_id="INV-1")))
+    assert sign(signing(2, 1, payment_id="INV-1"))["reason"] == "rejected"
+
+
+def test_a_rejected_fee_bump_blocks_neither_a_cheaper_bump_nor_a_cancellation(payer):
+    def sign(body):
+        return payer.signer.ask("sign", body | {"payment_id": "INV-1"})[1]
+
+    payer.office.load("50 ETH", max_fee="0.001 ETH", also=["cancel"])
+    assert sign(signing(2))["signature"]
+    payer.office.reject(sign(signing(2, price=1000 * GWEI))["request"])
+    assert sign(signing(2, price=2))["signature"] and sign(signing(0, price=3, to=payer.address))["signature"]
+    assert sign(signing(2, nonce=1))["reason"] == "rejected"
 
 
 def test_a_payment_that_has_asked_people_is_released_by_no_higher_limit_restart_or_repeat(payer):
@@ -117,25 +145,38 @@ def test_a_payment_that_has_asked_people_is_released_by_no_higher_limit_restart_
 def test_a_payment_that_waits_only_for_a_high_fee_is_paid_without_approvals_when_the_fee_drops(payer):
     payer.office.load("50 ETH", max_fee="0.001 ETH")
     usual, payer.node.tip = payer.node.tip, 100 * GWEI
-    assert payer.order("spike", "2 ETH")["explanation"].startswith("Over the fee limit")
+    for name, amount in ("spike", "2 ETH"), ("urgent", "3 ETH"):
+        waiting = payer.order(name, amount)
+        assert (waiting["reason"], waiting["goes_on"]) == ("fee_too_high", True) and "--hold" in waiting["explanation"]
+    assert not payer.office.waiting()
+    request = payer.order("urgent", "3 ETH", require_approvals=True)["request"]
+    payer.node.tip = usual
+    payer.reaches("spike", "sent")
+    assert payer.office.waiting() == [request] and len(payer.gateway.signed) == 1
+    payer.office.approve(request)
+    payer.reaches("urgent", "sent")
+
+
+def test_a_hold_that_no_rule_can_honor_is_refused_and_changes_nothing(payer):
+    office = payer.office
+    office.members.load(office.instance, RULES[0] | {"max_fee": "0.001 ETH"}, **NAMES)
+    refused = payer.order("new", require_approvals=True)
+    assert refused["reason"] == "not_permitted" and "without --hold" in refused["hint"]
+    assert payer.payment("new")["reason"] == "unknown_payment"
+    usual, payer.node.tip = payer.node.tip, 100 * GWEI
+    payer.until("fees have risen", lambda: payer.signer.ask("payments/check", {"payments": [
+        {"id": "spike", "to": "Ann", "amount": "0.5 ETH"}]})[1]["payments"][0]["forecast"] == "fee_too_high")
+    assert payer.order("spike")["reason"] == "fee_too_high"
     payer.node.tip = usual
     payer.reaches("spike", "sent")
 
 
-def test_after_a_fee_spike_a_budget_pays_only_while_the_inbox_shows_that_nobody_rejected_it(payer):
-    payer.office.load("50 ETH", max_fee="0.001 ETH")
-    usual, payer.node.tip = payer.node.tip, 100 * GWEI
-    for name, amount in ("forgotten", "2 ETH"), ("known", "3 ETH"):
-        assert payer.order(name, amount)["explanation"].startswith("Over the fee limit")
-    payer.kill()
-    payer.node.tip = usual
-    hide_requests(payer.gateway, b"forgotten")
-    payer.start().reaches("known", "sent")
-    assert payer.until("the node has it", payer.paid) == [3 * ETHER]
-    request, = payer.until("it asks again", payer.office.waiting)
-    assert len(payer.gateway.signed) == 1
+def test_a_payment_without_an_id_that_has_asked_people_is_not_released_by_a_higher_limit(payer):
+    request = payer.refusal(value=2 * ETHER)["request"]
+    payer.office.load("50 ETH")
+    assert payer.refusal(value=2 * ETHER)["request"] == request
     payer.office.approve(request)
-    payer.reaches("forgotten", "sent")
+    payer.pay(value=2 * ETHER)
 
 
 def test_a_refusal_by_the_rules_can_be_repeated_without_a_second_event(payer):
@@ -155,10 +196,7 @@ def test_a_refusal_by_the_rules_can_be_repeated_without_a_second_event(payer):
 
 def test_requiring_approvals_skips_rules_without_them_and_permits_nothing_more(payer):
     def decision(ether, **fields):
-        transaction = {"to": ANN, "value": hex(int(ether * ETHER)), "nonce": "0x0", "gas": "0x5208",
-                       "gasPrice": "0x1", "chainId": hex(CHAIN_ID)}
-        body = {"chain": "ethereum", "transaction": transaction, "dry_run": True} | fields
-        return payer.signer.ask("sign", body)[1]["decision"]
+        return payer.signer.ask("sign", signing(ether, dry_run=True, **fields))[1]["decision"]
 
     office = payer.office
     for rules, expected in ([RULES[0], RULES[2]], "approval_required"), ([RULES[0]], "not_permitted"):

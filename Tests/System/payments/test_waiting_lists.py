@@ -42,7 +42,7 @@ def test_a_waiting_list_is_summarized_reported_and_cancelled_during_a_freeze(off
     assert all(words in shown for words in ("unverified", "13 open payments", "Total: 27,066 USD"))
     for line in "Cancelled .*: rows 3-14", "Too late .*: row 2", "Row 15 is NOT cancelled", "Not submitted .*: row 16":
         assert re.search(f"^{line}", cancelled.stdout, re.MULTILINE), cancelled.stdout
-    assert cancelled.stderr.count("renclave inbox reject --list") == 1
+    assert len(office.waiting()) == 1
     assert [payer.payment(name)["state"] for name in ("row 0", "shared")] == ["cancelled", "waiting"]
 
 

@@ -25,7 +25,7 @@ PAYMENTS = ROOT / "Sources/Payments"
 MODULES = {each.name for each in PAYMENTS.iterdir() if any(each.rglob("*.swift"))}
 PAYMENTS_PER_SEED = 200
 # A planted fault must show within this many seeds. On EVM chains, these are the seeds of `make test`.
-SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500}
+SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500, "passing": 20}
 
 MAIN = """
 import Glibc
@@ -41,6 +41,7 @@ let plantedFault = Int(CommandLine.arguments[3]) ?? 0
                 case "tron": try await Simulation<SimulatedTron>(seed: seed).run()
                 case "decisions":
                     try await Simulation<SimulatedEVM>(seed: seed).runWithDecisions(repeatsList: seed % 4 != 0)
+                case "passing": try await Simulation<SimulatedEVM>(seed: seed).runWithPassingConditions()
                 case "restoredBackup": try await Script<SimulatedEVM>().restoreBackupWithOutdatedCancellation()
                 case "backupDuringRecovery": try await Script<SimulatedTron>().restoreBackupTakenDuringRecovery()
                 case "freedNonce": try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
@@ -94,6 +95,12 @@ FAULTS_IN_DECISIONS = {
     "a budget can pay an ID that has asked people": ("Review", "exposure = Exposure.held", "()"),
     "a budget can pay a rejected ID with a changed note": ("Review", "!rejections.isEmpty", "false"),
     "a request that has left the inbox counts as undecided": ("Review", "!present.contains(request)", "false"),
+    "a budget can pay the later rows of a rejected list": ("Review", "sentAfter != nil", "false"),
+    "a row doesn't learn that its list was rejected": (
+        "Engine+Review", "accepted.wasSent(after: $0) ? nil : $0", "nil as ListRejection?"),
+}
+FAULTS_IN_PASSING_CONDITIONS = {
+    "a passing condition holds a payment": ("Engine+Review", "!payment.review.requiresApprovals", "false"),
 }
 # By the name of the test in SimulationTests.swift whose script must catch them.
 FAULTS_IN_SCRIPTS = {
@@ -112,7 +119,7 @@ FAULTS_IN_SCRIPTS = {
             "Engine+Signing", "schedule.wake(next.key)", "()")},
 }
 STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS,
-           **FAULTS_IN_SCRIPTS}
+           "passing": FAULTS_IN_PASSING_CONDITIONS, **FAULTS_IN_SCRIPTS}
 PLANTED = [(chain, fault, change) for chain, faults in STORIES.items() for fault, change in faults.items()]
 
 
@@ -173,6 +180,10 @@ def test_payments_are_mined_at_most_once_with_true_states_and_settle(program, ch
 
 def test_no_rejected_id_is_mined_without_new_approvals(program):
     assert violation(program, 0, 1000, chain="decisions") == ""
+
+
+def test_no_passing_condition_holds_a_payment(program):
+    assert violation(program, 0, 300, chain="passing") == ""
 
 
 @pytest.mark.parametrize("script", FAULTS_IN_SCRIPTS)

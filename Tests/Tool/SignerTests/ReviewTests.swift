@@ -57,7 +57,11 @@ struct ReviewTests {
     func column() {
         for exposure in [Review.Exposure.unseen, .possible(since: start), .inInbox(request: "ab"), .held] {
             let rejections = [Rejection(note: nil), Rejection(note: "\"é\"", name: "a", reason: "b", request: "ab")]
-            let review = Review(exposure: exposure, rejections: rejections)
+            var review = Review(exposure: exposure, rejections: rejections)
+            #expect(Review(column: review.column) == review)
+            (review.isHeldBySender, review.isSentAgain, review.withdrawingSince) = (true, true, start)
+            review.sentAfter = ListRejection(name: "a", reason: "b", at: start)
+            review.rejections[1].listTime = start
             #expect(Review(column: review.column) == review)
         }
     }
@@ -65,8 +69,8 @@ struct ReviewTests {
     @Test("an upgrade from version 22 keeps a rejection, even one that a later refusal had overwritten")
     func version22() throws {
         let records = try journal(ofVersion: 22)
-        #expect(try payment("rejected", in: records).rejection(ofRepeatWithNote: "March") != nil)
-        #expect(try payment("overwritten", in: records).rejection(ofRepeatWithNote: "March") != nil)
+        #expect(try payment("rejected", in: records).review.rejection(ofNote: "March") != nil)
+        #expect(try payment("overwritten", in: records).review.rejection(ofNote: "March") != nil)
         #expect(try payment("waiting", in: records).review.needsInbox)
         #expect(try payment("refused", in: records).review == Review())
     }

@@ -202,6 +202,7 @@ export class ForgedAnswer extends RenclaveError {
 export class Unavailable extends RenclaveError {
   static override readonly reasons = [
     "gateway_unavailable", "node_unavailable", "nonce_pending", "busy", "rate_limited", "request_timeout",
+    "fee_too_high",
     "enclave_unavailable", "enclave_timeout", "audit_unavailable", "entropy_failed", "out_of_secure_memory",
     "clock_went_back", "state_unwritable", "floor_unknown", "screening_pending",
   ];

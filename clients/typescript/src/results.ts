@@ -28,6 +28,12 @@ export interface Payment {
   note?: string;
   /** The name of the list that it belongs to. */
   list?: string;
+  /** When a person last rejected its whole list. */
+  list_rejected_ms?: number;
+  /** Whether its sender has held it for approval. */
+  require_approvals?: boolean;
+  /** Whether its request must still leave the approvers' inbox. */
+  withdrawing?: boolean;
   /** Only on EVM chains. */
   nonce?: number;
   /** It can change until the payment is final, such as when an expired transaction is rebuilt. */
@@ -110,7 +116,7 @@ export interface Forecast {
   /** The token's contract or mint. */
   token?: string;
   /** Absent if the payment with this id is already signed or cancelled. */
-  forecast?: "permitted" | "approval_required" | "not_permitted" | "over_budget" | "no_grant";
+  forecast?: "permitted" | "approval_required" | "not_permitted" | "over_budget" | "no_grant" | "fee_too_high";
   explanation?: string;
   /** A caution about the recipient, such as an address that looks like a named one. */
   warning?: string;

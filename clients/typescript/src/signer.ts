@@ -11,6 +11,9 @@ import { createProvider, type Provider, type ProviderOptions } from "./provider.
 import type { Balance, Budget, EventPage, Forecast, Payment, PaymentEvent, Signed, State } from "./results.js";
 import { environment } from "./runtime.js";
 import { createSolanaSigner, type SolanaSigner, type SolanaSignerOptions } from "./solana.js";
+import { checked, type PaymentTerms, TERMS } from "./terms.js";
+
+export type { PaymentTerms };
 
 export interface SignerOptions {
   /** The name of one of the signer's wallets. Default: its first one for the chain. */
@@ -23,23 +26,6 @@ export interface SignerOptions {
   token?: string | undefined;
   /** The file of PEM certificates to trust instead of the system's. Default without a URL: RENCLAVE_SIGNER_CA_FILE. */
   caFile?: string | undefined;
-}
-
-export interface PaymentTerms {
-  /** Names what is paid, such as "invoice-4711". An id is paid at most once. */
-  id: string;
-  /** An address, or a name in the rules. */
-  to: string;
-  /** Such as "25.5 USDC". */
-  amount: string;
-  /** Required if the recipient and the asset fit several chains. With `wallet`, also required on Solana and Tron. */
-  chain?: string | undefined;
-  /** For approvers and the audit log. */
-  note?: string | undefined;
-  /** People approve the payments with the same list name together. */
-  list?: string | undefined;
-  /** The address that pays, in place of the first one of the `wallet` or of the signer. */
-  from?: string | undefined;
 }
 
 export interface Abortable {
@@ -106,7 +92,6 @@ interface CheckedList {
 }
 
 const ENDED_UNPAID: readonly State[] = ["failed", "cancelled", "replaced"];
-const TERMS = ["id", "to", "amount", "chain", "note", "list", "from"] as const;
 const POLL_MS = 500;
 /** Below the idle timeout of common proxies, which is a minute. */
 const LONG_POLL_SECONDS = 30;
@@ -345,12 +330,6 @@ export class Signer {
 /** The name that wallet calls use for a payment's chain: "solana-devnet" is "solana", and "base" is "ethereum". */
 function familyOf(chain: string | undefined): string {
   return /^(solana|tron)(?=-|$)/.exec(chain?.toLowerCase() ?? "")?.[0] ?? "ethereum";
-}
-
-function checked({ id, to, amount, chain, note, list }: PaymentTerms) {
-  requireId(id);
-  if (typeof amount !== "string") throw new TypeError('The amount must be a string with a symbol, such as "25 USDC".');
-  return { id, to, amount, chain, note, list };
 }
 
 function requireIdIfNamed({ paymentId }: { paymentId?: unknown }): void {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
 import GatewayAPI
 import Protocol
 import QuotedText
@@ -24,8 +24,8 @@ package struct GatewayRefusal: Equatable, Sendable {
     package let cause: String?
     /// The same in a few words, for a payment.
     package let briefCause: String?
-    /// Whether the operation needs approvals only for now, as while fees are high.
-    package let hasPassingCause: Bool
+    /// Set if the operation needs approvals only for now.
+    package let passingCondition: PassingCondition?
     /// How many approvals the operation needs in all.
     package let approvalsNeeded: Int?
     private let rejection: String?
@@ -47,10 +47,11 @@ package struct GatewayRefusal: Equatable, Sendable {
             let because = try body[WaitingCause.field].map { cause throws(RequestError) in try WaitingCause(cause) }
             cause = because?.text
             briefCause = because?.brief
-            hasPassingCause = because?.isPassing == true
+            passingCondition = because?.passingCondition
             approvalsNeeded = try body[keys.approvalsNeeded].map { Int($0) }
             let why = try body[keys.rejectionReason] ?? ""
-            rejection = try body[keys.rejectedBy].map { "\($0.quoted) rejected this request: \(why.quoted)." }
+            let subject = try body[keys.listRejected] == nil ? "this request" : "the whole list"
+            rejection = try body[keys.rejectedBy].map { "\($0.quoted) rejected \(subject): \(why.quoted)." }
             status = answer.status
         } catch {
             return nil

@@ -2,9 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import GatewayAPI
+package import GatewayAPI
 package import GatewayAccess
 import Primitives
+package import Quorum
 package import Rules
 package import Session
 
@@ -18,7 +19,7 @@ package struct RulesHistory: Sendable {
 
     private static let name = "entries.json"
     /// Over ten years of daily changes. It ends the search at a gateway that invents versions.
-    private static let mostVersions = 4096
+    fileprivate static let mostVersions = 4096
 
     /// False if the gateway's versions couldn't be read.
     package private(set) var isComplete = true
@@ -97,15 +98,46 @@ extension RulesHistory {
             isComplete = false
             return
         }
-        try await update { index in
-            let answer = try await GatewayClient.withClient(of: address, in: session) {
-                try await $0.call(AuditCalls.rules, option: true, value: "\(index)")
-            }
-            let (count, kept) = try answer.read(AuditCalls.rules, from: address) { body throws(RequestError) in
-                (try body[AuditCalls.versionCount], try body[AuditCalls.version])
-            }
-            return (count, kept.flatMap { try? ApprovedRules(JSONBody(answer: $0, RulesCalls.held)).rules })
+        try await update { try await Self.page($0, at: address, in: session) }
+    }
+
+    fileprivate static func page(
+        _ index: Int, at address: GatewayAddress, in session: any ToolSession
+    ) async throws -> Page {
+        let answer = try await GatewayClient.withClient(of: address, in: session) {
+            try await $0.call(AuditCalls.rules, option: true, value: "\(index)")
         }
+        let (count, kept) = try answer.read(AuditCalls.rules, from: address) { body throws(RequestError) in
+            (try body[AuditCalls.versionCount], try body[AuditCalls.version])
+        }
+        return (count, kept.flatMap { try? ApprovedRules(JSONBody(answer: $0, RulesCalls.held)).rules })
+    }
+}
+
+extension RulesProposal {
+    /// The rules that were active when it was proposed, by the gateway's word; nil if no one has them any more.
+    package func base(
+        among others: [RulesProposal], at address: GatewayAddress, under manifest: CheckedManifest,
+        in session: any ToolSession
+    ) async throws -> SigningRules? {
+        let quorumKey = manifest.quorumKey.fingerprint
+        let approved = approvals.compactMap(\.given.base?.hash).first
+        let loadedLater = Set(others.filter { $0.loadedAt ?? 0 > proposedAt }.map(\.hash))
+        func fits(_ rules: SigningRules) -> Bool {
+            guard rules.quorumKey == quorumKey, rules.version < version else { return false }
+            return approved.map { $0 == rules.hash } ?? !loadedLater.contains(rules.hash)
+        }
+        let memory = RulesMemory(quorumKey: quorumKey, in: session)
+        var known = try memory.versions().compactMap { try memory.approved(version: $0)?.rules }
+        known += others.filter { $0.state == .loaded }.compactMap { try? $0.rules(under: manifest) }
+        // A gateway without an audit log keeps no versions.
+        let count = (try? await RulesHistory.page(Int(Int32.max), at: address, in: session))?.count ?? 0
+        for index in (0..<count).suffix(RulesHistory.mostVersions).reversed() {
+            guard let rules = try await RulesHistory.page(index, at: address, in: session).rules else { continue }
+            known.append(rules)
+            if fits(rules) { break }
+        }
+        return known.filter(fits).max { $0.version < $1.version }
     }
 }
 

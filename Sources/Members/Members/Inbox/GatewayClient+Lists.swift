@@ -15,14 +15,42 @@ package struct ListOutcome: Sendable {
     package fileprivate(set) var refusals: [(entry: InboxEntry, message: String)] = []
     /// For rejections in a fleet: how many peers the gateway has, and how many have stored all of them.
     package fileprivate(set) var peers: (all: Int, stored: Int)?
+    /// False at a gateway of an earlier release, which can reject only the requests that it has.
+    package fileprivate(set) var coversWholeList = false
+}
+
+/// What signers report about their lists. No one verifies it.
+package struct ListReports: Sendable {
+    fileprivate var byCallerAndName: [[String]: ReportedList] = [:]
+
+    package init() {}
+
+    /// nil if no signer of that caller has reported it.
+    package subscript(caller: String, name: String) -> ReportedList? { byCallerAndName[[caller, name]] }
 }
 
 extension GatewayClient {
+    /// Each list from the newest report that has it.
+    package func listReports() async throws(CommandFailure) -> ListReports {
+        try await call(ReportCalls.list).read(ReportCalls.list, from: address) { body throws(RequestError) in
+            var found = ListReports()
+            for report in try body[ReportCalls.reports].reversed() {
+                let caller = try report[ReportCalls.Keys.keys.caller] ?? ""
+                for list in try report[ReportCalls.Keys.keys.lists]?.map(ReportedList.init) ?? [] {
+                    found.byCallerAndName[[caller, list.name]] = list
+                }
+            }
+            return found
+        }
+    }
+
     /// Signs the same decision for each entry, and sends them.
     ///
-    /// - Parameter reason: why the person rejects them; nil if they approve.
+    /// - Parameters:
+    ///   - reason: why the person rejects them; nil if they approve.
+    ///   - wholeList: whether a rejection also covers the list's other rows.
     package func decide(
-        all entries: [InboxEntry], as person: OwnKey, rejectingFor reason: String?
+        all entries: [InboxEntry], as person: OwnKey, rejectingFor reason: String?, wholeList: Bool = false
     ) async throws(CommandFailure) -> ListOutcome {
         var outcome = ListOutcome()
         for start in stride(from: 0, to: entries.count, by: ListCalls.mostDecisions) {
@@ -32,7 +60,12 @@ extension GatewayClient {
             }
             var object = JSONObject()
             object.write(ListCalls.decisions, decisions) { $1.write(to: &$0) }
+            object.write(ListCalls.isOfWholeList, wholeList ? true : nil)
             let answer = try await call(ListCalls.decide, object.finished())
+            if wholeList, start == 0, GatewayRefusal(answer)?.reason == Reason.unknownField.rawValue {
+                return try await decide(all: entries, as: person, rejectingFor: reason)
+            }
+            outcome.coversWholeList = wholeList
             try answer.read(ListCalls.decide, from: address) { body throws(RequestError) in
                 try outcome.add(body, for: part)
             }

@@ -27,7 +27,9 @@ package struct Book<Chain: ChainTypes>: Sendable {
     private(set) var mined: [Slot: Receipt] = [:]
     /// The other slots that the chain can still change: they have no sent transaction, or are unexplained.
     private(set) var undecided: Set<Slot> = []
-    private var nextKey: PaymentKey
+    /// The payments whose requests must still leave the inbox.
+    private(set) var withdrawing: Set<PaymentKey> = []
+    private(set) var nextKey: PaymentKey
     /// By bytes, because earlier releases took two spellings of one text for two ids.
     private var keysByID: [[UInt8]: PaymentKey] = [:]
     /// The payments without an id that an equal request may repeat.
@@ -158,6 +160,9 @@ package struct Book<Chain: ChainTypes>: Sendable {
         let key = payment.key
         payments[key] = isPresent ? payment : nil
         if isPresent, !payment.isOpen { closed.insert(key) } else { closed.remove(key) }
+        if payment.review.withdrawingSince != nil {
+            if isPresent { withdrawing.insert(key) } else { withdrawing.remove(key) }
+        }
         if let id = payment.id {
             keysByID[Array(id.utf8)] = isPresent ? key : nil
         } else if payment.repeatMark != nil || payment.state.name != .mined {

@@ -111,6 +111,17 @@ package struct Draft<Chain: ChainTypes>: Sendable {
     var maxFee: String?
     /// Ever cheaper transactions, in case the rules refuse this fee.
     var fallbacks: [Chain.Transaction] = []
+    /// How many dearer transactions the rules have refused.
+    var refusedFees = 0
+
+    /// nil if it has no fallback.
+    var cheaper: Draft? {
+        guard !fallbacks.isEmpty else { return nil }
+        var draft = self
+        draft.transaction = draft.fallbacks.removeFirst()
+        draft.refusedFees += 1
+        return draft
+    }
 }
 
 /// News about a slot.

@@ -26,7 +26,7 @@ extension Engine {
     }
 
     mutating func replace(_ payment: Payment<Family>, as order: Order<Family>) throws(SignerError) {
-        jobs[0].key = payment.key
+        job.key = payment.key
         if case .mined(let receipt) = payment.state, payment.effect == order.effect {
             return finish(.success(.transaction(receipt.transaction)))
         }
@@ -35,15 +35,16 @@ extension Engine {
 
     // MARK: By the signer
 
-    mutating func bump(_ key: PaymentKey, in slot: Slot) throws(SignerError) {
+    mutating func bump(_ key: PaymentKey, in slot: Slot, _ progress: Job<Family>.Progress) throws(SignerError) {
         guard let payment = book[key], book.unmined.contains(slot), book.occupants(of: slot).last?.key == key else {
             return finish(.success(.recorded))
         }
         let waiting = payment.refusal?.request == nil ? nil : payment.attempts.last?.transaction
         broadcaster.postponeBump(in: slot, by: waiting == nil ? settings.bumpAfter : settings.resendAfter, at: now)
-        if let waiting, !jobs[0].hasPolled {
+        if let waiting, case .new = progress {
             let cancels = payment.attempts.last?.isCancellation == true
-            return poll(payment.order(for: waiting, in: slot, maxFee: nil, isCancellation: cancels), of: key)
+            let request = payment.order(for: waiting, in: slot, maxFee: nil, isCancellation: cancels)
+            return dryRun(request, asking: .lastRequest(key))
         }
         try signReplacement(for: .bump(payment, slot))
     }
@@ -93,8 +94,8 @@ extension Engine {
     }
 
     private mutating func stop(_ payment: Payment<Family>, _ explanation: String) {
-        let inbox = payment.adviceOnRequest(reason: "cancelled")
-        book.update(payment.key) { $0.phase = .cancelled(explanation: explanation + inbox) }
+        withdrawRequests(of: payment.key)
+        book.update(payment.key) { $0.phase = .cancelled(explanation: explanation) }
         schedule.forget(payment.key)
         finish(.success(.recorded))
     }
@@ -120,8 +121,7 @@ extension Engine {
         var signing = Job<Family>.Signing(key: payment.key, draft: draft, phaseBefore: nil)
         signing.draft.maxFee = draft.isCancellation ? nil : payment.maxFee
         guard let maxFee = signing.draft.maxFee else { return try requestSignature(signing, of: payment) }
-        jobs[0].stage = .checkingApprovals(signing)
-        perform(.dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: maxFee)))
+        dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: maxFee), asking: .replacement(signing))
     }
 
     mutating func noteRefusal(ofReplacement signing: Job<Family>.Signing, _ error: SignerError) {
@@ -131,13 +131,5 @@ extension Engine {
         sending.replacement = Refusal(
             reason: error.reason, explanation: "Its \(kind) hasn't been signed. \(error.sentence)", request: request)
         book.update(signing.key) { $0.phase = .sending(sending) }
-    }
-}
-
-extension Payment {
-    /// Follows another sentence, once the payment has ended; empty unless it has a request in the inbox.
-    func adviceOnRequest(reason: String) -> String {
-        guard let request = refusal?.request else { return "" }
-        return " To remove it from the inbox, an approver can run: renclave inbox reject \(request) --reason \(reason)"
     }
 }

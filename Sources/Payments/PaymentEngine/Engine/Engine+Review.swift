@@ -8,71 +8,114 @@ import TextFormats
 // Keeps the review of the active job's payment up to date. `Review.swift` has the argument.
 
 extension Engine {
-    /// Ends an order that repeats a rejected request. It asks neither a node nor the gateway.
-    mutating func requireNoRejection(of order: Order<Family>) throws(SignerError) {
-        if let recovered = order.recoveredReview { updateReview { $0.merge(recovered: recovered) } }
-        guard let payment = jobs[0].key.flatMap({ book[$0] }),
-            let rejection = payment.rejection(ofRepeatWithNote: order.note)
-        else { return }
-        throw SignerError(rejection)
+    /// With the terms of the active job's order; nil for a bump or a cancellation.
+    private var acceptedReview: Review? {
+        job.order.map { (activePayment ?? blankPayment(for: $0)).accepting($0).review }
     }
 
-    /// - Returns: false if the dry run has led to a hold, and its verdict is one that only applies without the hold.
-    /// - Throws: a rejection that the journal didn't have yet.
-    mutating func review(_ run: DryRun) throws(SignerError) -> Bool {
-        var isNewHold = false
-        updateReview { [now] review in
-            let wasRequired = review.requiresApprovals
-            review.compare(withInbox: run.requests, at: now)
-            if case .needsApprovals(entry: .some) = run.verdict, !run.hasPassingCause { review.hold() }
-            isNewHold = review.requiresApprovals && !wasRequired
+    var requiresApprovals: Bool { acceptedReview?.requiresApprovals == true }
+
+    /// A dry run's verdict, except that a passing condition makes a payment wait instead of asking people. A client
+    /// that waits for its response has no other way than to ask them.
+    func verdict(in run: DryRun) -> DryRun.Verdict {
+        guard job.order?.continues == true else { return run.verdict }
+        switch (run.verdict, run.passingCondition) {
+        case (.needsApprovals, let condition?) where !requiresApprovals:
+            return .refused(.waiting(for: condition, canAskPeople: true))
+        case (.refused, let condition?): return .refused(.waiting(for: condition, canAskPeople: false))
+        case (.refused(let error), nil)
+        where error.reason == Reason.notPermitted.rawValue && acceptedReview?.isHeldOnlyBySender == true:
+            return .refused(.noApprovers(error))
+        case (.wouldSign, _), (.needsApprovals, _), (.refused, nil): return run.verdict
         }
-        try record(run.requests?.rejections ?? [])
-        guard case .wouldSign = run.verdict else { return true }
-        return !isNewHold
+    }
+
+    /// - Throws: a rejection that the journal didn't have yet.
+    mutating func review(_ run: DryRun) throws(SignerError) {
+        if job.order?.id != nil {
+            updateReview { [now] review in
+                review.compare(withInbox: run.requests, at: now)
+                if case .needsApprovals(entry: .some) = run.verdict, run.passingCondition == nil { review.hold() }
+            }
+        }
+        try record(run.rejections)
     }
 
     /// Records the response to the request for a payment's first signature.
     ///
     /// - Throws: a rejection that has arrived since the last dry run. The signature must then be discarded.
     mutating func review(
-        _ result: Result<some Sendable, SignerError>, _ rejections: [Rejection], of signing: Job<Family>.Signing
+        _ result: Result<some Sendable, SignerError>, _ news: Rejections, of signing: Job<Family>.Signing
     ) throws(SignerError) {
         guard let payment = book[signing.key], let start = signing.requested else { return }
-        switch result {
-        case .success:
+        guard case .failure(let error) = result else {
             updateReview { $0.endRequest(begunAt: start, waitingAs: nil) }
-            try record(rejections)
-        case .failure(let error):
-            if error.isDecisionOfGateway {
-                updateReview { $0.endRequest(begunAt: start, waitingAs: error.openRequest) }
-            }
-            if let refusal = error.refusal, error.openRequest != nil, !refusal.hasPassingCause {
-                updateReview { $0.hold() }
-            }
-            if let rejection = error.rejection(ofNote: payment.marked(payment.note)) {
-                updateReview { $0.add([rejection]) }
-            }
+            return try record(news)
         }
+        if error.isDecisionOfGateway { updateReview { $0.endRequest(begunAt: start, waitingAs: error.openRequest) } }
+        if payment.id != nil, let rejection = error.rejection(ofNote: payment.marked(payment.note)) {
+            updateReview { $0.add([rejection]) }
+            if let ofList = rejection.ofList { rejectList(ofList) }
+        }
+        guard error.setback == .needsApprovals || error.setback == .inboxFull else { return }
+        guard let condition = error.refusal?.passingCondition, !payment.review.requiresApprovals else {
+            if error.openRequest != nil { updateReview { $0.hold() } }
+            return
+        }
+        // The condition has begun since the dry run.
+        guard job.order?.continues == true else { return }
+        if error.openRequest != nil { withdrawRequests(of: payment.key) }
+        throw .waiting(for: condition, canAskPeople: true)
     }
 
-    private mutating func record(_ rejections: [Rejection]) throws(SignerError) {
+    private mutating func record(_ news: Rejections) throws(SignerError) {
+        guard let order = job.order, order.id != nil, let accepted = acceptedReview else { return }
+        let ofList = news.ofList.flatMap { accepted.wasSent(after: $0) ? nil : $0 }
         var new: Rejection?
-        updateReview { new = $0.add(rejections) }
-        if let new { throw SignerError(new) }
+        updateReview { new = $0.add(news.ofPayment) }
+        if let ofList {
+            let note = activePayment?.accepting(order).note ?? order.note
+            let rejection = new ?? Rejection(note: note, with: ofList)
+            updateReview { $0.add([rejection]) }
+            rejectList(ofList)
+            if let key = job.key, new == nil { withdrawRequests(of: key) }
+            throw SignerError(rejection)
+        }
+        if let new, new.ofList.map(accepted.wasSent(after:)) != true { throw SignerError(new) }
     }
 
-    /// Does nothing for a bump, a cancellation or a payment without an ID.
-    private mutating func updateReview(_ change: (inout Review) -> Void) {
-        guard case .pay(let order, _) = jobs[0].task, order.id != nil else { return }
-        let earlier = jobs[0].key.flatMap { book[$0] }
+    /// Also stores what a recovery has found. It does nothing for a bump or a cancellation.
+    mutating func updateReview(_ change: (inout Review) -> Void) {
+        guard let order = job.order else { return }
+        let earlier = activePayment
         let before = earlier?.review ?? Review()
         var review = before
+        if let recovered = order.review.recovered { review.merge(recovered: recovered) }
         change(&review)
         guard review != before else { return }
         var payment = earlier ?? newPayment(for: order)
         payment.review = review
         book.save(payment)
+    }
+
+    // MARK: Lists
+
+    /// Rejects the other unsigned rows of the active payment's list, unless they were sent after that rejection.
+    private mutating func rejectList(_ rejection: ListRejection) {
+        guard let order = job.order, let name = activePayment?.accepting(order).summary.list else { return }
+        rejectedLists.append(RejectedList(caller: settings.caller, name: name, rejection: rejection))
+        for row in book.payments.values where row.summary.list == name && row.key != job.key {
+            guard row.caller == settings.caller, case .waiting = row.phase, row.firstTransaction == nil,
+                !row.review.wasSent(after: rejection)
+            else { continue }
+            let own = Rejection(note: row.note, with: rejection)
+            withdrawRequests(of: row.key)
+            book.update(row.key) {
+                $0.review.add([own])
+                $0.phase = .rejected(Refusal(SignerError(own), after: nil))
+            }
+            schedule.forget(row.key)
+        }
     }
 }
 
@@ -83,7 +126,9 @@ extension SignerError {
     /// nil unless the gateway has responded with `rejected`.
     fileprivate func rejection(ofNote note: String?) -> Rejection? {
         guard reason == Reason.rejected.rawValue else { return nil }
-        return Rejection(
+        var rejection = Rejection(
             note: note, name: fields.rejectedBy, reason: fields.rejectionReason, request: refusal?.inboxRequest)
+        rejection.listTime = fields.listRejected.map { Moment(milliseconds: $0) }
+        return rejection
     }
 }

@@ -8,8 +8,8 @@ import TextFormats
 
 // Why a signer with a screening program pays nothing that the program has not just allowed.
 //
-// 1. Only `Engine.pay` requests a payment's first signature, or a new one after an expiry. It starts from the top after
-//    each wait for I/O, and passes `startScreening` each time.
+// 1. Only `Engine.pay` requests a payment's first signature, or a new one after an expiry. Before each of its steps,
+//    `nextStep` asks `needsVerdict`.
 // 2. A verdict belongs to one job, and lasts a minute. A payment that waits ends its job, so it is screened again.
 // 3. The journal marks each payment that such a signer has received or taken over, and no other signer continues it.
 //
@@ -51,34 +51,42 @@ extension Engine {
         !order.continues && family.isCancellation(order.transfer)
     }
 
-    /// While the program decides, the job leaves the queue, so a program that hangs holds up no other job.
-    ///
-    /// - Returns: false if the job may continue now.
-    mutating func startScreening(of order: Order<Family>) -> Bool {
-        guard settings.screens, !paysNothing(order) else { return false }
-        if let (verdict, time) = jobs[0].screening, verdict == .allow,
-            !now.hasReached(time.adding(Self.verdictLifetime))
-        {
-            return false
-        }
-        let job = jobs.removeFirst()
-        jobsInScreening[job.number] = job
-        perform(.screen(job: job.number, order))
-        return true
+    /// Call it before each step of an order.
+    mutating func markForScreening(by order: Order<Family>) {
+        guard settings.screens, let payment = activePayment, !payment.needsScreening, payment.effect == order.effect
+        else { return }
+        book.update(payment.key) { $0.needsScreening = true }
     }
 
-    /// Ends a job that has returned from the program without its consent.
-    mutating func requireNoObjection(to order: Order<Family>) throws(SignerError) {
-        switch jobs[0].screening?.verdict {
-        case .allow, nil: return
-        case .later(let failure): throw .screeningPending(failure)
-        case .deny(let reason):
-            // Without a row, a process that doesn't screen could pay this ID.
-            let earlier = jobs[0].key.flatMap { book[$0] }
-            let payment = earlier ?? newPayment(for: order)
-            book.save(payment)
-            throw .screeningDenied(reason, of: payment)
+    /// Whether the active job lacks the program's recent consent.
+    func needsVerdict(_ order: Order<Family>) -> Bool {
+        guard settings.screens, !paysNothing(order) else { return false }
+        guard let (verdict, time) = job.screening, verdict == .allow else { return true }
+        return now.hasReached(time.adding(Self.verdictLifetime))
+    }
+
+    /// While the program decides, the job leaves the queue, so a program that hangs holds up no other job.
+    mutating func startScreening(of order: Order<Family>, then progress: Job<Family>.Progress) {
+        var job = jobs.removeFirst()
+        job.stage = .ready(progress)
+        jobsInScreening[job.number] = job
+        perform(.screen(job: job.number, order))
+    }
+
+    /// Set if the active job has returned from the program without its consent.
+    var objectionOfScreening: NextStep<Family>? {
+        switch job.screening?.verdict {
+        case .allow, nil: nil
+        case .later(let failure): .fail(.screeningPending(failure))
+        case .deny(let reason): .deny(reason: reason)
         }
+    }
+
+    /// Without a row, a process that doesn't screen could pay this ID.
+    mutating func recordDenial(of order: Order<Family>, for reason: String) -> SignerError {
+        let payment = activePayment ?? newPayment(for: order)
+        book.save(payment)
+        return .screeningDenied(reason, of: payment)
     }
 
     mutating func screeningEnded(ofJob number: Int, with verdict: ScreeningVerdict) {
@@ -88,19 +96,15 @@ extension Engine {
         if verdict == .allow, let key = job.key { schedule.recordConsent(for: key) }
         if case .deny = verdict {
             // A concurrent repeat must not be signed on an older verdict.
-            for place in jobs.indices where jobs[place].paymentID == job.paymentID {
+            for place in jobs.indices where jobs[place].order?.id == job.order?.id {
                 jobs[place].screening = job.screening
             }
-            for (number, other) in jobsInScreening where other.paymentID == job.paymentID {
+            for (number, other) in jobsInScreening where other.order?.id == job.order?.id {
                 jobsInScreening[number]?.screening = job.screening
             }
         }
         jobs.append(job)
     }
-}
-
-extension Job {
-    fileprivate var paymentID: String? { if case .pay(let order, _) = task { order.id } else { nil } }
 }
 
 extension SignerError {
@@ -129,7 +133,7 @@ extension SignerError {
                 + "uses nonce \(attempt.slot)."
         }
         return SignerError(
-            .screeningDenied, sentence + payment.adviceOnRequest(reason: "denied"),
+            .screeningDenied, sentence,
             hint: "to have it screened again, send it again with the same ID")
     }
 }

@@ -19,103 +19,17 @@ extension Engine {
             lifetime: Family.transactionsExpire ? .expires(requested: now) : .untilSlotIsUsed)
         guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "still has an unresolved transaction") }
         book.save(payment)
-        jobs[0].stage = .signing(signing)
-        var order = payment.order(
+        job.stage = .signing(signing)
+        let order = payment.order(
             for: draft.transaction, in: draft.slot, maxFee: draft.maxFee, isCancellation: draft.isCancellation)
-        // A budget can run out after the dry run. A replacement is no row of the list.
-        if signing.phaseBefore != nil { order.list = payment.summary.list }
         perform(.sign(order))
-    }
-
-    /// - Parameter key: nil for a new payment.
-    mutating func poll(_ order: SignatureOrder<Family>, of key: PaymentKey?) {
-        jobs[0].hasPolled = true
-        jobs[0].stage = .polling(key)
-        perform(.dryRun(order))
-    }
-
-    mutating func dryRunEnded(_ result: Result<DryRun, SignerError>) throws(SignerError) {
-        switch jobs[0].stage {
-        case .polling(let key):
-            if case .failure(let error) = result { return try offerLowerFee(after: error) }
-            let run = try result.get()
-            guard try review(run) else { return pollAgain() }
-            if case .refused(let error) = run.verdict { return try offerLowerFee(after: error) }
-            jobs[0].mustOpenRequest = if case .needsApprovals = run.verdict { true } else { false }
-            if !endsAsStillWaiting(key, after: run) { jobs[0].stage = .ready }
-        case .probing: try probeEnded(result)
-        case .opening(let signing): try openingEnded(result, signing)
-        case .reviewing:
-            let run = try result.get()
-            guard try review(run) else { return pollAgain() }
-            if case .refused(let error) = run.verdict, error.setback == .outage { throw error }
-            let isPoll = jobs[0].call == nil && jobs[0].draft?.maxFee != nil
-            if isPoll, endsAsStillWaiting(jobs[0].key, after: run) { return }
-            if case .needsApprovals = run.verdict { jobs[0].mustOpenRequest = true }
-            jobs[0].stage = .ready
-        case .checkingApprovals(var signing):
-            // New flexible approvals could pay once more, in another slot. So a replacement is flexible only while
-            // the payment's own approvals still cover it.
-            switch result.map(\.verdict) {
-            case .success(.wouldSign): break
-            case .success(.needsApprovals): signing.draft.maxFee = nil
-            case .success(.refused(let error)), .failure(let error):
-                if error.setback == .outage || error.circumstance == .outdatedGateway { throw error }
-                signing.draft.maxFee = nil
-            }
-            guard let payment = book[signing.key] else { throw .tooLate }
-            try requestSignature(signing, of: payment)
-        case .ready, .detectingDrops, .quoting, .signing, .broadcasting: return
-        }
-    }
-
-    /// - Throws: the refusal, unless the rules may permit a cheaper transaction.
-    private mutating func offerLowerFee(after error: SignerError) throws(SignerError) {
-        // The polled transaction has an earlier fee, which may have fallen since.
-        if jobs[0].draft == nil, error.setback == .declined, let key = jobs[0].key, lastRequests[key] != nil {
-            jobs[0].stage = .ready
-            return
-        }
-        guard error.isOfLimit, jobs[0].draft?.fallbacks.isEmpty == false else { throw error }
-        jobs[0].refusedFees += 1
-        pollAgain()
-    }
-
-    private mutating func pollAgain() {
-        jobs[0].hasPolled = false
-        jobs[0].stage = .ready
-    }
-
-    /// Ends the job if the payment's request is still in the inbox. Otherwise, that must be opened again.
-    private mutating func endsAsStillWaiting(_ key: PaymentKey?, after run: DryRun) -> Bool {
-        // A dry run can name a stale request that the same text would renew.
-        guard case .needsApprovals(var entry?) = run.verdict, let key, entry.request == book[key]?.refusal?.request,
-            jobs[0].hint != .gone
-        else { return false }
-        // A client's repeat must also make the payment continue by itself again.
-        if case .pay(let order, _) = jobs[0].task, order.continues, book[key]?.continues(as: settings.caller) != true {
-            return false
-        }
-        if let status = run.status { entry.explanation = status.words(needed: approvalsNeeded[key]) }
-        noteProgress(entry, of: key)
-        finish(.success(.stillAwaitsApprovals))
-        return true
-    }
-
-    private mutating func noteProgress(_ entry: Refusal, of key: PaymentKey) {
-        rememberRequest(of: key)
-        guard let payment = book[key], case .waiting(let known, let continues) = payment.state else { return }
-        if known != entry { book.update(key) { $0.phase = .waiting(entry, continues: continues) } }
-        if payment.continues(as: settings.caller) { schedule.retry(payment, after: .needsApprovals, at: now) }
     }
 
     // MARK: The signature
 
-    mutating func signingEnded(
-        _ result: Result<SignedBytes, SignerError>, _ rejections: [Rejection]
-    ) throws(SignerError) {
-        guard case .signing(var signing) = jobs[0].stage else { return }
-        try review(result, rejections, of: signing)
+    mutating func signingEnded(_ result: Result<SignedBytes, SignerError>, _ news: Rejections) throws(SignerError) {
+        guard case .signing(var signing) = job.stage else { return }
+        try review(result, news, of: signing)
         if case .failure(let error) = result, error.isOfLimit, signing.phaseBefore == nil,
             let cheaper = signing.draft.fallbacks.popLast(),
             let payment = book[signing.key]
@@ -126,9 +40,9 @@ extension Engine {
         let signed = try result.get()
         noteFreeze(false)
         // A client without an id that has left believes that nothing was sent.
-        if jobs[0].hasClientLeft, case .pay(let order, _) = jobs[0].task, order.id == nil { throw .clientLeft }
+        if job.hasClientLeft, let order = job.order, order.id == nil { throw .clientLeft }
         signing.isRepeat = try store(signed, for: signing)
-        jobs[0].stage = .broadcasting(signing, signed)
+        job.stage = .broadcasting(signing, signed)
         watch.noteActivity(at: now)
         broadcaster.beginFirstBroadcast(in: signing.draft.slot, at: now, settings)
         perform(.broadcast(Broadcast(signed: signed, transaction: signing.draft.transaction, mode: .first)))
@@ -173,10 +87,9 @@ extension Engine {
     // MARK: The node's reply
 
     mutating func broadcastEnded(_ reply: BroadcastReply) throws(SignerError) {
-        guard case .broadcasting(let signing, let signed) = jobs[0].stage else { return }
+        guard case .broadcasting(let signing, let signed) = job.stage else { return }
         let slot = signing.draft.slot
-        var order: Order<Family>?
-        if case .pay(let given, _) = jobs[0].task { order = given }
+        let order = job.order
         let isNewPayment = signing.phaseBefore != nil && order.flatMap { Family.slot(namedIn: $0.transfer) } == nil
         let delivery = family.classify(reply, in: slot, isNewPayment: isNewPayment)
         broadcaster.record(delivery, in: slot, at: now, settings)
@@ -225,18 +138,18 @@ extension Engine {
     /// Ends the active job.
     mutating func fail(with error: SignerError) {
         if error.reason == Reason.frozen.rawValue { noteFreeze(true) }
-        switch (jobs[0].task, jobs[0].stage) {
+        switch (job.task, job.stage) {
         case (_, .signing(let signing)) where signing.phaseBefore == nil:
             noteRefusal(ofReplacement: signing, error)
         case (.bump(_, let slot), _) where error.circumstance == .feeLimitReached:
             broadcaster.noteFeeLimit(error.sentence, in: slot)
             describeDelay(in: slot)
         case (.pay(let order, _), _):
-            guard let payment = jobs[0].key.flatMap({ book[$0] }) else { return hold(order, after: error) }
+            guard let payment = activePayment else { return endUnsigned(order, after: error) }
             let isDecision = error.reason == Reason.rejected.rawValue || error.isOf(.screeningDenied)
             let endsStuckState = payment.hasExpiredTooOften && (isDecision || error.isOf(.screeningPending))
             if [.waiting, .rejected].contains(payment.state.name) || endsStuckState {
-                return hold(order, after: error)
+                return endUnsigned(order, after: error)
             }
             if let id = order.id, id == payment.id, let first = payment.firstTransaction {
                 return finish(.success(.transaction(first)))
@@ -257,17 +170,22 @@ extension Payment {
     func order(
         for transaction: Chain.Transaction, in slot: Slot, maxFee: String?, isCancellation: Bool = false
     ) -> SignatureOrder<Chain> {
-        SignatureOrder(
+        let paysAnew = firstTransaction == nil && !isCancellation
+        // A row that a person has singled out needs a decision of its own.
+        let list = paysAnew && !review.wasRejectedAlone ? summary.list : nil
+        return SignatureOrder(
             slot: slot, transaction: transaction, id: id, note: marked(note), maxFee: maxFee,
             toWallet: isCancellation ? nil : summary.toWallet,
-            requiresApprovals: review.requiresApprovals && firstTransaction == nil)
+            requiresApprovals: review.requiresApprovals && firstTransaction == nil, list: list)
     }
 
-    /// Tells approvers why they see a payment again that they have approved before.
+    /// Tells approvers why they see a payment again that they have decided on before.
     package func marked(_ note: String?) -> String? {
-        guard expiredSignatures > 0 else { return note }
-        var text = "Replaces an expired transaction that was never mined (attempt \(expiredSignatures + 1))."
-        if let note { text += " \(note)" }
+        let expiry =
+            expiredSignatures > 0
+            ? "Replaces an expired transaction that was never mined (attempt \(expiredSignatures + 1))." : nil
+        guard expiry != nil || review.mark != nil else { return note }
+        var text = [expiry, review.mark, note].compactMap(\.self).joined(separator: " ")
         while text.utf8.count > SignatureOrder<Chain>.mostNoteBytes { text.removeLast() }
         return text
     }

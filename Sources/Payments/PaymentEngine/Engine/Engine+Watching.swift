@@ -142,7 +142,7 @@ extension Engine {
             return perform(
                 .rebroadcast(Broadcast(signed: signed, transaction: occupant.attempt.transaction, mode: mode)))
         }
-        if let job = jobs.first, case .detectingDrops = job.stage { jobs[0].stage = .ready }
+        if let job = jobs.first, case .detectingDrops = job.stage { self.job.stage = .ready(.checkedForDrops) }
     }
 
     /// The newest transaction in the slot, or an earlier equal one if the node refuses a bump.

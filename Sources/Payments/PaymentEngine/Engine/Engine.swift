@@ -54,6 +54,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
     var schedule = Schedule()
     var broadcaster = Broadcaster()
     var watch: Watch
+    var withdrawals = InboxWatch()
+    /// Those that this step has learned of.
+    var rejectedLists: [RejectedList] = []
     /// The payments without an id whose client is about to get its response.
     var deliveries: [CallID: PaymentKey] = [:]
     /// For each waiting payment, the last request that the gateway has seen.
@@ -99,6 +102,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
         handle(event)
         runJobs()
         surveyIfDue()
+        withdrawIfDue()
         let account = AccountState(head: head, isRestored: isRestored, family: family.stored)
         let changes = book.takeChanges { [jobs, jobsInScreening] payment in
             jobs.contains { $0.concerns(payment) } || jobsInScreening.values.contains { $0.concerns(payment) }
@@ -111,8 +115,11 @@ package struct Engine<Family: ChainFamily>: Sendable {
         defer {
             saved = account
             actions = []
+            rejectedLists = []
         }
-        return Step(account: account == saved ? nil : account, payments: changes, actions: actions)
+        return Step(
+            account: account == saved ? nil : account, payments: changes, rejectedLists: rejectedLists, actions: actions
+        )
     }
 
     private mutating func handle(_ event: Event<Family>) {
@@ -126,17 +133,18 @@ package struct Engine<Family: ChainFamily>: Sendable {
         case .quoted(let number, let quote):
             guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
             jobs[place].quote = .received(quote, at: now)
-            if case .quoting = jobs[place].stage { jobs[place].stage = .ready }
+            if case .quoting(let progress) = jobs[place].stage { jobs[place].stage = .ready(progress) }
         case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
         case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
-        case .signed(let result, let rejections):
-            continueJob { engine throws(SignerError) in try engine.signingEnded(result, rejections) }
+        case .signed(let result, let news):
+            continueJob { engine throws(SignerError) in try engine.signingEnded(result, news) }
         case .broadcastEnded(let reply): continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
         case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
         case .surveyed(let survey): surveyEnded(survey)
         case .freezeChecked(let isFrozen): freezeChecked(isFrozen)
         case .started: isStarted = true
         case .inboxChecked(let hints): schedule.endInboxCheck(with: hints, at: now)
+        case .withdrawalEnded(let ids): withdrawalEnded(of: ids)
         case .tick:
             rejectOldPayments()
             if isStarted, let requests = schedule.beginInboxCheck(at: now) { perform(.checkInbox(requests: requests)) }
@@ -172,11 +180,11 @@ package struct Engine<Family: ChainFamily>: Sendable {
     private mutating func runJobs() {
         while true {
             if isStarted, !isRestored, !jobs.contains(where: { $0.call == nil }) { enqueueOwnJob() }
-            guard let job = jobs.first, case .ready = job.stage else { return }
+            guard let job = jobs.first, case .ready(let progress) = job.stage else { return }
             continueJob { engine throws(SignerError) in
                 switch job.task {
-                case .pay(let order, let retry): try engine.pay(order, retry)
-                case .bump(let key, let slot): try engine.bump(key, in: slot)
+                case .pay(let order, let retry): try engine.pay(order, retry, progress)
+                case .bump(let key, let slot): try engine.bump(key, in: slot, progress)
                 case .cancel(let key): try engine.cancel(key)
                 case .compareWithChain: try engine.compareWithChain()
                 case .check: try engine.check()
@@ -196,6 +204,15 @@ package struct Engine<Family: ChainFamily>: Sendable {
         }
     }
 
+    /// The first job. Only its own work may use this.
+    var job: Job<Family> {
+        get { jobs[0] }
+        _modify { yield &jobs[0] }
+    }
+
+    /// The active job's payment, if the journal has it.
+    var activePayment: Payment<Family>? { job.key.flatMap { book[$0] } }
+
     /// Ends the active job.
     ///
     /// - Parameter delivering: a payment without an id whose repeat mark ends once the client has this reply.
@@ -211,15 +228,10 @@ package struct Engine<Family: ChainFamily>: Sendable {
     ///
     /// - Returns: nil if the job must wait for it.
     mutating func quote(for goal: Goal<Family>?) throws(SignerError) -> Family.Quote? {
-        // A quote can wait behind other jobs or for the gateway, while the transaction's time runs out.
-        if Family.transactionsExpire, case .received(.success, let time) = jobs[0].quote,
-            now.hasReached(time.adding(.seconds(10)))
-        {
-            jobs[0].quote = .missing
-        }
-        guard case .received(let result, _) = jobs[0].quote else {
+        if job.hasOldQuote(at: now) { job.quote = .missing }
+        guard case .received(let result, _) = job.quote else {
             requestQuote(for: goal, at: 0)
-            jobs[0].stage = .quoting
+            if case .ready(let progress) = job.stage { job.stage = .quoting(then: progress) }
             return nil
         }
         let quote = try result.get()
@@ -244,85 +256,4 @@ package struct Engine<Family: ChainFamily>: Sendable {
     }
 
     mutating func perform(_ action: EngineAction<Family>) { actions.append(action) }
-}
-
-/// One piece of work that may lead to a signature.
-struct Job<Family: ChainFamily>: Sendable {
-    enum Task: Sendable {
-        case pay(Order<Family>, EngineRequest<Family>.Retry)
-        case bump(PaymentKey, Slot)
-        case cancel(PaymentKey)
-        case check
-        case compareWithChain
-        case confirm(Confirmation)
-    }
-
-    /// What the job waits for.
-    enum Stage: Sendable {
-        case ready
-        /// For the broadcaster, which finds out whether the node has dropped an equal payment.
-        case detectingDrops
-        /// For a dry run that shows whether a real request is of any use.
-        case polling(PaymentKey?)
-        /// For a dry run that shows what people have decided since the last request.
-        case reviewing
-        /// For a dry run that shows whether the gateway's outage has ended.
-        case probing
-        /// For a dry run that puts the payment into the inbox.
-        case opening(Signing)
-        case quoting
-        /// For a dry run that shows whether the payment's flexible approvals cover this replacement.
-        case checkingApprovals(Signing)
-        case signing(Signing)
-        case broadcasting(Signing, SignedBytes)
-    }
-
-    enum PendingQuote: Sendable {
-        case missing
-        case requested
-        case received(Result<Family.Quote, SignerError>, at: Moment)
-    }
-
-    /// A draft on its way to the chain.
-    struct Signing: Sendable {
-        let key: PaymentKey
-        var draft: Draft<Family>
-        /// The phase to return to if the node refuses the first transaction; nil for a replacement.
-        let phaseBefore: PaymentPhase?
-        /// Whether the signer has sent these very bytes before.
-        var isRepeat = false
-        /// When a first signature was requested; nil for a replacement.
-        var requested: Moment?
-    }
-
-    let number: Int
-    let task: Task
-    /// nil if the engine has started the job by itself.
-    let call: CallID?
-    /// What has woken its payment.
-    let hint: InboxHint?
-    var stage = Stage.ready
-    var quote = PendingQuote.missing
-    /// The earlier or new payment of an order.
-    var key: PaymentKey?
-    var hasClientLeft = false
-    var hasDetectedDrops = false
-    var hasPolled = false
-    var hasProbed = false
-    var screening: (verdict: ScreeningVerdict, time: Moment)?
-    /// Whether a dry run has shown that the payment needs approvals, and isn't in the inbox.
-    var mustOpenRequest = false
-    /// The last draft that the job has built, and how many of the dearer ones the rules have refused.
-    var draft: Draft<Family>?
-    var refusedFees = 0
-
-    var hasAskedNode: Bool { if case .missing = quote { false } else { true } }
-
-    func concerns(_ payment: Payment<Family>) -> Bool {
-        switch task {
-        case .pay(let order, _): key == payment.key || order.id != nil && order.id == payment.id
-        case .bump(let key, _), .cancel(let key): key == payment.key
-        case .check, .compareWithChain, .confirm: false
-        }
-    }
 }

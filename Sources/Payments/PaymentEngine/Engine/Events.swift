@@ -19,7 +19,7 @@ package enum Event<Family: ChainFamily>: Sendable {
     case screened(job: Int, ScreeningVerdict)
     case dryRunEnded(Result<DryRun, SignerError>)
     /// - Parameter rejections: those that the gateway has reported with the signature.
-    case signed(Result<SignedBytes, SignerError>, rejections: [Rejection] = [])
+    case signed(Result<SignedBytes, SignerError>, rejections: Rejections = Rejections())
     case broadcastEnded(BroadcastReply)
     case rebroadcastEnded(BroadcastReply)
     case surveyed(Family.Survey)
@@ -27,6 +27,8 @@ package enum Event<Family: ChainFamily>: Sendable {
     case freezeChecked(isFrozen: Bool?)
     /// By request, without those that still wait; nil if the gateway could not tell.
     case inboxChecked([String: InboxHint]?)
+    /// nil if the gateway has not confirmed it.
+    case withdrawalEnded(ids: [String]?)
     /// From now on, the engine also works on payments that no client has just requested.
     case started
     /// Time has passed.
@@ -79,6 +81,7 @@ package enum EngineAction<Family: ChainFamily>: Sendable {
     case survey(Family.SurveyRequest)
     case checkFreeze
     case checkInbox(requests: [String])
+    case withdraw(ids: [String])
     case notify(Notice)
 }
 
@@ -143,19 +146,23 @@ package struct DryRun: Sendable {
     package var rule: String?
     /// Explains an open entry.
     var status: ApprovalStatus?
-    /// Whether it needs approvals only for now, as while fees are high.
-    var hasPassingCause: Bool
+    /// Set if nothing else keeps a rule from permitting it.
+    var passingCondition: PassingCondition?
+    var listRejection: ListRejection?
 
     package init(
         verdict: Verdict, requests: [PaymentRequest]? = nil, rule: String? = nil, status: ApprovalStatus? = nil,
-        hasPassingCause: Bool = false
+        passingCondition: PassingCondition? = nil, listRejection: ListRejection? = nil
     ) {
         self.verdict = verdict
         self.requests = requests
         self.rule = rule
         self.status = status
-        self.hasPassingCause = hasPassingCause
+        self.passingCondition = passingCondition
+        self.listRejection = listRejection
     }
+
+    var rejections: Rejections { Rejections(among: requests ?? [], ofList: listRejection) }
 }
 
 /// A signed transaction.
@@ -208,7 +215,8 @@ package struct Step<Family: ChainFamily>: Sendable {
     /// nil if it is unchanged.
     package let account: AccountState<Family.Stored>?
     package let payments: [Book<Family>.Change]
+    package let rejectedLists: [RejectedList]
     package let actions: [EngineAction<Family>]
 
-    package var hasChanges: Bool { account != nil || !payments.isEmpty }
+    package var hasChanges: Bool { account != nil || !payments.isEmpty || !rejectedLists.isEmpty }
 }

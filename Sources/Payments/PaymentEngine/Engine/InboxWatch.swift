@@ -13,7 +13,7 @@ package enum InboxHint: Sendable {
     case gone
 }
 
-/// Decides when the engine asks the gateway about all of its requests, which takes one call and no enclave.
+/// Decides when the engine makes a call about many of its requests at once.
 struct InboxWatch: Sendable {
     private static let pauses = Duration.seconds(1)...Duration.seconds(60)
 

@@ -94,7 +94,7 @@ package struct Payment<Chain: ChainTypes>: Sendable {
     /// Whether the engine must keep it in memory.
     package var isOpen: Bool {
         if repeatMark != nil || attempts.contains(where: { $0.status.isWatched }) { return true }
-        return state.name == .waiting
+        return state.name == .waiting || review.withdrawingSince != nil
     }
 }
 
@@ -197,12 +197,11 @@ package struct Order<Chain: ChainTypes>: Sendable {
     package let summary: PaymentSummary
     /// Whether the signer requests the signature again by itself, as for `POST payments`.
     package let continues: Bool
-    /// What a recovery has found for its ID.
-    package var recoveredReview: Review?
+    package var review: ReviewTerms
 
     package init(
         id: String? = nil, note: String?, transfer: Chain.Transfer, effect: [UInt8], summary: PaymentSummary,
-        continues: Bool, recoveredReview: Review? = nil
+        continues: Bool, review: ReviewTerms = ReviewTerms()
     ) {
         self.id = id
         self.note = note
@@ -210,6 +209,6 @@ package struct Order<Chain: ChainTypes>: Sendable {
         self.effect = effect
         self.summary = summary
         self.continues = continues
-        self.recoveredReview = recoveredReview
+        self.review = review
     }
 }

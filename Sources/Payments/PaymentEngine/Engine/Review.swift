@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
 import NodeCache
 import Protocol
-import QuotedText
-import SignerAPI
 package import TextFormats
 
 // Why a payment that a person has rejected is never paid without new approvals, if the gateway is honest.
@@ -20,6 +18,9 @@ package import TextFormats
 //
 // Why no budget pays a payment that has asked people: a dry run precedes each later request, and holds the payment
 // unless the inbox shows that only a passing condition made it wait. A held payment always has `require_approvals`.
+//
+// Why no budget pays the rest of a rejected list: the gateway reports that rejection with every dry run and every
+// signature for a row of the list, and the journal keeps it. Earlier rows are rejected, and later ones are held.
 
 /// What the signer knows about people's decisions on a payment with an ID.
 package struct Review: Equatable, Sendable {
@@ -42,19 +43,73 @@ package struct Review: Equatable, Sendable {
     package var exposure = Exposure.unseen
     /// The oldest first.
     package var rejections: [Rejection] = []
+    /// Whether its sender has asked for approvals.
+    package var isHeldBySender = false
+    /// Whether it was submitted again after a rejection of this payment alone.
+    package var isSentAgain = false
+    /// The last rejection of its list before it was submitted.
+    package var sentAfter: ListRejection?
+    /// Set until the gateway has confirmed that its requests have left the inbox.
+    package var withdrawingSince: Moment?
 
     package init(exposure: Exposure = .unseen, rejections: [Rejection] = []) {
         self.exposure = exposure
         self.rejections = rejections
     }
 
-    package var requiresApprovals: Bool { exposure == .held || !rejections.isEmpty }
+    package var requiresApprovals: Bool { isHeldBySender || concernsPeople }
+
+    var isHeldOnlyBySender: Bool { isHeldBySender && !concernsPeople }
+
+    private var concernsPeople: Bool { exposure == .held || !rejections.isEmpty || sentAfter != nil }
+
+    /// Whether a person has rejected this very payment, rather than its whole list.
+    package var wasRejectedAlone: Bool { rejections.contains { $0.listTime == nil } }
+
+    /// For the start of its note. A rejected text stays rejected, so each rejection of a list gives another one.
+    var mark: String? {
+        if isSentAgain { return "Sent again after a rejection." }
+        return sentAfter.map { "Sent again after the list was rejected at \($0.time.rfc3339)." }
+    }
+
+    /// Whether the payment was submitted when the journal already had this rejection.
+    func wasSent(after rejection: ListRejection) -> Bool { sentAfter?.time.hasReached(rejection.time) ?? false }
 
     /// Whether a dry run must show the inbox before the payment is requested again.
     var needsInbox: Bool { exposure != .unseen && rejections.isEmpty }
 
-    /// The newest rejection with this note. A missing note equals an empty one.
-    package func rejection(ofNote note: String?) -> Rejection? { rejections.last { $0.note ?? "" == note ?? "" } }
+    /// The newest rejection with this note, except those of a list that it was sent again after. A missing note equals
+    /// an empty one.
+    package func rejection(ofNote note: String?) -> Rejection? {
+        rejections.last { $0.note ?? "" == note ?? "" && $0.ofList.map(wasSent(after:)) != true }
+    }
+
+    /// For an order whose payment is already under way.
+    mutating func accept(repeat terms: ReviewTerms) {
+        if let recovered = terms.recovered { merge(recovered: recovered) }
+        if terms.requiresApprovals { isHeldBySender = true }
+    }
+
+    /// For an order whose payment is new, or has stopped.
+    mutating func accept(submission terms: ReviewTerms, keepsWish: Bool) {
+        if !keepsWish { isHeldBySender = false }
+        accept(repeat: terms)
+        isSentAgain = wasRejectedAlone
+        sentAfter = Self.last(of: [lastListRejection, terms.listRejection])
+    }
+
+    /// The last one that has concerned the payment.
+    package var lastListRejection: ListRejection? { Self.last(of: [sentAfter] + rejections.map(\.ofList)) }
+
+    private static func last(of rejections: [ListRejection?]) -> ListRejection? {
+        rejections.compactMap(\.self).max { $0.time.milliseconds < $1.time.milliseconds }
+    }
+
+    /// What stops it as a row of a file, whatever its note is, because a file's notes can change with every export.
+    package func rejectionOfRow(sendsAgain: Bool) -> Rejection? {
+        if let own = rejections.last(where: { $0.listTime == nil }) { return own }
+        return sendsAgain ? nil : rejections.last { $0.ofList.map(wasSent(after:)) == false }
+    }
 
     /// Nothing ends a hold: no budget that refills, no change of rules, no restart and no repeat.
     mutating func hold() { exposure = Exposure.held }
@@ -62,6 +117,7 @@ package struct Review: Equatable, Sendable {
     /// Must be in the journal before a signature is requested.
     mutating func beginRequest(at now: Moment) {
         if exposure == .unseen { exposure = .possible(since: now) }
+        withdrawingSince = nil
     }
 
     /// Records the gateway's response to the request that began at `start`.
@@ -96,77 +152,36 @@ package struct Review: Equatable, Sendable {
     @discardableResult
     package mutating func add(_ reported: [Rejection]) -> Rejection? {
         let count = rejections.count
-        for each in reported where rejection(ofNote: each.note) == nil { rejections.append(each) }
+        for each in reported {
+            let isKnown = rejections.contains { $0.note ?? "" == each.note ?? "" && $0.listTime == each.listTime }
+            if !isKnown { rejections.append(each) }
+        }
         return rejections.count > count ? rejections.last : nil
     }
 
     /// Adds what a recovery has found in the audit log.
     package mutating func merge(recovered: Review) {
-        add(recovered.rejections)
+        // The audit log doesn't tell a list's rejection from that of one row.
+        let ofLists = rejections.filter { $0.listTime != nil }
+        add(recovered.rejections.filter { logged in !ofLists.contains { $0.note ?? "" == logged.note ?? "" } })
         if case .inInbox = exposure { return }
         if recovered.exposure == .held { exposure = .held }
     }
 }
 
-/// A person's rejection of a payment.
-package struct Rejection: Equatable, Sendable {
-    /// The note that the request had.
-    package let note: String?
-    /// Both are nil if an earlier release recorded the rejection.
-    package var name: String?
-    package var reason: String?
-    /// Its ID in the inbox, if that is known.
-    package var request: String?
+/// What an order, and the journal's other tables, add to its payment's ``Review``.
+package struct ReviewTerms: Sendable {
+    /// The sender's wish.
+    package var requiresApprovals = false
+    /// Whether a payment that was rejected with its whole list asks again.
+    package var sendsAgain = false
+    /// What a recovery has found for its ID.
+    package var recovered: Review?
+    /// The last rejection of its list.
+    package var listRejection: ListRejection?
 
-    package init(note: String?, name: String? = nil, reason: String? = nil, request: String? = nil) {
-        self.note = note
-        self.name = name
-        self.reason = reason
-        self.request = request
-    }
-
-    package var sentence: String {
-        "\(name?.quoted ?? "An approver") rejected this request\(reason.map { ": \($0.quoted)" } ?? "")."
-    }
-}
-
-extension [PaymentRequest] {
-    package var rejections: [Rejection] {
-        compactMap { request in
-            request.rejection.map {
-                Rejection(note: request.note, name: $0.name, reason: $0.reason, request: Hex.encode(request.identifier))
-            }
-        }
-    }
-}
-
-extension Payment {
-    /// The rejection that a repeat with this note gets; nil if the repeat asks again, or continues an open request.
-    func rejection(ofRepeatWithNote note: String?) -> Rejection? {
-        if case .waiting(let refusal, _) = phase, refusal?.request != nil {
-            return review.rejection(ofNote: marked(self.note))
-        }
-        return review.rejection(ofNote: marked(note)) ?? review.rejection(ofNote: note)
-    }
-
-    /// Set while a person's rejection is the reason why it isn't paid.
-    package var standingRejection: Rejection? {
-        guard case .rejected(let refusal) = phase, refusal.reason == Reason.rejected.rawValue, firstTransaction == nil
-        else { return nil }
-        return review.rejections.last
-    }
-}
-
-extension SignerError {
-    /// A rejection from the journal or a dry run, with the fields that the gateway gives it.
-    package init(_ rejection: Rejection) {
-        self.init(
-            .failed, status: Reason.rejected.status, reason: Reason.rejected.rawValue, rejection.sentence,
-            [
-                ("hint", .text("to request approval again, change the note")),
-                ("request", rejection.request.map(WrittenJSON.text)),
-                ("rejected_by", rejection.name.map(WrittenJSON.text)),
-                ("rejection_reason", rejection.reason.map(WrittenJSON.text)),
-            ])
+    package init(requiresApprovals: Bool = false, sendsAgain: Bool = false) {
+        self.requiresApprovals = requiresApprovals
+        self.sendsAgain = sendsAgain
     }
 }

@@ -3,6 +3,7 @@
 
 import Contract
 import NodeCache
+import SignerAPI
 import TextFormats
 
 /// Decides which job the engine starts next by itself.
@@ -13,6 +14,7 @@ struct Schedule: Sendable {
         case approvals
         case roomInInbox
         case screening
+        case fees
         case other
     }
 
@@ -41,7 +43,9 @@ struct Schedule: Sendable {
     private static let longestCostlyPause = Duration.seconds(120)
     /// During an outage, a payment that keeps failing pauses longer than this, so that the next one gets a try.
     private static let longestCommonPause = Duration.seconds(2)
-    /// While hints report people's decisions, polls only find a budget that has refilled.
+    /// For payments that wait for fees to drop. The first that is paid lets the others follow at once.
+    private static let paceOfQuotes = Duration.seconds(2)
+    /// While hints report people's decisions, polls only find a ceiling that has room again.
     private static let paceWithHints = Duration.seconds(2)
     private static let scanInterval = Duration.milliseconds(250)
 
@@ -90,6 +94,7 @@ struct Schedule: Sendable {
             case .inboxFull: .roomInInbox
             case .unscreened: .screening
             case .outage: payment.isBoundToSlot ? .other : nil
+            case .delay where payment.refusal?.reason == SignerError.Cause.feeTooHigh.rawValue: .fees
             case .delay, .obstacle, .declined, .rejected: .other
             }
         var history = histories[payment.key] ?? History()
@@ -221,6 +226,7 @@ struct Schedule: Sendable {
             switch lane {
             case .approvals: inbox.givesHints ? Self.paceWithHints : Self.firstPause
             case .roomInInbox: max(Self.firstPause, Self.backoff(since: inboxFullSince, at: now))
+            case .fees: Self.paceOfQuotes
             case .screening, .other: Self.firstPause
             }
         nextTurns[lane] = now.adding(pause)

@@ -48,7 +48,8 @@ extension SignerError {
     package var setback: Setback {
         if isOf(.screeningDenied) { return .rejected }
         if isOf(.screeningPending) || isOf(.screeningRequired) { return .unscreened }
-        if isOf(.noncePending) || [.slowSimulation, .outdatedGateway].contains(circumstance) { return .delay }
+        let delays: [Circumstance?] = [.slowSimulation, .outdatedGateway, .passingCondition]
+        if isOf(.noncePending) || delays.contains(circumstance) { return .delay }
         if lacksFunds { return isTemporary ? .delay : .obstacle }
         if isTemporary { return .outage }
         if isOfNode { return isOfExecution ? .declined : .obstacle }
@@ -65,7 +66,7 @@ extension SignerError {
     }
 
     /// Whether a lower fee may be signed.
-    var isOfLimit: Bool { [.notPermitted, .overBudget].contains(Reason(rawValue: reason)) }
+    var isOfLimit: Bool { [.notPermitted, .overBudget].contains(Reason(rawValue: reason)) || isOf(.feeTooHigh) }
 
     /// The entry in the inbox that waits for approvals.
     package var openRequest: String? { refusal?.lacksApprovals == true ? refusal?.inboxRequest : nil }
@@ -151,6 +152,35 @@ extension SignerError {
             send the request again; if the signer is started with --max-fee, a payment's approvals stay valid when its \
             nonce changes
             """, request: nil)
+
+    static func waiting(for condition: PassingCondition, canAskPeople: Bool) -> SignerError {
+        let way =
+            canAskPeople ? " To ask approvers instead, send it again with --hold, or with require_approvals." : ""
+        let error =
+            switch condition {
+            case .highFee:
+                SignerError(
+                    .feeTooHigh, "The fee is over the limit in the rules. The payment continues once fees drop.\(way)")
+            case .noGrant:
+                SignerError(
+                    .failed, .noGrant,
+                    "No enclave holds the budget grant. The payment continues once members renew it.\(way)")
+            }
+        return error.marked(as: .passingCondition)
+    }
+
+    static let aboveMaxFee = SignerError(
+        .feeTooHigh,
+        "The fee is over --max-fee, or over the limit that approvers were shown. The payment continues once fees drop."
+    ).marked(as: .passingCondition)
+
+    /// For a hold that the sender has asked for.
+    package static func noApprovers(_ refusal: SignerError) -> SignerError {
+        SignerError(
+            .failed, .notPermitted, refusal.sentence,
+            hint: "send it without --hold or require_approvals, or ask the members for a rule with approvals"
+        ).marked(as: .noApprovers)
+    }
 
     static func cannotCancel(_ cause: String) -> SignerError {
         SignerError(

@@ -67,6 +67,11 @@ enum PostgresSchema {
     /// The columns already exist if an older dump was loaded into a new journal.
     private static let nodeCauses = JournalSchema.nodeCauses.replacing("ADD COLUMN", with: "ADD COLUMN IF NOT EXISTS")
 
+    /// The same for the table.
+    private static let lists = JournalSchema.lists.replacing("text NOT NULL", with: #"text COLLATE "C" NOT NULL"#)
+        .replacing("CREATE TABLE", with: "CREATE TABLE IF NOT EXISTS")
+        .replacing("CREATE INDEX", with: "CREATE INDEX IF NOT EXISTS")
+
     private static let numbering = ["accounts", "payments", "events"].map { table in
         """
         CREATE FUNCTION next_of_\(table)() RETURNS bigint LANGUAGE plpgsql
@@ -91,7 +96,7 @@ enum PostgresSchema {
             }
             try database.execute(script: tables + JournalSchema.ownWallets + reviews + numbering.joined())
             try database.execute(script: JournalSchema.listsAndScreening + JournalSchema.logPositions)
-            try database.execute(script: JournalHistory.tables + replication + nodeCauses)
+            try database.execute(script: JournalHistory.tables + replication + nodeCauses + lists)
             try history.begin(at: origin)
         }
         try requireOwn(database)
@@ -99,7 +104,7 @@ enum PostgresSchema {
 
     /// The row of `journal` must keep telling whether the database was restored from a dump.
     private static func migrate(_ database: PostgresDatabase) throws {
-        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 8"
+        let sql = "SELECT version FROM journal WHERE version BETWEEN 4 AND 9"
         guard let row = try database.run(sql).first else { return }
         let version: Int64 = try row["version"]
         let history = JournalHistory(database: database)
@@ -114,7 +119,7 @@ enum PostgresSchema {
             try database.execute(script: "DROP TABLE IF EXISTS log_positions, failovers, restorations, room")
             try database.execute(script: JournalSchema.logPositions + replication)
         }
-        try database.execute(script: nodeCauses)
+        try database.execute(script: nodeCauses + lists)
         if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
         try history.raiseVersion(isOriginal: isOriginal)
     }

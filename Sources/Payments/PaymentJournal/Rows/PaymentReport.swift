@@ -89,6 +89,9 @@ package struct PaymentReport: Sendable {
             report.blockTime = receipt?.details.blockTime?.rfc3339
             report.rejectedBy = payment.standingRejection?.name
             report.list = summary.list
+            report.listRejected = payment.review.lastListRejection?.time.milliseconds
+            report.requiresApprovals = payment.review.isHeldBySender
+            report.isWithdrawing = payment.review.withdrawingSince != nil
             report.warning = warning
         }
     }
@@ -121,13 +124,13 @@ extension Records {
     /// The newest first.
     package func list(_ selection: PaymentSelection, caller: String?) throws -> ListedPayments {
         let before = selection.before ?? .max
-        let page = "number < ? ORDER BY number DESC LIMIT ?"
-        let found: [JournalEntry<UnreadChain>] =
-            if let state = selection.state {
-                try entries("WHERE state = ? AND \(page)", state, before, selection.limit)
-            } else {
-                try entries("WHERE \(page)", before, selection.limit)
-            }
+        let filters: [(column: String, value: any ColumnValue)?] = [
+            selection.state.map { ("state", $0) }, selection.list.map { ("list", $0.withoutNulls) },
+        ]
+        let given = filters.compactMap(\.self)
+        let found: [JournalEntry<UnreadChain>] = try entries(
+            "WHERE \(given.map { "\($0.column) = ? AND " }.joined())number < ? ORDER BY number DESC LIMIT ?",
+            values: given.map(\.value) + [before, selection.limit])
         return try ListedPayments { $0.payments = try found.map { try report(on: $0, caller: caller).reported } }
     }
 }

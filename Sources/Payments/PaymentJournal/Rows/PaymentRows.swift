@@ -87,6 +87,10 @@ extension Records {
     package func entries<Chain: StoredChain>(
         _ condition: String, _ values: any ColumnValue...
     ) throws -> [JournalEntry<Chain>] {
+        try entries(condition, values: values)
+    }
+
+    func entries<Chain: StoredChain>(_ condition: String, values: [any ColumnValue]) throws -> [JournalEntry<Chain>] {
         try database.run("SELECT * FROM payments \(condition)", values).map { row in
             let number: Int64 = try row["number"]
             let attempts = try database.run("SELECT * FROM attempts WHERE payment = ? ORDER BY position", [number])

@@ -105,6 +105,7 @@ extension Records {
                 [state.head, state.isRestored, state.family, account])
         }
         for change in step.payments { try save(change.payment, of: account) }
+        for list in step.rejectedLists { try add(list) }
     }
 
     /// Makes every signer that opens this journal wait for a recovery or a confirmation.

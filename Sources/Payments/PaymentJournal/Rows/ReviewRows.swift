@@ -17,10 +17,21 @@ extension Review: JSONColumn {
         if try fields["unknown"]?.truth() == true { exposure = .held }
         rejections = try fields.required("rejections").elements(atMost: .max).map { node in
             let each = try node.object()
-            return try Rejection(
+            var rejection = try Rejection(
                 note: each["note"]?.string(), name: each["name"]?.string(), reason: each["reason"]?.string(),
                 request: each["request"]?.string())
+            rejection.listTime = try each["list_ms"].map { Moment(milliseconds: try $0.count()) }
+            return rejection
         }
+        isHeldBySender = try fields["held_by_sender"]?.truth() == true
+        isSentAgain = try fields["sent_again"]?.truth() == true
+        sentAfter = try fields["sent_after"].map { node in
+            let list = try node.object()
+            return try ListRejection(
+                name: list.required("name").string(), reason: list.required("reason").string(),
+                at: Moment(milliseconds: list.count("list_ms")))
+        }
+        withdrawingSince = try fields["withdrawing_since_ms"].map { Moment(milliseconds: try $0.count()) }
     }
 
     var json: JSONValue {
@@ -28,9 +39,19 @@ extension Review: JSONColumn {
             JSONValue.fields([
                 "note": each.note.map(JSONValue.string), "name": each.name.map(JSONValue.string),
                 "reason": each.reason.map(JSONValue.string), "request": each.request.map(JSONValue.string),
+                "list_ms": each.listTime.map { .number($0.milliseconds) },
             ])
         }
-        let object = JSONValue.fields(["rejections": .array(written)])
+        let list = sentAfter.map {
+            JSONValue.fields([
+                "name": .string($0.name), "reason": .string($0.reason), "list_ms": .number($0.time.milliseconds),
+            ])
+        }
+        let object = JSONValue.fields([
+            "rejections": .array(written), "held_by_sender": isHeldBySender ? .bool(true) : nil,
+            "sent_again": isSentAgain ? .bool(true) : nil, "sent_after": list,
+            "withdrawing_since_ms": withdrawingSince.map { .number($0.milliseconds) },
+        ])
         return switch exposure {
         case .unseen: object
         case .possible(let since): object.adding("possible_since_ms", .number(since.milliseconds))
@@ -76,6 +97,16 @@ extension Records {
             review.add([Rejection(note: report.text("note"))])
             try database.run("UPDATE payments SET review = ? WHERE number = ?", [review, number])
         }
+    }
+
+    /// Adds what the journal knows about an order's ID and its list.
+    package func completing(
+        _ terms: ReviewTerms, of id: PaymentID, inList list: String?, caller: String
+    ) throws -> ReviewTerms {
+        var terms = terms
+        terms.recovered = try recoveredReview(of: id, caller: caller)
+        terms.listRejection = try list.flatMap { try rejection(ofList: $0, caller: caller) }
+        return terms
     }
 
     /// nil if no recovery has found a request with this ID.

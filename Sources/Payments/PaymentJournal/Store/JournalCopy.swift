@@ -17,6 +17,8 @@ struct JournalCopy {
     private static let reviews = Table(name: "reviews", keys: ["id", "caller"])
     /// The same before version 8.
     private static let positions = Table(name: "log_positions", keys: ["number"])
+    /// The same before version 10.
+    private static let lists = Table(name: "lists", keys: ["caller", "name"])
     private static let pageSize = 500
 
     /// Both must be in a transaction.
@@ -28,8 +30,10 @@ struct JournalCopy {
         // A signer that has only started has left its webhook and its bookmark there.
         try target.database.run("DELETE FROM webhooks")
         try target.database.run("DELETE FROM log_positions")
+        try target.database.run("DELETE FROM lists")
         let hasReviews = try source.database.hasTable(Self.reviews.name)
-        let tables = try Self.tables + [Self.reviews, Self.positions].filter { try source.database.hasTable($0.name) }
+        let added = try [Self.reviews, Self.positions, Self.lists].filter { try source.database.hasTable($0.name) }
+        let tables = Self.tables + added
         for table in tables { try copy(table) }
         for table in tables { try compare(table) }
         if !hasReviews { try target.recoverRejectionsFromEvents() }

@@ -84,6 +84,7 @@ enum JournalMigration {
             try database.transaction(writes: true) {
                 // Another signer may have done it since the version was read.
                 let version = try JournalSchema.requireOwn(database)
+                guard version < JournalSchema.version else { return }
                 if version == 1 { try database.execute(script: "ALTER TABLE payments ADD COLUMN caller TEXT") }
                 if version <= 2 { try migrateVersion2(database) }
                 if version == 3 { try database.execute(script: JournalSchema.additions) }
@@ -92,6 +93,7 @@ enum JournalMigration {
                 if (3...6).contains(version) { try database.execute(script: JournalSchema.listsAndScreening) }
                 if version <= 7 { try database.execute(script: JournalSchema.logPositions) }
                 if (3...8).contains(version) { try database.execute(script: JournalSchema.nodeCauses) }
+                try database.execute(script: JournalSchema.lists)
                 if version <= 5 { try Records(database: database).recoverRejectionsFromEvents() }
                 try database.execute(script: JournalSchema.stamp)
             }

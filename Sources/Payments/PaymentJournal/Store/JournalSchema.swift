@@ -3,7 +3,7 @@
 
 /// The tables of the journal. `PaymentRows.swift` maps them to the engine's types.
 enum JournalSchema {
-    static let version: Int64 = 9
+    static let version: Int64 = 10
     /// "rncl".
     static let application: Int64 = 0x726E_636C
 
@@ -67,14 +67,22 @@ enum JournalSchema {
         ALTER TABLE payments ADD COLUMN problem_cause text;
         """
 
+    /// What version 10 adds, in both stores.
+    static let lists = """
+        CREATE TABLE lists (
+            caller text NOT NULL, name text NOT NULL, announced text, rejected_ms bigint, rejected_by text,
+            rejection_reason text, PRIMARY KEY (caller, name));
+        CREATE INDEX payments_of_list ON payments (list, number) WHERE list IS NOT NULL;
+        """
+
     static let stamp = "PRAGMA user_version = \(version);"
 
     /// Each is a transaction of its own, so that the pages reach the disk.
     static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
 
     static func create(in database: SQLiteDatabase) throws(JournalFault) {
-        let all = tables + additions + ownWallets + reviews + listsAndScreening + logPositions + nodeCauses + stamp
-        try database.execute(script: "BEGIN; \(all) PRAGMA application_id = \(application); COMMIT;")
+        let all = tables + additions + ownWallets + reviews + listsAndScreening + logPositions + nodeCauses + lists
+        try database.execute(script: "BEGIN; \(all) \(stamp) PRAGMA application_id = \(application); COMMIT;")
     }
 
     /// Refuses other files and newer versions, and changes neither.

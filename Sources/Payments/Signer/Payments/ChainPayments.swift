@@ -65,7 +65,7 @@ struct ResolvedTransfer: Sendable {
     /// A transaction that the rules judge as they would the real one.
     let content: @Sendable (FeeSample) -> WrittenJSON
     /// If it returns, the payment is signed, has ended, or continues by itself.
-    let pay: @Sendable (PaymentID, _ note: String?, PaymentSummary) async throws -> Void
+    let pay: @Sendable (PaymentID, _ note: String?, PaymentSummary, ReviewTerms) async throws -> Void
 }
 
 /// Each address has an ``Engine`` in an ``AccountRunner``, and this type turns calls into requests for them.
@@ -110,9 +110,10 @@ final class ChainPayments<Service: ChainService>: PayingChain {
             try await service.reserve(for: transfer, from: payer)
         } content: { [service] sample in
             service.content(of: transfer, like: sample, from: payer)
-        } pay: { [self] id, note, summary in
+        } pay: { [self] id, note, summary, review in
             let order = Order<Family>(
-                id: id.text, note: note, transfer: transfer, effect: effect, summary: summary, continues: true)
+                id: id.text, note: note, transfer: transfer, effect: effect, summary: summary, continues: true,
+                review: review)
             _ = try await request(order, withID: id, from: payer, .init(), for: nil)
         }
     }
@@ -125,7 +126,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         do {
             return try await ask(payer, for: client) { [caller = context.caller] records, account, _ in
                 var order = order
-                order.recoveredReview = try records.recoveredReview(of: id, caller: caller)
+                order.review = try records.completing(order.review, of: id, inList: order.summary.list, caller: caller)
                 if try records.hasPayment(withID: id, outside: account.number) { throw try records.conflict(with: id) }
                 guard let earlier: JournalEntry<Family> = try records.entry(withID: id) else {
                     try records.requireUnsigned(id)
@@ -154,7 +155,10 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         let chain = try await context.nodes.name()
         if let conflict = report.conflict(withEffect: order.effect, from: payer, on: chain) { throw conflict }
         if let first = report.payment.firstTransaction { return .transaction(first) }
-        guard order.continues, report.isSettled || report.payment.continues(as: caller) else { throw error }
+        let isAsOrdered = !order.review.requiresApprovals || report.payment.review.requiresApprovals
+        guard order.continues, report.isSettled || report.payment.continues(as: caller) && isAsOrdered else {
+            throw error
+        }
         return .recorded
     }
 

@@ -176,6 +176,7 @@ extension ChainService {
             return .freezeChecked(
                 isFrozen: try? await context.client.gateway.runs(of: nil).contains { $0.status.isFrozen })
         case .checkInbox(let requests): return .inboxChecked(try? await context.client.hints(about: requests))
+        case .withdraw(let ids): return .withdrawalEnded(ids: (try? await context.client.withdraw(ids)).map { ids })
         case .reply, .notify: return nil
         }
     }

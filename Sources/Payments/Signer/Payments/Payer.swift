@@ -85,7 +85,7 @@ extension WalletClient {
     /// The caller must verify it.
     func signature(
         of transaction: JSONNode, by payer: Payer, labels: SignatureLabels
-    ) async throws -> (bytes: [UInt8], rejections: [Rejection]) {
+    ) async throws -> (bytes: [UInt8], rejections: Rejections) {
         let request = payer.body {
             $0.write(WalletCalls.request.content(.transaction), transaction)
             labels.write(to: &$0)
@@ -94,7 +94,8 @@ extension WalletClient {
         guard let signature = try answer[WalletCalls.answer.signature].flatMap(Hex.decode) else {
             throw SignerError.forged
         }
-        return (signature, try answer[PaymentRequest.list]?.map(PaymentRequest.init).rejections ?? [])
+        let requests = try answer[PaymentRequest.list]?.map(PaymentRequest.init) ?? []
+        return (signature, Rejections(among: requests, ofList: try answer[ListRejection.field].map(ListRejection.init)))
     }
 
     /// Its result is only the gateway's word.
@@ -106,11 +107,15 @@ extension WalletClient {
         }
         let answer = try await granted(.sign, request)
         let cause = try answer[WaitingCause.field].map { try WaitingCause($0) }
+        let unmet = try answer[WalletCalls.answer.condition].flatMap {
+            PassingCondition(reason: Reason.notPermitted.rawValue, condition: $0)
+        }
         return try DryRun(
             verdict: Self.verdict(in: answer), requests: answer[PaymentRequest.list]?.map(PaymentRequest.init),
             rule: answer[WalletCalls.answer.rule],
             status: ApprovalStatus(cause: cause?.brief, progress: answer[WalletCalls.answer.progress]),
-            hasPassingCause: cause?.isPassing == true)
+            passingCondition: cause?.passingCondition ?? unmet,
+            listRejection: answer[ListRejection.field].map(ListRejection.init))
     }
 
     private static func verdict(in answer: Exchange) throws -> DryRun.Verdict {
@@ -147,6 +152,14 @@ extension WalletClient {
             }
         }
         return hints
+    }
+
+    /// Takes the requests for these payment IDs out of the inbox.
+    func withdraw(_ ids: [String]) async throws {
+        var body = JSONObject()
+        body.write(InboxCalls.paymentIDs, ids)
+        let answer = try await gateway.call(InboxCalls.withdraw, body.finished(), signer: signer)
+        _ = try answer.read(InboxCalls.withdraw, from: gateway.address) { $0 }
     }
 
     /// The id of a sealed wallet. If its file has none, the id follows from a proven key.

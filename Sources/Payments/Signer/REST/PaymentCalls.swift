@@ -28,6 +28,11 @@ struct PaymentCalls: PaymentService {
 
     func check(_ list: ListToCheck) async throws -> CheckedList { try await terms.check(list) }
 
+    func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement {
+        try await payments.journal.write { try $0.announce(list, caller: payments.caller) }
+        return StoredAnnouncement { $0.count = Int64(list.payments.count) }
+    }
+
     func recover(_ step: RecoveryStep) async throws -> RecoveryProgress {
         try await Recovery(payments: payments).answer(step)
     }
@@ -98,6 +103,10 @@ struct OwnSigner: PaymentService {
 
     func check(_ list: ListToCheck) async throws -> CheckedList {
         try await make(.check) { try await calls.check(list) }
+    }
+
+    func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement {
+        try await make(.announce) { try await calls.announce(list) }
     }
 
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {

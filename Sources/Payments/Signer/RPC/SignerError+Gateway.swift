@@ -24,7 +24,7 @@ extension SignerError {
         }
         let decision = GatewayDecision(
             lacksApprovals: refusal.lacksApprovals, isOfMaxFee: refusal.isOfMaxFee, inboxRequest: refusal.inboxRequest,
-            cause: refusal.cause, briefCause: refusal.briefCause, hasPassingCause: refusal.hasPassingCause,
+            cause: refusal.cause, briefCause: refusal.briefCause, passingCondition: refusal.passingCondition,
             approvalsNeeded: refusal.approvalsNeeded)
         self.init(
             decision, status: answer.status, reason: refusal.reason, refusal.sentenceWithWayOut, body: WrittenJSON(node)

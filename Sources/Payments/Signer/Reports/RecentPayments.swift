@@ -22,6 +22,8 @@ struct RecentPayments: Sendable {
         /// Whether the signer is asking a node about it.
         let isWatched: Bool
         let isWaiting: Bool
+        /// Set if people are asked about it, or have rejected it, as a row of that list.
+        let listInInbox: String?
         let json: WrittenJSON
         /// Higher for a later change.
         fileprivate var rank = 0
@@ -36,6 +38,7 @@ struct RecentPayments: Sendable {
             isWaiting = payment.state == .waiting
             isOpen = (isWaiting ? payment.goesOn : payment.isOpen) && !payment.isCancelling
             isWatched = [.sent, .stuck, .mined].contains(payment.state) && !payment.isFinal
+            listInInbox = isWaiting && payment.inboxRequest != nil || payment.isRejectedByPerson ? payment.list : nil
             let mark = isOpen ? WrittenJSON(.bool(true)) : nil
             json = .object(payment.json.reportMembers(named: Self.fields) + [("open", mark)])
         }
@@ -47,6 +50,16 @@ struct RecentPayments: Sendable {
     var hasWatched: Bool { items.values.contains(where: \.isWatched) }
     /// Their reasons and transactions can change without an event.
     var unsettled: [Int64] { items.values.filter { $0.isOpen || $0.isWaiting }.map(\.number) }
+
+    /// The names of those that people may look at. Lists with waiting rows come first, and then the last changed.
+    var lists: [String] {
+        var seen: Set<String> = []
+        let rows = items.values.filter { $0.listInInbox != nil }
+            .sorted { ($0.isWaiting ? 1 : 0, $0.rank) > ($1.isWaiting ? 1 : 0, $1.rank) }
+        return Array(rows.compactMap(\.listInInbox).filter { seen.insert($0).inserted }.prefix(ReportCalls.mostLists))
+    }
+
+    var hasRowsInInbox: Bool { items.values.contains { $0.isWaiting && $0.listInInbox != nil } }
 
     /// - Parameter changed: oldest first.
     mutating func record(_ changed: [Item]) {

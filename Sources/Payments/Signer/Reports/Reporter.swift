@@ -32,6 +32,8 @@ actor Reporter {
     private var position: (term: Term, event: Int64)?
     private var hasPromised = false
     private var lastReview = Duration.zero
+    private var lists: [ReportedList] = []
+    private var nextListReading = Duration.zero
     private var balances: (list: [WrittenJSON], time: Duration)?
 
     init(terms: PaymentTerms, gateway: GatewayClient, health: HealthWatch?, logger: Logger) {
@@ -107,7 +109,21 @@ actor Reporter {
         if items.contains(where: { changed.contains($0.number) }) { schedule.recordChange(at: now) }
         if isReviewDue { lastReview = now }
         position = (term, event)
+        if !items.isEmpty || recent.hasRowsInInbox && now >= nextListReading { try await readLists() }
         return true
+    }
+
+    /// Rows are announced, and begin to wait for a budget, without an event.
+    private func readLists() async throws {
+        let (caller, start) = (terms.payments.caller, now)
+        var found: [ReportedList] = []
+        for name in recent.lists {
+            let rows = try await journal.read { try $0.rows(ofList: name, caller: caller) }
+            found.append(ReportedList(name: name, rows: rows))
+        }
+        if found != lists { schedule.recordChange(at: now) }
+        lists = found
+        nextListReading = now + max(.seconds(5), (now - start) * 100)
     }
 
     /// Signers that share a journal each report the payments of their own addresses.
@@ -156,11 +172,13 @@ actor Reporter {
             ("balances", .list(balances?.list ?? [])), ("balances_age_ms", age), ("open", recent.open),
         ]
         head += added
+        let hasLists = !lists.isEmpty && schedule.sendsLists(at: time)
+        if hasLists { head.append(("lists", .list(lists.map { WrittenJSON(valid: $0.json) }))) }
         if !added.isEmpty { hasPromised = true }
         let room = schedule.mostBytes - WrittenJSON.object(head + [("payments", .list([]))]).bytes.count
         let body = WrittenJSON.object(head + [("payments", recent.list(within: room))]).bytes
         let status = try? await gateway.call(ReportCalls.add, body).status
-        schedule.recordReport(of: body.count, madeAt: time, status: status)
+        schedule.recordReport(of: body.count, madeAt: time, hasLists: hasLists, status: status)
         if let status, status != 200 { logger.debug("the gateway refused a report", metadata: ["status": "\(status)"]) }
     }
 

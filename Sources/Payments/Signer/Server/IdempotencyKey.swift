@@ -45,7 +45,8 @@ struct IdempotencyKey: Sendable {
             let methods = ((try? RPCMessage(body))?.calls ?? []).compactMap(\.method)
             let signing = methods.compactMap { EthereumMethods.SigningMethod(rawValue: $0) }
             guard signing.allSatisfy({ $0 == .sign || $0 == .personalSign }) else { throw Self.notForSignatures }
-        case .list, .show, .cancel, .check, .confirm, .recover, .wallet, .publicKeys, .upcheck, .healthcheck, .ready,
+        case .list, .show, .cancel, .check, .announce, .confirm, .recover, .wallet, .publicKeys, .upcheck, .healthcheck,
+            .ready,
             .metrics, .budgets, .balances, .events, .openAPI:
             // Repeating these pays nothing.
             break

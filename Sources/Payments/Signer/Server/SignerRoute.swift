@@ -51,7 +51,7 @@ extension SignerCall {
     var isServedWithScreening: Bool {
         switch self {
         case .upcheck, .healthcheck, .ready, .metrics, .budgets, .balances, .events, .openAPI, .publicKeys: true
-        case .pay, .list, .show, .cancel, .check, .confirm, .recover: true
+        case .pay, .list, .show, .cancel, .check, .announce, .confirm, .recover: true
         case .wallet(.address), .wallet(.account), .wallet(.create): true
         // `EthereumMethods` refuses each method that returns a signature.
         case .rpc: true

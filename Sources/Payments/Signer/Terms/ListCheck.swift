@@ -58,7 +58,7 @@ struct ListCheck: Sendable {
         var forecast = RulesForecast(rules, holder: holder)
         var list = CheckedList()
         list.rulesVersion = Int64(clamping: rules.version)
-        list.payments = try rows.map { try checked($0, parts, &forecast) }
+        list.payments = zip(rows, try outcomes(of: rows, parts, &forecast)).map { checked($0, $1, parts) }
         list.budgets = forecast.budgets
         for part in parts.values.sorted(by: { $0.firstRow < $1.firstRow }) {
             if list.obstacle == nil { list.obstacle = try await part.obstacle().map(SignerRefusal.init) }
@@ -140,21 +140,11 @@ struct ListCheck: Sendable {
         _ written: WrittenPayment, _ resolved: Result<Payable, SignerError>, isList: Bool, in records: Records,
         others: ([UInt8]) throws -> SimilarIDs
     ) throws -> Row {
-        /// Only a single payment can ask again, because a list's notes can change with every export.
-        func unsigned(_ payable: Payable, after report: PaymentReport?) throws -> Row {
-            var review = report?.payment.review ?? Review()
-            review.merge(recovered: try records.recoveredReview(of: written.id, caller: payments.caller) ?? Review())
-            let rejection = isList ? review.rejections.last : review.rejection(ofNote: written.note)
-            guard let rejection, report?.payment.continues(as: payments.caller) != true else {
-                return .toPay(payable, earlier: report?.reported, review)
-            }
-            return .rejected(payable, earlier: report?.reported, rejection)
-        }
         guard let report = try records.report(withID: written.id, caller: payments.caller) else {
             let payable = try resolved.get()
             try records.requireUnsigned(written.id)
             guard let earlier = try others(payable.resolved.effect).first(like: written.id.text) else {
-                return try unsigned(payable, after: nil)
+                return try unsignedRow(written, payable, after: nil, isList: isList, in: records)
             }
             throw SignerError(
                 .idConflict,
@@ -173,14 +163,48 @@ struct ListCheck: Sendable {
             let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
             return isSettled
                 ? .settled(payable.named.summary, report.account, report.reported)
-                : try unsigned(payable, after: report)
+                : try unsignedRow(written, payable, after: report, isList: isList, in: records)
         } catch {
             guard written.repeats(report, from: sender, among: payments) else { throw error }
             return .settled(report.payment.summary, report.account, report.reported)
         }
     }
 
-    private func checked(_ row: Row, _ parts: [Int: ChainPart], _ forecast: inout RulesForecast) throws -> CheckedRow {
+    private func unsignedRow(
+        _ written: WrittenPayment, _ payable: Payable, after report: PaymentReport?, isList: Bool, in records: Records
+    ) throws -> Row {
+        let terms = try records.completing(
+            written.review, of: written.id, inList: written.list, caller: payments.caller)
+        let order = Order<UnreadChain>(
+            note: written.note, transfer: [], effect: [], summary: PaymentSummary(), continues: true, review: terms)
+        var payment =
+            report?.payment
+            ?? Payment(
+                key: 0, id: nil, effect: [], created: .now, summary: order.summary,
+                phase: .waiting(nil, continues: false), since: .now)
+        if let recovered = terms.recovered { payment.review.merge(recovered: recovered) }
+        let rejection =
+            isList ? payment.review.rejectionOfRow(sendsAgain: terms.sendsAgain) : payment.rejection(repeatedBy: order)
+        guard let rejection, !payment.continues(as: payments.caller) else {
+            return .toPay(payable, earlier: report?.reported, payment.accepting(order).review)
+        }
+        return .rejected(payable, earlier: report?.reported, rejection)
+    }
+
+    // MARK: The rules
+
+    /// People approve only after the rows that need no approval have been paid.
+    private func outcomes(
+        of rows: [Row], _ parts: [Int: ChainPart], _ forecast: inout RulesForecast
+    ) throws -> [RulesForecast.Outcome?] {
+        let submitted = try rows.map { row -> RulesForecast.Outcome? in
+            guard case .toPay(let payable, _, let review) = row, let part = parts[payable.place] else { return nil }
+            return forecast.submit(try part.use(of: payable), by: payments.caller, after: review)
+        }
+        return submitted.map { $0.map { forecast.approve($0) } }
+    }
+
+    private func checked(_ row: Row, _ outcome: RulesForecast.Outcome?, _ parts: [Int: ChainPart]) -> CheckedRow {
         var checked = CheckedRow()
         switch row {
         case .invalid(let error): checked.error = SignerRefusal(error)
@@ -191,18 +215,19 @@ struct ListCheck: Sendable {
             checked.describe(payable.named.summary, on: payable.named.chain, from: parts[payable.place]?.payer.address)
             checked.wasRejected = true
             checked.rejectedBy = rejection.name
+            checked.listRejected = rejection.listTime?.milliseconds
             checked.explanation = rejection.sentence
             checked.payment = earlier
         case .toPay(let payable, let earlier, let review):
             let (named, part) = (payable.named, parts[payable.place])
-            let outcome = try part.map {
-                forecast.add(try $0.use(of: payable), by: payments.caller, requiringApprovals: review.requiresApprovals)
-            }
             checked.describe(named.summary, on: named.chain, from: part?.payer.address)
-            checked.wasRejected = !review.rejections.isEmpty
-            checked.rejectedBy = review.rejections.last?.name
+            checked.wasRejected = review.wasRejectedAlone
+            checked.rejectedBy = review.rejections.last?.name ?? review.sentAfter?.name
+            checked.listRejected = review.wasRejectedAlone ? nil : review.sentAfter?.time.milliseconds
             checked.token = named.asset.contract?.description
-            checked.forecast = outcome?.reason?.rawValue ?? CheckedRow.permitted
+            checked.forecast = outcome?.word ?? CheckedRow.permitted
+            checked.waitsForBudget = outcome?.waitsForBudget == true
+            checked.exceedsLimit = outcome?.exceedsLimit == true
             checked.explanation = outcome?.explanation
             checked.payment = earlier
             checked.warning = named.warning

@@ -21,6 +21,7 @@ struct WrittenPayment: Sendable {
     let to: JSONNode
     let amount: JSONNode
     let chain: JSONNode?
+    let review: ReviewTerms
 
     init(_ terms: OrderTerms) throws {
         id = try PaymentID(JSONNode(text: terms.id, named: "id"))
@@ -30,6 +31,7 @@ struct WrittenPayment: Sendable {
         to = try JSONNode(text: terms.to, named: "to").short()
         amount = try JSONNode(text: terms.amount, named: "amount").short()
         chain = try terms.chain.map { try JSONNode(text: $0, named: "chain").short() }
+        review = ReviewTerms(requiresApprovals: terms.requiresApprovals, sendsAgain: terms.sendsAgain)
     }
 
     static func sender(_ address: String?) throws -> JSONNode? {
@@ -47,12 +49,13 @@ struct WrittenPayment: Sendable {
     /// - Parameter sender: the field `from`.
     func repeats(_ report: PaymentReport, from sender: JSONNode?, among payments: Payments) -> Bool {
         let (summary, account) = (report.payment.summary, report.account)
+        let isAsOrdered = !review.requiresApprovals || report.payment.review.requiresApprovals
         guard let served = payments.chains.first(where: { $0.owns(account) }),
             chain.map({ (try? $0.string()).flatMap(ChainName.init) == account.chain }) ?? true,
             (sender.map { try? account.chain.network.address(in: $0) } ?? served.context.payers[0].address)
                 == account.sender,
-            report.isSettled || report.payment.continues(as: payments.caller), let text = try? to.string(),
-            let amount = (try? amount.string()).flatMap(Self.plain)
+            report.isSettled || report.payment.continues(as: payments.caller) && isAsOrdered,
+            let text = try? to.string(), let amount = (try? amount.string()).flatMap(Self.plain)
         else { return false }
         let address = try? account.chain.network.address(in: to).description
         let isSameRecipient = text == summary.name || address != nil && address == summary.recipient
@@ -101,7 +104,7 @@ struct PaymentTerms: Sendable {
         summary.list = written.list
         do {
             let resolved = try await payments.chains[place].accept(named, from: payer)
-            try await resolved.pay(written.id, written.note, summary)
+            try await resolved.pay(written.id, written.note, summary, written.review)
             return named.warning
         } catch let error as SignerError where error.isOfNode && error.lacksFunds {
             // People get the way out. Programs get the node's own error, which their libraries know.

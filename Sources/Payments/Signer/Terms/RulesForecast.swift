@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import PaymentEngine
 import Rules
 import SignerAPI
 import TextFormats
@@ -13,9 +14,22 @@ struct RulesForecast {
     struct Outcome {
         /// nil if it would be signed at once.
         let reason: Reason?
-        let explanation: String?
+        var explanation: String?
         /// The first budget that has too little left, also if a later rule permits the payment.
         var shortBudget: ShortBudget?
+        /// Whether nothing but its fee keeps a rule from permitting it.
+        var isFeeTooHigh = false
+        /// Whether each rule for it has a budget whose whole limit is too small.
+        var exceedsLimit = false
+        /// Whether it must wait for room in a budget, once it's approved.
+        var waitsForBudget = false
+        /// What it takes of the budgets, once it's approved.
+        var costs: [(budget: Budget, cost: WholeUnits)] = []
+        /// Whether it asks people only because no enclave holds the grant.
+        var lacksGrant = false
+
+        /// For the signer's API; nil if it would be signed at once.
+        var word: String? { isFeeTooHigh ? SignerError.Cause.feeTooHigh.rawValue : reason?.rawValue }
     }
 
     struct ShortBudget {
@@ -35,6 +49,8 @@ struct RulesForecast {
     private var taken: [String: WholeUnits] = [:]
     /// The same with the payments that it has too little for.
     private var wanted: [String: WholeUnits] = [:]
+    /// What approved payments would take once there is room.
+    private var deferred: [String: WholeUnits] = [:]
 
     /// - Parameter holder: the run with the grant.
     init(_ rules: SigningRules, holder: RunStatus?) {
@@ -45,39 +61,111 @@ struct RulesForecast {
         atStart = left
     }
 
-    /// The first rule that matches decides. If its budgets are short, its fallbacks do.
+    /// For a payment that is approved at once, if it needs approvals.
     ///
     /// - Parameter feeMargin: coins that count against the budgets beside the fee.
-    mutating func add(
-        _ use: WalletUse, by caller: String, requiringApprovals: Bool = false, feeMargin: Amount = .zero
+    mutating func add(_ use: WalletUse, by caller: String, feeMargin: Amount = .zero) -> Outcome {
+        approve(ruling(on: use, by: caller, requiringApprovals: false, feeMargin: feeMargin))
+    }
+
+    /// For a payment of the signer, which waits out a passing condition unless it's held. A request that waits for
+    /// people takes nothing of a budget until ``approve(_:)``.
+    mutating func submit(_ use: WalletUse, by caller: String, after review: Review) -> Outcome {
+        var outcome = ruling(on: use, by: caller, requiringApprovals: review.requiresApprovals, feeMargin: .zero)
+        let rule = rules.match(use, by: caller)?.rule
+        let asksPeople = outcome.reason == .approvalRequired
+        if review.requiresApprovals, rule != nil {
+            let cause = review.isHeldBySender ? "You hold it for approval." : Self.cause(ofHold: review)
+            if asksPeople || outcome.reason == .notPermitted {
+                outcome.explanation = [cause, outcome.explanation].compactMap(\.self).joined(separator: " ")
+            }
+            return outcome
+        }
+        let way = asksPeople ? " To ask approvers instead, add --hold." : ""
+        if asksPeople, outcome.lacksGrant {
+            return Outcome(reason: .noGrant, explanation: "No enclave holds the budget grant.\(way)")
+        }
+        guard rule == nil || asksPeople && outcome.shortBudget == nil,
+            let (nearest, failure) = rules.nearest(to: use, by: caller, before: rule?.name),
+            PassingCondition(reason: Reason.notPermitted.rawValue, condition: failure.condition) == .highFee
+        else { return outcome }
+        let cause = rules.refusal(of: use, closest: nearest, failure, noun: "payment")
+        return Outcome(
+            reason: .notPermitted, explanation: "\(cause) It waits for fees to drop.\(way)", isFeeTooHigh: true)
+    }
+
+    private static func cause(ofHold review: Review) -> String {
+        if review.wasRejectedAlone { return "This ID was rejected before." }
+        guard let rejection = review.sentAfter else { return "This ID has waited for approval before." }
+        return "\(ForeignText.quoted(rejection.name)) rejected this list, so it's marked as sent again."
+    }
+
+    /// Counts a payment that people have approved. Any other outcome stays as it is.
+    mutating func approve(_ outcome: Outcome) -> Outcome {
+        var outcome = outcome
+        if let short = outcome.costs.first(where: { shortage(of: $0.budget, for: $0.cost) != nil }) {
+            for (budget, cost) in outcome.costs { deferred[budget.name] = deferred[budget.name, default: .zero] + cost }
+            let wait = "It then waits for room in the budget \(ForeignText.quoted(short.budget.name))."
+            outcome.explanation = [outcome.explanation, wait].compactMap(\.self).joined(separator: " ")
+            outcome.waitsForBudget = true
+        } else {
+            take(outcome.costs)
+        }
+        return outcome
+    }
+
+    private mutating func take(_ costs: [(budget: Budget, cost: WholeUnits)]) {
+        for (budget, cost) in costs { taken[budget.name] = taken[budget.name, default: .zero] + cost }
+    }
+
+    /// The first rule that matches decides. If its budgets are short, its fallbacks do.
+    private mutating func ruling(
+        on use: WalletUse, by caller: String, requiringApprovals: Bool, feeMargin: Amount
     ) -> Outcome {
         guard let first = rules.match(use, by: caller) else { return refusal(of: use, by: caller) }
-        for (budget, cost) in Self.costs(of: first, plus: feeMargin) {
-            wanted[budget.name] = wanted[budget.name, default: .zero] + cost
+        if !requiringApprovals || first.rule.approvals > 0 {
+            for (budget, cost) in Self.costs(of: first, plus: feeMargin) {
+                wanted[budget.name] = wanted[budget.name, default: .zero] + cost
+            }
         }
         var shortage: Outcome?
         var ceiling: ShortBudget?
+        var exceedsLimit = true
         for match in rules.fallbacks(from: first, use, by: caller, requiringApprovals: requiringApprovals) {
             let costs = Self.costs(of: match, plus: feeMargin)
             if let found = costs.compactMap({ self.shortage(of: $0.budget, for: $0.cost) }).first {
                 shortage = shortage ?? found
                 if match.rule.approvals > 0 { ceiling = found.shortBudget }
+                if costs.allSatisfy({ $0.cost <= $0.budget.limit }) { exceedsLimit = false }
                 continue
             }
-            for (budget, cost) in costs { taken[budget.name] = taken[budget.name, default: .zero] + cost }
-            guard match.rule.approvals == 0 else { return Self.approvals(under: match.rule, after: shortage) }
+            guard match.rule.approvals == 0 else {
+                var outcome = Self.approvals(under: match.rule, after: shortage)
+                outcome.costs = costs
+                outcome.lacksGrant = shortage?.reason == .noGrant
+                return outcome
+            }
+            take(costs)
             return Outcome(reason: nil, explanation: nil, shortBudget: shortage?.shortBudget)
         }
-        if let shortage { return Self.refusal(after: shortage, ceiling: ceiling) }
-        let explanation =
-            "This ID was, or may have been, rejected, so it requires approvals. No rule with approvals applies to it."
-        return Outcome(reason: .notPermitted, explanation: explanation)
+        guard let shortage else {
+            return Outcome(reason: .notPermitted, explanation: "No rule with approvals applies to it.")
+        }
+        var outcome = Self.refusal(after: shortage, ceiling: ceiling)
+        if exceedsLimit, outcome.reason == .overBudget, let budget = ceiling ?? shortage.shortBudget {
+            outcome.exceedsLimit = true
+            outcome.explanation = "This is more than the whole budget \(ForeignText.quoted(budget.name))."
+        }
+        return outcome
     }
 
     /// What the payments so far need of each budget.
     var budgets: [CheckedBudget] {
         rules.budgets.compactMap { budget in
-            guard let needed = [wanted[budget.name], taken[budget.name]].compactMap(\.self).max() else { return nil }
+            let approved = deferred[budget.name].map { $0 + taken[budget.name, default: .zero] }
+            guard let needed = [wanted[budget.name], taken[budget.name], approved].compactMap(\.self).max() else {
+                return nil
+            }
             let exceedsLimit = needed > budget.limit
             let status = exceedsLimit ? nil : statuses.first { $0.name == budget.name }
             return CheckedBudget { checked in

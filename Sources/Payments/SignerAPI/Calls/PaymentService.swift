@@ -13,6 +13,9 @@ package protocol PaymentService: Sendable {
     func cancel(_ name: String) async throws -> ReportedPayment
     /// Pays nothing.
     func check(_ list: ListToCheck) async throws -> CheckedList
+    /// Records which rows of a list are still to come.
+    func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement
+
     /// Lets the signer accept new IDs again.
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses
     /// Stops the signer, and imports a part of the audit log.

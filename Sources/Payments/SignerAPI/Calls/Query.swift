@@ -24,6 +24,17 @@ struct Query {
 
     subscript(name: String) -> String? { values[name] }
 
+    /// Decodes it as a form does, so `+` is a space.
+    func text(_ name: String) throws(RequestError) -> String? {
+        guard let text = values[name] else { return nil }
+        guard
+            let decoded = text.replacing("+", with: " ")[...].percentDecoded.flatMap({
+                String(validating: $0, as: UTF8.self)
+            })
+        else { throw RequestError(.badEncoding, name, "must be percent-encoded UTF-8") }
+        return decoded
+    }
+
     func number(_ name: String, in limits: ClosedRange<Int64> = .min ... .max) throws(RequestError) -> Int64? {
         guard let text = values[name] else { return nil }
         guard let number = Int64(text) else { throw RequestError(.wrongType, name, "must be a number") }

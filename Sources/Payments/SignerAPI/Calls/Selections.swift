@@ -3,6 +3,7 @@
 
 import ChainNaming
 package import Contract
+import TextFormats
 
 /// The query of `GET payments`.
 package struct PaymentSelection: Sendable {
@@ -13,14 +14,17 @@ package struct PaymentSelection: Sendable {
     private static let before = Field("before", Forms.count, "Only return payments with a number lower than this.")
     private static let limit = Field(
         "limit", Forms.count(in: limits), "The maximum number of payments to return. Defaults to 100.")
-    static let parameters = Fields([state, before, limit])
+    private static let list = Field("list", Text(), "Only return the payments of this list.")
+    static let parameters = Fields([state, list, before, limit])
 
     package let state: StateName?
+    package let list: String?
     /// Only lower numbers.
     package let before: Int64?
     package let limit: Int64
 
-    package init(state: StateName? = nil, before: Int64? = nil, limit: Int64 = 100) {
+    package init(state: StateName? = nil, list: String? = nil, before: Int64? = nil, limit: Int64 = 100) {
+        self.list = list
         self.state = state
         self.before = before
         self.limit = limit
@@ -32,13 +36,17 @@ package struct PaymentSelection: Sendable {
         state = try given[Self.state.name].map { word throws(RequestError) in
             try Self.state.form.read(JSONNode(text: word, named: Self.state.name))
         }
+        list = try given.text(Self.list.name)
         before = try given.number(Self.before.name)
         limit = try given.number(Self.limit.name, in: Self.limits) ?? 100
     }
 
     /// The part of a URL after its question mark.
     package var query: String {
-        let filters = [state.map { "\(Self.state.name)=\($0.rawValue)" }, before.map { "\(Self.before.name)=\($0)" }]
+        let filters = [
+            state.map { "\(Self.state.name)=\($0.rawValue)" }, before.map { "\(Self.before.name)=\($0)" },
+            list.map { "\(Self.list.name)=" + $0.utf8.map { "%" + Hex.encode([$0]) }.joined() },
+        ]
         return (["\(Self.limit.name)=\(limit)"] + filters.compactMap(\.self)).joined(separator: "&")
     }
 }

@@ -21,15 +21,16 @@ package enum SignerRole: String, CaseIterable, Sendable {
 
 /// The calls of the signer's API. The server routes by their declarations, and the tool's client calls by them.
 package enum SignerCall: CaseIterable, Equatable, Sendable {
-    case pay, list, show, cancel, check, confirm, recover, balances, events, budgets
+    case pay, list, show, cancel, check, announce, confirm, recover, balances, events, budgets
     /// A call of the gateway, to which the signer adds the wallet and the caller's signature.
     case wallet(WalletRequest.Call)
     case signBatch, rpc, publicKeys, signBytes, upcheck, healthcheck, ready, metrics, openAPI
 
     /// `namedAddress` is missing, because it would give the addresses of wallets that the signer does not serve.
     package static let allCases: [Self] = [
-        .list, .pay, .show, .cancel, .check, .confirm, .recover, .balances, .events, .budgets, .wallet(.sign),
-        .signBatch, .wallet(.address), .wallet(.account), .wallet(.create), .wallet(.export), .rpc, .publicKeys,
+        .list, .pay, .show, .cancel, .check, .announce, .confirm, .recover, .balances, .events, .budgets,
+        .wallet(.sign), .signBatch, .wallet(.address), .wallet(.account), .wallet(.create), .wallet(.export), .rpc,
+        .publicKeys,
         .signBytes, .upcheck, .healthcheck, .ready, .metrics, .openAPI,
     ]
 
@@ -77,6 +78,10 @@ package enum SignerCall: CaseIterable, Equatable, Sendable {
             Self.post(
                 "/payments/check", "check", "Check a list of payments without paying anything.", SignerRole.allCases,
                 .object(ListToCheck.self), .object(CheckedList.self))
+        case .announce:
+            Self.post(
+                "/lists", "announce", "Tell approvers which rows of a list are still to come. This pays nothing.",
+                [.pay], .object(AnnouncedList.self), .object(StoredAnnouncement.self))
         case .confirm:
             Self.post(
                 "/payments/confirm", "confirm", "Confirm that the journal contains every ID that has been paid.",

@@ -20,6 +20,7 @@ extension SignerError.Cause {
         case .journalRequired: "There is no [journal](../operating/journal.md)."
         case .journalUnavailable: "The journal can't be used at the moment. Try again later."
         case .noncePending: "An earlier transaction must be mined or expire first. Try again later."
+        case .feeTooHigh: "The fee is over a limit. The payment continues once fees drop."
         case .paymentClosed: "The payment has ended unpaid."
         case .cannotCancel: "It's too late to cancel."
         case .screeningDenied: "[Screening](../operating/screening.md) refused the payment."

@@ -51,8 +51,11 @@ package struct CheckedRow: APIObject {
     package var from: String?
     package var wasRejected = false
     package var rejectedBy: String?
+    package var listRejected: Int64?
     package var token: String?
     package var forecast: String?
+    package var waitsForBudget = false
+    package var exceedsLimit = false
     package var explanation: String?
     package var payment: ReportedPayment?
     package var warning: String?
@@ -71,11 +74,20 @@ package struct CheckedRow: APIObject {
             "True if a person rejected this ID. Only new approvals can pay it."),
         Member(\.rejectedBy, "rejected_by", Text().optional, "Who rejected it, if a person did."),
         Member(
+            \.listRejected, "list_rejected_ms", Forms.count.optional,
+            "When a person last rejected its whole list, unless this row was rejected alone."),
+        Member(
             \.token, "token", Text().optional,
             "The token's contract or mint address, if the row still has to be paid."),
         Member(
             \.forecast, "forecast", Forms.word(forecasts).optional,
             "What the rules would decide, if the row still has to be paid."),
+        Member(
+            \.waitsForBudget, "waits_for_budget", TrueOrAbsent(),
+            "With `approval_required`: true if it must then wait for room in a budget."),
+        Member(
+            \.exceedsLimit, "exceeds_limit", TrueOrAbsent(),
+            "With `over_budget`: true if it's over a whole limit, so waiting doesn't help."),
         Member(\.explanation, "explanation", Text().optional, "The reason for the forecast."),
         Member(
             \.payment, "payment", Nested<ReportedPayment>().optional,
@@ -87,11 +99,12 @@ package struct CheckedRow: APIObject {
 
     package init() {}
 
-    /// The forecast for a row that would be signed at once. The others are reasons of the gateway.
+    /// The forecast for a row that would be signed at once. The others are reasons of errors.
     package static let permitted = "permitted"
 
     private static let forecasts =
         [permitted] + [Reason.approvalRequired, .notPermitted, .overBudget, .noGrant].map(\.rawValue)
+        + [SignerError.Cause.feeTooHigh.rawValue]
 }
 
 /// What a list needs of one asset.

@@ -12,6 +12,8 @@ package struct OrderTerms: APIObject {
     package var note: String?
     package var chain: String?
     package var list: String?
+    package var requiresApprovals = false
+    package var sendsAgain = false
 
     /// The signer compares this field with an `Idempotency-Key` before it reads the others.
     package static let idField = "id"
@@ -34,6 +36,13 @@ package struct OrderTerms: APIObject {
         Member(
             \.list, "list", Text().optional,
             "A name of 1 to 128 bytes. People approve the payments with the same name together."),
+        Member(
+            \.requiresApprovals, "require_approvals", TrueOrAbsent(),
+            "Hold the payment until people approve it, even if a budget would pay it. A repeat can add this while the "
+                + "payment is waiting."),
+        Member(
+            \.sendsAgain, "send_again", TrueOrAbsent(),
+            "If the payment was rejected with its whole list, ask for approval again."),
     ]
 
     package init() {}

@@ -34,6 +34,9 @@ package struct ReportedPayment: APIObject {
     package var blockTime: String?
     package var rejectedBy: String?
     package var list: String?
+    package var listRejected: Int64?
+    package var requiresApprovals = false
+    package var isWithdrawing = false
     package var warning: String?
     /// Why a node has refused it. The API doesn't have this, so only a signer in the same process reports it.
     package var nodeCauses: [NodeRejection] = []
@@ -77,6 +80,12 @@ package struct ReportedPayment: APIObject {
             \.blockTime, "block_time", Forms.time.optional, "When the transaction was mined, if the node reports it."),
         Member(\.rejectedBy, "rejected_by", Text().optional, "Who rejected it, if a person did."),
         Member(\.list, "list", Text().optional, "The name of the list that it belongs to."),
+        Member(
+            \.listRejected, "list_rejected_ms", Forms.count.optional,
+            "When a person last rejected its whole list, in milliseconds since 1970."),
+        Member(
+            \.requiresApprovals, "require_approvals", TrueOrAbsent(), "True if its sender has held it for approval."),
+        Member(\.isWithdrawing, "withdrawing", TrueOrAbsent(), "True until its request has left the approvers' inbox."),
         Member(
             \.warning, "warning", Text().optional,
             "When a payment is submitted or checked: the recipient resembles an address in the rules."),

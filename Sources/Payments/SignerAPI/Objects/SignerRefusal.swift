@@ -18,6 +18,7 @@ package struct ErrorFields: APIObject {
     package var retryAfter: Int64?
     package var rejectedBy: String?
     package var rejectionReason: String?
+    package var listRejected: Int64?
 
     package static let members: [Member<Self>] = [
         Member(\.sentence, "error", Text(), "What happened."),
@@ -36,6 +37,7 @@ package struct ErrorFields: APIObject {
             "With `over_budget`: how long until the budget has enough, if it ever will."),
         Member(\.rejectedBy, "rejected_by", Text().optional, "Who rejected it, if a person did."),
         Member(\.rejectionReason, "rejection_reason", Text().optional, "The reason that they gave."),
+        Member(\.listRejected, "list_rejected_ms", Forms.count.optional, "When, if they rejected the whole list."),
     ]
 
     package init() {}

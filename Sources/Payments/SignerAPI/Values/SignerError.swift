@@ -33,6 +33,7 @@ package struct SignerError: Error, Sendable {
         case journalRequired = "journal_required"
         case journalUnavailable = "journal_unavailable"
         case noncePending = "nonce_pending"
+        case feeTooHigh = "fee_too_high"
         case insufficientFunds = "insufficient_funds"
         case unknownPayment = "unknown_payment"
         /// The payment was never paid, and its ID can't be used again.
@@ -53,7 +54,7 @@ package struct SignerError: Error, Sendable {
                 .cannotCancel, .unknownCursor:
                 409
             case .gatewayUnavailable, .forgedAnswer, .nodeUnavailable, .nodeRefused, .outcomeUnknown: 502
-            case .journalUnavailable, .noncePending, .screeningPending: 503
+            case .journalUnavailable, .noncePending, .feeTooHigh, .screeningPending: 503
             case .screeningDenied, .screeningRequired: 403
             }
         }
@@ -66,6 +67,10 @@ package struct SignerError: Error, Sendable {
         case slowSimulation
         /// The gateway or the enclave doesn't know a field of the signer's request.
         case outdatedGateway
+        /// The payment waits for something that ends by itself, instead of asking people.
+        case passingCondition
+        /// The sender requires approvals, and no rule with approvals permits the payment.
+        case noApprovers
     }
 
     package let reason: String
@@ -252,20 +257,20 @@ package struct GatewayDecision: Sendable {
     package let cause: String?
     /// The same in a few words.
     package let briefCause: String?
-    /// Whether it needs approvals only for now, as while fees are high.
-    package let hasPassingCause: Bool
+    /// Set if it needs approvals only for now.
+    package let passingCondition: PassingCondition?
     package let approvalsNeeded: Int?
 
     package init(
         lacksApprovals: Bool, isOfMaxFee: Bool, inboxRequest: String?, cause: String?, briefCause: String?,
-        hasPassingCause: Bool, approvalsNeeded: Int?
+        passingCondition: PassingCondition?, approvalsNeeded: Int?
     ) {
         self.lacksApprovals = lacksApprovals
         self.isOfMaxFee = isOfMaxFee
         self.inboxRequest = inboxRequest
         self.cause = cause
         self.briefCause = briefCause
-        self.hasPassingCause = hasPassingCause
+        self.passingCondition = passingCondition
         self.approvalsNeeded = approvalsNeeded
     }
 }

@@ -140,6 +140,11 @@ extension Names.KnownAddress {
 extension Names.KnownAsset {
     /// What members vouch for with its entry.
     package var statement: Statement {
+        if contract == nil, let known = Network.all.first(where: { $0.name == network }),
+            let title = chainID?.knownName(on: known)
+        {
+            return ("Asset", "Fees on \(title) are paid in \(symbol)")
+        }
         let chain = network + (chainID.map { " \($0)" } ?? "")
         let what = contract.map { "the token \($0), with \(decimals) decimals" } ?? "the coin"
         return ("Asset", "\(symbol) on \(chain) is \(what)")

@@ -42,9 +42,11 @@ const rejectionMessage = (approval, reason) => `renclave/rejection/v1\0${approva
 // match whole lines, so a line that has more than they know is shown as it is.
 
 const UNIT = pattern`[\w.-]+|${SCREEN_PHRASE.unnamedCoin}`;
-const NAMED = /(?<address>\w+)(?: \("(?<name>[^"]*)"\))?/;
+// A name can have quotation marks of its own. It ends at the first `")` that ends a word.
+const NAME = /(?:(?!"\)(?:$|[ ;,])).)*/;
+const NAMED = pattern`(?<address>\w+)(?: \("(?<name>${NAME})"\))?`;
 const TRANSFER = pattern`^(?<amount>[\d.]+ ${UNIT}) ${SCREEN_PHRASE.to} ${NAMED}(?<rest>\W.*)?$`;
-const TOKEN_SOURCE = pattern` ${SCREEN_PHRASE.tokenAccount} \w+(?: \("[^"]*"\))?`;
+const TOKEN_SOURCE = pattern` ${SCREEN_PHRASE.tokenAccount} \w+(?: \("${NAME}"\))?`;
 const TOKEN_ACCOUNT = pattern`^${TOKEN_SOURCE}; ${SCREEN_PHRASE.accountOwner} ${NAMED}$`;
 const OWN_WALLET = pattern`^(?<address>\w+) ${SCREEN_PHRASE.ownWallet} "(?<name>[^"]*)"$`;
 const TOKEN_CALL =

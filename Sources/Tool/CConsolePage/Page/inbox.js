@@ -26,6 +26,7 @@ function readProgress(entry) {
     approvals: asObjects(entry.approvals, 512).filter((each) => !each.void)
       .map((each) => ({ name: asText(each.name), isByPasskey: "authenticator_data" in each })),
     rejection: entry.rejection ? { name: asText(rejection.name), reason: bounded(rejection.reason) } : null,
+    isRejectedWithList: rejection.whole_list === true,
     transaction: asText(entry.transaction_id),
     warning: bounded(entry.warning),
     list: shortened(asText(entry.list), 128), acceptsPasskeyLists: entry.passkey_lists === true,
@@ -82,7 +83,7 @@ function withoutSuperseded(entries) {
 async function loadInbox(comingOverview) {
   const [requests, all] = await Promise.all(
     [loadRequests(comingOverview), loadProposals(comingOverview).catch(() => [])]);
-  const proposals = all.filter(({ state }) => state === "waiting");
+  const proposals = all.filter(({ state }) => state === "waiting" || state === "outdated");
   const current = withoutSuperseded(requests.entries);
   const lists = await listsIn(current);
   const singles = [...current.filter(({ list }) => !list), ...lists.flatMap(({ exceptions }) => exceptions)];

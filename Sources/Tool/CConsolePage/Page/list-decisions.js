@@ -8,7 +8,8 @@ const DECISIONS_AT_ONCE = 100;
 
 /**
  * @typedef {{name: string, member: string, passkey: string}} Person
- * @typedef {{approval: any, body: {request: string, name: string, list_path: string, reason?: string}}} Decision
+ * @typedef {{approval: any, isOfList?: boolean,
+ *   body: {request: string, name: string, list_path?: string, reason?: string}}} Decision
  * @typedef {Decision & {problem: string}} FailedDecision
  */
 
@@ -76,7 +77,8 @@ async function sendDecisions(decisions, showProgress) {
   try {
     for (const batch of batches) {
       showProgress(sent);
-      const answer = await call("/inbox/decisions", { decisions: batch.map(({ body }) => body) });
+      const answer = await call("/inbox/decisions",
+        { decisions: batch.map(({ body }) => body), whole_list: batch[0].isOfList });
       const results = asObjects(answer.results);
       failed.push(...batch.map((each, place) => ({ ...each, problem: problemWith(each, results[place]) }))
         .filter(({ problem }) => problem));

@@ -56,7 +56,9 @@ class Delivery {
       update("asked");
     };
     fill(this.element,
-      saved.length > 0 && el("p.notice.good", `Saved ${decisionsInWords(saved)} as `, foreign(saved[0].body.name), "."),
+      saved.length > 0 && el("p.notice.good",
+        saved[0].isOfList ? "Rejected the whole list as " : `Saved ${decisionsInWords(saved)} as `,
+        foreign(saved[0].body.name), "."),
       this.missesPeers && el("p.notice.bad", "Not all other gateways saved your decisions. ",
         "They can still sign a rejected payment until they catch up."),
       failed.length === 0 ? el("a.button.primary", { href: "#inbox" }, "Back to the inbox") : [

@@ -201,13 +201,14 @@ function cardsOf(rows, people) {
  * @param {string} id
  */
 async function loadList(comingOverview, id) {
-  const { lists, people, unread } = await loadInbox(comingOverview);
+  const [{ lists, people, unread }, { reports }] = await Promise.all([loadInbox(comingOverview), loadReports()]);
   const found = lists.find((each) => each.id === id);
-  return { found, people, unread, warnedID: await groupID(found?.warned ?? []) };
+  const parts = found && reportedParts(found, reports);
+  return { found, people, unread, parts, warnedID: await groupID(found?.warned ?? []) };
 }
 
 /** @param {Awaited<ReturnType<typeof loadList>>} answer */
-function showList({ found, people, unread, warnedID }) {
+function showList({ found, people, unread, parts, warnedID }) {
   if (!found) {
     return empty("This list is not in the inbox", "It may have expired.", "inbox",
       el("a.button", { href: "#inbox" }, "Open the inbox"));
@@ -218,6 +219,7 @@ function showList({ found, people, unread, warnedID }) {
   const rejectedFirst = [...decided].sort((one, other) => Number(!one.rejection) - Number(!other.rejection));
   return [
     el("p.list-name", el("strong", "“", foreign(name), "”"), " from ", foreign(caller)), unreadNotice(unread),
+    wholeListCard(found, parts, people),
     [...Delivery.unfinished].filter(({ listID }) => listID === id).map(({ element }) => el("div.card", element)),
     cards.length > 0 && cards.length + exceptions.length > 1 && el("p.notice.wait",
       `${counted(ordinary.length + warned.length + exceptions.length, "payment")} are waiting. `,

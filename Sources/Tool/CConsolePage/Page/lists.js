@@ -50,7 +50,9 @@ async function readList(entries, byID) {
   const [rows, exceptions] = [[], []];
   for (const entry of waiting) {
     const { approval, payment } = entry;
-    const states = (byID.get(callersPaymentID(entry)) ?? []).map(({ state }) => state);
+    // A row that was rejected with its whole list can come again with that list.
+    const states = (byID.get(callersPaymentID(entry)) ?? [])
+      .filter(({ state, isRejectedWithList }) => state !== "rejected" || !isRejectedWithList).map(({ state }) => state);
     const mayBePaid = states.includes("approved") || states.includes("signed");
     if (!payment) {
       exceptions.push({ ...entry, exception: textOf(approval.summary, SUMMARY.lookAlike) ? "lookAlike" : "notPlain" });

@@ -99,6 +99,7 @@ function showPayments({ month, payments: signed, gaps, begins, own, reports, fai
   const payments = withReports(signed, reports);
   const all = paymentLines(payments).map((line) => withOwnWallet(line, own));
   const [results, status] = [el("div.stack.payments"), el("p.spoken", { role: "status" })];
+  const unlogged = month.until > Date.now() ? unloggedIn(payments, reports) : [];
   let found = all;
   const fileName = () =>
     `payments-${month.name}${found.length < all.length ? "-search" : ""}${gaps.length ? "-incomplete" : ""}.csv`;
@@ -107,9 +108,12 @@ function showPayments({ month, payments: signed, gaps, begins, own, reports, fai
     found = matchingLines(all);
     menu.inert = !found.some(({ payment }) => payment.mayPay);
     results.style.setProperty("--fraction", fractionWidth(found));
-    fill(status, isNarrowed() && `${found.length} found`);
+    const unsigned = searchReported(unlogged, paymentSearch);
+    fill(status, isNarrowed() && `${found.length + unsigned.length} found`);
     fill(results, paymentResults(found, gaps.length > 0),
-      !found.length && (all.length ? empty("Nothing matches", "Try a different search or fewer filters.", "search")
+      unsigned.length > 0 && section("Not in this month’s audit log", reportedRows(unsigned)),
+      !found.length && !unsigned.length && (all.length
+        ? empty("Nothing matches", "Try a different search or fewer filters.", "search")
         : empty(`No payments in ${monthTitle(month)}`, "Payments appear here if the gateway has `AUDIT_FILE` set.",
           "payments")));
   };
@@ -126,7 +130,7 @@ function showPayments({ month, payments: signed, gaps, begins, own, reports, fai
       "The gateway didn’t return your wallets’ addresses, so internal transfers may be counted as payments."),
     failure && reportsFailure(failure),
     reports.length > 0 && el("div.reported", el("p.source", "States and fees paid come from your signers."),
-      reports.map(({ source }) => sourceNote(source)), month.until > Date.now() && unloggedPayments(payments, reports)),
+      reports.map(({ source }) => sourceNote(source)), unloggedPayments(unlogged)),
     results, status,
     el("p.source", prose(`Signed doesn’t mean paid: only the chain shows what was executed. Times are in UTC. ${
       Number.isFinite(begins) && begins > month.since ? `The audit log begins on ${moment(begins)}. ` : ""

@@ -5,7 +5,7 @@
 
 const PROPOSAL_STATES = {
   waiting: ["wait", "Waiting"], loaded: ["good", "Loaded"], dropped: ["plain", "Dropped"],
-  outdated: ["plain", "Outdated"],
+  outdated: ["bad", "Outdated · not active"],
 };
 const CHANGED_LINE = pattern`^${[CHANGE_PHRASE.added, CHANGE_PHRASE.removed]} `;
 const MORE_LINES = pattern`^\d+ ${CHANGE_PHRASE.moreLines}$`;
@@ -90,7 +90,11 @@ function showProposal({ proposal, reports }) {
         drop && row("Dropped by", foreign(drop.name), ": “", foreign(drop.reason), "”")),
       state === "waiting" && [
         el("p.muted", "Members approve on their own machines. The command shows the changes before they sign. The "
-          + "last approval loads the rules."), command(`renclave inbox approve ${id}`)]),
+          + "last approval loads the rules."), command(`renclave inbox approve ${id}`)],
+      state === "outdated" && [
+        el("p.notice.bad", "Other rules were loaded first, so this change is not active. A member can propose it "
+          + "again:"), command(`renclave rules propose --again ${id}`),
+        el("p.muted", prose(`If it’s no longer needed: \`renclave inbox reject ${id} --reason TEXT\``))]),
     resumingSection(reports),
     section(countOfChanges(changes), changes.length > 0 && list(changes.map(changeRow))),
     el("p.source", "This list isn’t verified. Rely on the changes that the command shows."),

@@ -39,6 +39,15 @@ const readReportedPayment = (payment, source) => ({
   isFinal: payment.final === true, resumes: payment.open === true, source,
 });
 
+/** @param {any} reported */
+const readReportedList = (reported) => ({
+  ...textFields(reported, "name"),
+  parts: asObjects(reported.parts, 16).map((part) => ({
+    ...textFields(part, "state"), count: isCount(part.count) ? part.count : 0,
+    totals: asObjects(part.totals, 256).map((total) => textFields(total, "chain", "amount")),
+  })),
+});
+
 /**
  * @param {any} report
  * @param {number} now by the gateway's clock
@@ -51,6 +60,7 @@ function readReport(report, now) {
     balances: asObjects(report.balances, 256).map((balance) =>
       textFields(balance, "wallet", "chain", "address", "asset", "balance", "in_flight", "error")),
     payments: asObjects(report.payments).map((payment) => readReportedPayment(payment, source)),
+    lists: asObjects(report.lists, 64).map(readReportedList),
     openCount: isCount(open.count) ? open.count : 0,
     openTotals: asObjects(open.totals, 256).map((total) => textFields(total, "chain", "amount")),
   };
@@ -122,13 +132,29 @@ const reportedRows = (payments) => paged(payments, REPORTED_ROWS, (some) => list
   end: payment.state === "mined" ? badge("plain", "Reported as mined") : badge(...stateOf(payment)),
 }))));
 
-/** @type {(payments: any[], reports: SignerReport[]) => any} Such as those that are waiting or were refused. */
-function unloggedPayments(payments, reports) {
+/** @type {(payments: any[], reports: SignerReport[]) => ReportedPayment[]} Such as the waiting and rejected ones. */
+function unloggedIn(payments, reports) {
   const logged = new Set(payments.map(({ report }) => report));
-  const others = reports.flatMap((report) => report.payments).filter((payment) => !logged.has(payment));
-  return others.length > 0 && el("details.details.unlogged",
-    el("summary", `${counted(others.length, "reported payment")} not listed below`),
-    reportedRows(others));
+  return reports.flatMap((report) => report.payments).filter((payment) => !logged.has(payment));
+}
+
+/** @param {ReportedPayment[]} payments Such as "3 rejected, 1 waiting". */
+const statesInWords = (payments) =>
+  [...groupsBy(payments, (each) => (each.state === "mined" ? "reported as mined" : stateOf(each)[1].toLowerCase()))]
+    .map(([word, { length }]) => `${length.toLocaleString("en")} ${word}`).join(", ");
+
+/** @param {ReportedPayment[]} others */
+const unloggedPayments = (others) => others.length > 0
+  && el("details.details.unlogged", el("summary", statesInWords(others)), reportedRows(others));
+
+/** @type {(payments: ReportedPayment[], query: string) => ReportedPayment[]} */
+function searchReported(payments, query) {
+  const words = searchWords(query);
+  return words.length === 0 ? [] : payments.filter((each) => {
+    const text = searchable([each.id, each.list, each.amount, each.to, each.name, each.source.caller,
+      titleOfChainWord(each.chain), stateOf(each)[1]].join(" "));
+    return words.every((word) => text.includes(word));
+  });
 }
 
 /** @param {SignerReport["balances"][number]} balance */

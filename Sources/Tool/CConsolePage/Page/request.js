@@ -130,8 +130,8 @@ class Card {
     input.addEventListener("keydown", (event) => event.key === "Escape" && cancel());
     fill(this.outcome);
     fill(this.actions, form(() => this.reject(input.value.trim()), reason,
-      el("p.muted", "The signer won't pay a rejected payment ID without new approvals. A request without an ID, or " +
-        "from a caller that signs without the signer, can still be signed if a budget or a rule later permits it."),
+      el("p.muted", "A rejected payment ID won't be paid without new approvals. A request without an ID can still " +
+        "be signed if a budget or a rule later permits it."),
       el("div.buttons", button("", "Cancel", cancel), el("button.danger", "Reject"))));
     input.focus();
   }

@@ -26,6 +26,20 @@ extension Situation {
 
     func rulesTasks(under quorum: QuorumFile) -> [OpenTask] {
         let members = quorum.present.manifest.checked.memberNames
+        let overtaken = rules == nil ? [] : proposals.filter { $0.state == .outdated }
+        return nextRulesTasks(under: quorum, by: members) + overtaken.map { repeating($0, by: members) }
+    }
+
+    private func repeating(_ proposal: RulesProposal, by members: [String]) -> OpenTask {
+        var task = OpenTask(
+            .member(among: members), "propose again the change by \(proposal.proposer) that other rules overtook",
+            proposal.commandToRepeat,
+            note: "It is NOT active. If it's no longer needed: renclave inbox reject \(proposal.name) --reason TEXT")
+        task.isInInbox = true
+        return task
+    }
+
+    private func nextRulesTasks(under quorum: QuorumFile, by members: [String]) -> [OpenTask] {
         let frozen = OpenTask(.people(members), "lift the freeze once its cause is fixed", "renclave unfreeze")
         let urgent = (enclave.freeze == nil ? [] : [frozen]) + reviewTasks
         let waiting = proposals.filter { $0.state == .waiting }

@@ -76,6 +76,31 @@ package enum ReportCalls {
             "totals", List(Object(Fields([chain, amount])), 0...ReportCalls.mostAssets), "Their sum for each asset.")
     }
 
+    /// The most lists in a report.
+    package static let mostLists = 16
+
+    /// The rows of a list that have come equally far.
+    package struct PartKeys: FieldSet {
+        /// The fields.
+        package static let keys = PartKeys()
+
+        package let standing = Field(
+            "state", ReportCalls.text,
+            "`waiting` for people, `over_budget` in the inbox, `paid`, `rejected`, `failed`, or `pending` if they "
+                + "haven't arrived yet.")
+        package let count = Open.count
+        package let totals = Open.totals
+    }
+
+    /// A list with rows in the inbox.
+    package struct ListKeys: FieldSet {
+        /// The fields.
+        package static let keys = ListKeys()
+
+        package let name = Field("name", ReportCalls.text, "The list's name.")
+        package let parts = Field("parts", List(Object(PartKeys.keys), 0...16), "All rows that aren't cancelled.")
+    }
+
     /// What a signer sends.
     package struct Keys: FieldSet {
         /// The fields.
@@ -92,6 +117,9 @@ package enum ReportCalls {
         package let open = Field(
             "open", Object(Fields([Open.count, Open.totals])),
             "All payments that would continue after a freeze, including any that `payments` omits.")
+        package let lists = Field(
+            "lists", List(Object(ListKeys.keys), 0...ReportCalls.mostLists).optional,
+            "The whole of each list that people are asked about.")
         package let problems = Field(
             "problems", List(Object(ProblemKeys.keys), 0...ReportCalls.mostProblems).optional,
             "What needs a person. The gateway posts these to its webhook.")

@@ -14,7 +14,8 @@ package struct InboxEntry: Equatable, Sendable {
         case approved
         case rejected
         case signed
-        /// Its run does not answer or has lost the grant, its rules have changed, or another entry has taken its place.
+        /// Its run does not answer or has lost the grant, its rules have changed, its caller has withdrawn it, or
+        /// another entry has taken its place.
         case stale
     }
 
@@ -36,12 +37,15 @@ package struct InboxEntry: Equatable, Sendable {
     package struct Rejection: Equatable, Sendable {
         package let name: String
         package let reason: String
+        /// For a whole list, all of its rows have the same.
         package let time: Int64
+        package var isOfList: Bool
 
-        package init(name: String, reason: String, at time: Int64) {
+        package init(name: String, reason: String, at time: Int64, isOfList: Bool = false) {
             self.name = name
             self.reason = reason
             self.time = time
+            self.isOfList = isOfList
         }
     }
 
@@ -66,6 +70,8 @@ package struct InboxEntry: Equatable, Sendable {
     package var rules: RulesStamp?
     /// Set if budgets count it, and its run has given their grant away.
     package var hasLostGrant = false
+    /// Set once its caller has taken it back. It can still be rejected.
+    package var isWithdrawn = false
     /// The caller's name for the list that it belongs to.
     package var list: String?
     /// Whether its rule has `passkey_lists`.
@@ -98,7 +104,7 @@ package struct InboxEntry: Equatable, Sendable {
     package var state: State {
         if signedAt != nil { return .signed }
         if rejection != nil { return .rejected }
-        if isStale { return .stale }
+        if isStale || isWithdrawn { return .stale }
         return count() >= text.needed ? .approved : .waiting
     }
 }
@@ -138,6 +144,7 @@ extension InboxEntry {
             Present if the request counts against a budget and the enclave that has the request has handed over \
             the budget grant.
             """)
+        let isWithdrawn = Field("withdrawn", Truth().optional, "Present if its caller has withdrawn it.")
     }
 
     private struct StampKeys: FieldSet {
@@ -159,6 +166,7 @@ extension InboxEntry {
         let name = ApproverSignature.Keys.keys.name
         let reason = InboxCalls.reason
         let time = ApprovalKeys.time
+        let isOfList = Field("whole_list", Truth().optional, "Present if the person has rejected its whole list.")
     }
 
     /// All fields.
@@ -179,7 +187,9 @@ extension InboxEntry {
         }
         rejection = try body[keys.rejection].map { body throws(RequestError) in
             let keys = RejectionKeys.keys
-            return try Rejection(name: body[keys.name], reason: body[keys.reason], at: body[keys.time])
+            return try Rejection(
+                name: body[keys.name], reason: body[keys.reason], at: body[keys.time],
+                isOfList: body[keys.isOfList] ?? false)
         }
         signedAt = try body[keys.signedAt]
         transaction = try body[keys.transaction]
@@ -187,6 +197,7 @@ extension InboxEntry {
         list = try body[keys.list]
         acceptsPasskeyLists = try body[keys.acceptsPasskeyLists] ?? false
         hasLostGrant = try body[keys.hasLostGrant] ?? false
+        isWithdrawn = try body[keys.isWithdrawn] ?? false
         because = try body[keys.because].map { body throws(RequestError) in try WaitingCause(body) }
         rules = try body[keys.rules].map { body throws(RequestError) in
             try RulesStamp(version: UInt64(body[StampKeys.keys.version]), digest: body[StampKeys.keys.digest])
@@ -212,12 +223,14 @@ extension InboxEntry {
                 object.write(RejectionKeys.keys.name, rejection.name)
                 object.write(RejectionKeys.keys.reason, rejection.reason)
                 object.write(RejectionKeys.keys.time, rejection.time)
+                object.write(RejectionKeys.keys.isOfList, rejection.isOfList ? true : nil)
             }
         }
         object.write(keys.signedAt, signedAt)
         object.write(keys.transaction, transaction)
         object.write(keys.warning, warning)
         object.write(keys.hasLostGrant, hasLostGrant ? true : nil)
+        object.write(keys.isWithdrawn, isWithdrawn ? true : nil)
         object.write(because: because)
         object.write(keys.list, list)
         object.write(keys.acceptsPasskeyLists, acceptsPasskeyLists ? true : nil)

@@ -38,13 +38,17 @@ package enum ListCalls {
     /// The body of ``decide``.
     package static let decisions = Field(
         "decisions", List(Object(decision), 1...mostDecisions), "Approvals, and with `reason` rejections.")
+    /// Beside them.
+    package static let isOfWholeList = Field(
+        "whole_list", Truth().optional,
+        "If true, each rejection covers the request's whole list, including the rows that haven't arrived yet.")
     /// In its response.
     package static let outcomes = Field("results", List(Object(Outcome.keys)), "One for each decision, in order.")
 
     /// `POST /inbox/decisions`.
     package static let decide = Call(
         .post, "/inbox/decisions", "Approves or rejects several requests. Each decision succeeds or fails by itself.",
-        body: .required(Fields([decisions])), sample: "@decisions.json",
+        body: .required(Fields([decisions, isOfWholeList])), sample: "@decisions.json",
         answer: .object(Fields([outcomes, InboxCalls.peers, InboxCalls.storedByPeers])),
         reasons: [.wrongState, .rulesRequired], roles: [.approver, .member], needsEntry: false)
 

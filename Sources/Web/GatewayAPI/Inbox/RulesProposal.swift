@@ -90,6 +90,9 @@ package struct RulesProposal: Equatable, Sendable {
     /// The id in hexadecimal digits.
     package var name: String { Hex.encode(identifier) }
 
+    /// Proposes its change on the active rules.
+    package var commandToRepeat: String { "renclave rules propose --again \(name)" }
+
     /// A dropped proposal can still be loaded, because its approvals stay valid.
     package var state: State {
         if loadedAt != nil { return .loaded }

@@ -5,10 +5,8 @@ import Contract
 package import Protocol
 
 extension WaitingCause {
-    /// Whether it ends by itself, and says nothing about the payment: a missing grant, or a high fee.
-    package var isPassing: Bool {
-        reason == Reason.noGrant.rawValue || reason == Reason.notPermitted.rawValue && condition == "max_fee"
-    }
+    /// Whether it ends by itself.
+    package var isPassing: Bool { passingCondition != nil }
 
     /// The cause for a payment, in one short sentence. ``text`` has the figures.
     package var brief: String {
@@ -27,7 +25,7 @@ extension WaitingCause {
         case "max_amount", "max_value": "Over the limit per payment of the rule \"\(rule)\"."
         case "max_fee": "Over the fee limit of the rule \"\(rule)\"."
         case "to": "The recipient isn't on the allowlist of the rule \"\(rule)\"."
-        default: "No earlier rule covers this payment."
+        default: "This recipient always needs approval."
         }
     }
 }

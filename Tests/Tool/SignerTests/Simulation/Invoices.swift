@@ -34,14 +34,14 @@ final class Invoices<World: SimulatedWorld> {
     /// What was reported about the ids of each amount, to explain a violation.
     private var histories: [UInt64: [String]] = [:]
 
-    func add(amount: UInt64, continues: Bool) -> String {
+    func add(amount: UInt64, continues: Bool, list: String? = nil) -> String {
         let id = "INV-\(ids.count)"
         let (transfer, effect) = World.transfer(of: amount)
         ids.append(id)
         amounts[id] = amount
         allowances[amount, default: 0] += 1
         orders[id] = Order(
-            id: id, note: nil, transfer: transfer, effect: effect, summary: PaymentSummary(),
+            id: id, note: nil, transfer: transfer, effect: effect, summary: PaymentSummary(list: list),
             continues: continues)
         return id
     }
@@ -51,8 +51,11 @@ final class Invoices<World: SimulatedWorld> {
         guard let old = orders[id] else { return }
         orders[id] = Order(
             id: id, note: (old.note ?? "") + "+", transfer: old.transfer, effect: old.effect, summary: old.summary,
-            continues: old.continues)
+            continues: old.continues, review: old.review)
     }
+
+    /// For the following requests of an ID.
+    func set(_ terms: ReviewTerms, of id: String) { orders[id]?.review = terms }
 
     /// A backup that was taken during a recovery can contain outcomes that were still withheld.
     ///

@@ -74,14 +74,14 @@ final class Script<World: SimulatedWorld> {
 
     // MARK: The client
 
-    func invoice(of amount: UInt64, continues: Bool = true) -> String {
-        simulation.invoices.add(amount: amount, continues: continues)
+    func invoice(of amount: UInt64, continues: Bool = true, list: String? = nil) -> String {
+        simulation.invoices.add(amount: amount, continues: continues, list: list)
     }
 
     /// Doesn't wait for the reply.
     func request(_ id: String) throws {
         guard let order = simulation.invoices.orders[id] else { throw MissedCase(description: "\(id) has no invoice") }
-        try simulation.request(.pay(order, earlier: signer.payment(withID: id), .init()), for: id)
+        try simulation.request(signer.request(for: order), for: id)
     }
 
     func pay(_ id: String) async throws {

@@ -77,19 +77,38 @@ final class SimulatedGateway<World: SimulatedWorld> {
         return expensive.contains(id)
     }
 
+    private func passingCondition(of order: SignatureOrder<Family>) -> PassingCondition? {
+        if hasHighFee(order) { return .highFee }
+        return people?.lacksGrant == true ? .noGrant : nil
+    }
+
+    func rejections(for order: SignatureOrder<Family>) -> Rejections {
+        Rejections(among: requests(for: order), ofList: order.list.flatMap { people?.listRejections[$0] })
+    }
+
+    /// - Returns: nil if it has failed.
+    func withdraw(_ ids: [String]) -> [String]? {
+        guard !isLocked else { return nil }
+        for id in ids { people?.withdraw(id) }
+        return ids
+    }
+
     private func objection(to order: SignatureOrder<Family>, isDryRun: Bool, at now: Moment) -> SignerError? {
         if isFrozen { return Refusals.frozen }
         if isLocked { return Refusals.locked }
         if let people, let id = order.id {
+            let condition = passingCondition(of: order)
             switch people.judge(
-                id, note: order.note, requiresApprovals: order.requiresApprovals, hasHighFee: hasHighFee(order),
-                isDryRun: isDryRun)
+                id, note: order.note, list: order.list, requiresApprovals: order.requiresApprovals,
+                isPassing: condition != nil, isDryRun: isDryRun)
             {
             case .sign: return nil
             case .waits(let request):
-                let cause = hasHighFee(order) ? Refusals.highFee : ""
+                let cause = condition.map { $0 == .highFee ? Refusals.highFee : Refusals.noGrant } ?? ""
                 return Refusals.refusal(403, "approval_required", #","request":"\#(request)"\#(cause)"#)
-            case .rejected: return Refusals.rejected
+            case .rejected(let time):
+                let list = time.map { #","rejected_by":"approver","list_rejected_ms":\#($0.milliseconds)"# }
+                return Refusals.refusal(403, "rejected", list ?? "")
             case nil: return Refusals.refusal(403, "approval_required")
             }
         }
@@ -111,7 +130,12 @@ final class SimulatedGateway<World: SimulatedWorld> {
             let entry = error.openRequest == nil ? nil : Refusal(error, after: nil)
             verdict = needsApprovals ? .needsApprovals(entry: entry) : .refused(error)
         }
-        return .success(DryRun(verdict: verdict, requests: requests(for: order), hasPassingCause: hasHighFee(order)))
+        let needsApprovals = if case .needsApprovals = verdict { true } else { false }
+        return .success(
+            DryRun(
+                verdict: verdict, requests: requests(for: order),
+                passingCondition: needsApprovals ? passingCondition(of: order) : nil,
+                listRejection: order.list.flatMap { people?.listRejections[$0] }))
     }
 
     /// - Parameter orders: by their ids, for the audit log.
@@ -145,6 +169,7 @@ private enum Refusals {
     static let request = String(repeating: "ab", count: 16)
     static let needsApprovals = refusal(403, "approval_required", #","request":"\#(request)""#)
     static let highFee = #","because":{"reason":"not_permitted","rule":"daily","condition":"max_fee","text":"No."}"#
+    static let noGrant = #","because":{"reason":"no_grant","rule":"daily","text":"No."}"#
     static let rejected = refusal(403, "rejected")
     static let frozen = refusal(403, "frozen")
     static let locked = refusal(403, "rules_required")

@@ -69,6 +69,15 @@ final class SimulatedSigner<World: SimulatedWorld> {
         (try records.entry(withID: PaymentID(id)) as JournalEntry<Family>?)?.payment
     }
 
+    /// With what the journal knows of its ID and its list.
+    func request(for order: Order<Family>) throws -> EngineRequest<Family> {
+        var order = order
+        let id = order.id ?? ""
+        order.review = try records.completing(
+            order.review, of: PaymentID(id), inList: order.summary.list, caller: settings.caller)
+        return .pay(order, earlier: try payment(withID: id), .init())
+    }
+
     func recoveryRequest(for log: [LoggedSignature<Family>]) throws -> EngineRequest<Family> {
         let plan = try records.plan(recovering: log, into: account, finalCount: engine?.family.stored.finalCount ?? 0)
         return .recover(plan.payments, loggedSlots: Set(log.compactMap(\.slot)))

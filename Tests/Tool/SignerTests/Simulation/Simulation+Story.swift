@@ -175,10 +175,9 @@ extension Simulation {
                 state == nil || state == .rejected || state == .waiting && !invoices.continuing.contains(id)
                 || state == .stuck && Family.transactionsExpire
             guard mustRepeat || dice.chance(5), !cancelledIDs.contains(id) || state == nil,
-                var order = invoices.orders[id]
+                let order = invoices.orders[id]
             else { continue }
-            order.recoveredReview = try signer.records.recoveredReview(of: PaymentID(id), caller: "")
-            try request(.pay(order, earlier: signer.payment(withID: id), .init()), for: id)
+            try request(signer.request(for: order), for: id)
         }
         requestedCount = count
         let cancellable: [StateName?] = [.waiting, .rejected] + (Family.transactionsExpire ? [.stuck] : [])

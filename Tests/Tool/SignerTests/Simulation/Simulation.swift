@@ -167,7 +167,7 @@ final class Simulation<World: SimulatedWorld> {
             try checkScreening(of: order)
             // The request has left, so a crash no longer stops the signature.
             let result = gateway.sign(order, orders: invoices.orders, at: now)
-            post(.event(.signed(result, rejections: gateway.requests(for: order).rejections)))
+            post(.event(.signed(result, rejections: gateway.rejections(for: order))))
         case .rebroadcast where frozenSince.map({ now.hasReached($0.adding(.seconds(4))) }) == true:
             throw Violation(description: "a transaction was broadcast during a freeze")
         default: post(.action(action))
@@ -201,6 +201,7 @@ final class Simulation<World: SimulatedWorld> {
         case .survey(let request): return .surveyed(await World.survey(request, at: node))
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.isFrozen)
         case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
+        case .withdraw(let ids): return .withdrawalEnded(ids: gateway.withdraw(ids))
         case .reply, .notify, .sign, .screen: return nil
         }
     }

@@ -45,7 +45,26 @@ struct PaymentSimulationTests {
         await run(SimulatedSolana.self, seeds: 0..<2)
         await run(SimulatedTron.self, seeds: 0..<2)
         #expect(seen.isSuperset(of: ["mined", "rejected for good", "long outage", "held beside a budget"]))
+        #expect(seen.contains("rejected before it arrived"))
         #expect(!repeatsList || seen.isSuperset(of: ["paid with new approvals", "recovery"]))
+    }
+
+    @Test("once a fee spike or a lost grant has ended, every payment is paid without approvals")
+    func passingConditions() async throws {
+        func run<World: SimulatedWorld>(_: World.Type, seeds: Range<UInt64>) async throws {
+            var seen: Set<String> = []
+            for seed in seeds {
+                let simulation = try Simulation<World>(seed: seed)
+                await #expect(throws: Never.self, "\(World.name), seed \(seed)") {
+                    try await simulation.runWithPassingConditions()
+                }
+                seen.formUnion(simulation.seen.keys)
+            }
+            #expect(seen.isSuperset(of: ["crash", "entered for a passing condition"]), "\(World.name)")
+        }
+        try await run(SimulatedEVM.self, seeds: 0..<6)
+        try await run(SimulatedSolana.self, seeds: 0..<2)
+        try await run(SimulatedTron.self, seeds: 0..<2)
     }
 
     @Test("a restored backup does not report a cancellation as final, because the id may have been paid since")

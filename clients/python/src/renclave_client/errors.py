@@ -219,6 +219,7 @@ class Unavailable(RenclaveError):
     next_step = "Retry in a few seconds. For a payment, use the same ID. If the problem persists, contact the operator."
     reasons = (
         "gateway_unavailable", "node_unavailable", "nonce_pending", "busy", "rate_limited", "request_timeout",
+        "fee_too_high",
         "enclave_unavailable", "enclave_timeout", "audit_unavailable", "entropy_failed", "out_of_secure_memory",
         "clock_went_back", "state_unwritable", "floor_unknown", "screening_pending",
     )

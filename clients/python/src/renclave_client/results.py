@@ -46,6 +46,12 @@ class Payment(Result):
     note: str | None = None
     list: str | None = None
     """The name of the list that it belongs to."""
+    list_rejected_ms: int | None = None
+    """When a person last rejected its whole list."""
+    require_approvals: bool = False
+    """Whether its sender has held it for approval."""
+    withdrawing: bool = False
+    """Whether its request must still leave the approvers' inbox."""
     nonce: int | None = None
     """Only on EVM chains."""
     transaction_id: str | None = None
@@ -165,7 +171,9 @@ class Forecast(Result):
     """The chain that would pay. None if the signer is too old to report it, as is `sender`."""
     sender: str | None = None
     name: str | None = None
-    forecast: Literal["permitted", "approval_required", "not_permitted", "over_budget", "no_grant"] | None = None
+    forecast: (
+        Literal["permitted", "approval_required", "not_permitted", "over_budget", "no_grant", "fee_too_high"] | None
+    ) = None
     """None if the payment with this id is already signed or cancelled."""
     explanation: str | None = None
     balance: str | None = None

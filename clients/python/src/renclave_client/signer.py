@@ -105,17 +105,20 @@ class Signer:
 
     def pay(
         self, amount: str, *, to: str, id: str, note: str | None = None, sender: str | None = None,
-        chain: str | None = None, list: str | None = None,
+        chain: str | None = None, list: str | None = None, require_approvals: bool = False, send_again: bool = False,
     ) -> Payment:
         """Pay an amount such as "25 USDC" to an address or a name in the rules.
 
         `chain` is required if the recipient and the asset fit several of the signer's chains. With a named wallet, it
         is also required on Solana and Tron. People approve the payments with the same `list` name together.
+        `require_approvals` holds the payment until people approve it, even if a budget would pay it. `send_again` asks
+        them again about a payment that was rejected with its whole list.
 
         An id is paid at most once, so after any exception, repeat the call with the same id. The payment that is
         returned is `waiting`, `sent`, `stuck` or `mined`. Use `wait` to know that it is paid.
         """
         terms = _terms(amount, to, id, note, chain, list)
+        terms |= _options(require_approvals=require_approvals, send_again=send_again)
         try:
             payment = Payment.read(self._connection.call("payments", terms | {"from": self._sender(sender, chain)}))
         except (IdConflict, OutcomeUnknown):
@@ -129,10 +132,11 @@ class Signer:
 
     def check(
         self, amount: str, *, to: str, id: str | None = None, note: str | None = None, sender: str | None = None,
-        chain: str | None = None, list: str | None = None,
+        chain: str | None = None, list: str | None = None, require_approvals: bool = False, send_again: bool = False,
     ) -> Forecast:
         """Tell what `pay` would do, and pay nothing. It raises what is wrong with the terms, the id or the journal."""
         terms = _terms(amount, to, str(uuid.uuid4()) if id is None else id, note, chain, list)
+        terms |= _options(require_approvals=require_approvals, send_again=send_again)
         answer = self._connection.call("payments/check", {"from": self._sender(sender, chain), "payments": [terms]})
         row = answer["payments"][0]
         if error := row.get("error") or answer.get("obstacle"):
@@ -253,6 +257,14 @@ def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None, l
     _require_id(id)
     terms = {"id": id, "to": to, "amount": amount, "note": note, "chain": chain, "list": list}
     return {name: value for name, value in terms.items() if value is not None}
+
+
+def _options(**options: bool) -> dict[str, object]:
+    """Those that are set. An older signer then refuses only a call that it can't honor."""
+    for name, value in options.items():
+        if not isinstance(value, bool):
+            raise TypeError(f"{name} must be True or False.")
+    return {name: True for name, value in options.items() if value}
 
 
 def _require_id(id: object) -> None:

@@ -58,9 +58,10 @@ struct InboxApproveCommand: ToolCommand {
         var copy = await decision.own.synchronize(in: session)?.copy
         let manifests = try decision.manifests(in: session)
         switch try await decision.subject(in: session) {
-        case .list(let list, let group):
+        case .list(let list, let group, let reported):
             try await ListReview(
-                list: list, namedGroup: group, options: decision, manifest: manifests.present, session: session
+                list: list, namedGroup: group, reported: reported, options: decision, manifest: manifests.present,
+                session: session
             )
             .approve(rejecting: reject, for: reason, despiteWarning: despiteWarning, whole: reading.whole)
         case _ where !reject.isEmpty:
@@ -96,7 +97,7 @@ struct InboxApproveCommand: ToolCommand {
         } else if proposal.state == .outdated, rules.version >= proven.lowestVersion {
             throw CommandFailure.failed(
                 "This proposal is outdated: it would undo rules that were loaded after a member approved it.",
-                hint: RulesProposal.howToStartAgain)
+                hint: RulesProposal.howToRepeat(proposal.identifier))
         }
         let review = ProposalReview(
             rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
@@ -188,6 +189,7 @@ struct InboxRejectCommand: ToolCommand {
             Any member can reject a request, and so can any of the rule's approvers. The gateway then refuses the \
             caller's request. Rejecting doesn't revoke existing approvals, so if the gateway is compromised, use \
             renclave freeze.
+            Rejecting a list also covers its rows that haven't arrived yet.
             Dropping a proposal requires a member's token. Its existing approvals also stay valid.
             """,
         examples: [#"renclave inbox reject 4b441203 --reason "wrong address""#])
@@ -215,9 +217,12 @@ struct InboxRejectCommand: ToolCommand {
         let manifest = try decision.manifests(in: session).present
         switch try await decision.subject(in: session) {
         case .request(let entry): try await reject(entry, under: manifest, in: session)
-        case .list(let list, let group):
-            try await ListReview(list: list, namedGroup: group, options: decision, manifest: manifest, session: session)
-                .reject(for: reason)
+        case .list(let list, let group, let reported):
+            try await ListReview(
+                list: list, namedGroup: group, reported: reported, options: decision, manifest: manifest,
+                session: session
+            )
+            .reject(for: reason)
         case .proposal(let proposal): try await drop(proposal, under: manifest, in: session)
         }
         return .done
@@ -250,8 +255,7 @@ struct InboxRejectCommand: ToolCommand {
             entry.text.paymentID == nil
                 ? "This request has no payment ID, so the caller can still get it signed if a budget or a rule later "
                     + "permits it. To stop that, run: renclave freeze"
-                : "The signer won't pay this ID without new approvals. A caller that signs without the signer can "
-                    + "still get it signed if a budget or a rule later permits it.")
+                : "This ID won't be paid without new approvals.")
         try Confirmation.ask("Reject this request?", isGiven: decision.yes, in: session)
         let result = try await decision.send(entry, as: person, rejectingFor: reason, in: session)
         try session.output.lines(["Rejected as \(person.alias.quoted). The caller sees your reason when it retries."]

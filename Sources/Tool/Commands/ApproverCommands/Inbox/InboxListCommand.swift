@@ -35,7 +35,7 @@ struct InboxListCommand: ToolCommand {
             (try await $0[0].inbox(), try await $0[0].proposals())
         }
         let shown = entries.filter { all || $0.state == .waiting || $0.state == .approved }
-        let proposed = proposals.filter { all || $0.state == .waiting }
+        let proposed = proposals.filter { all || $0.state == .waiting || $0.state == .outdated }
         guard !json else {
             var object = JSONObject()
             object.write(InboxCalls.entries, shown) { $1.write(to: &$0) }
@@ -44,9 +44,9 @@ struct InboxListCommand: ToolCommand {
             return .done
         }
         var page = InboxPage(for: session.output)
-        for list in InboxList.all(in: entries) where all || list.count(.waiting) + list.count(.approved) > 0 {
-            page.addOverview(of: list)
-        }
+        let lists = InboxList.all(in: entries).filter { all || $0.count(.waiting) + $0.count(.approved) > 0 }
+        let reports = await ListReports(of: lists, at: try gateway.address(in: session), in: session)
+        for list in lists { page.addOverview(of: list, reported: reports[list.caller, list.name]) }
         for entry in shown where entry.list == nil { page.addOverview(of: entry) }
         for proposal in proposed { page.addOverview(of: proposal) }
         let more =

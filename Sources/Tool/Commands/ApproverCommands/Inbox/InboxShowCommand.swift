@@ -41,7 +41,7 @@ struct InboxShowCommand: ToolCommand {
         let manifest = try await own.manifest(in: session)
         switch try await subject.fetch(from: address, in: session) {
         case .request(let entry): try show(entry, under: manifest, in: session)
-        case .list(let list, _): try show(list, under: manifest, in: session)
+        case .list(let list, _, let reported): try show(list, reported, under: manifest, in: session)
         case .proposal(let proposal):
             guard let manifest else { throw QuorumOptions.missing }
             try await show(proposal, at: address, under: manifest, in: session)
@@ -49,11 +49,13 @@ struct InboxShowCommand: ToolCommand {
         return .done
     }
 
-    private func show(_ list: InboxList, under manifest: CheckedManifest?, in session: CommandSession) throws {
+    private func show(
+        _ list: InboxList, _ reported: ReportedList?, under manifest: CheckedManifest?, in session: CommandSession
+    ) throws {
         for entry in list.entries { try check(entry, under: manifest) }
         guard !json else { return try session.output.json(list.json.line) }
         var page = InboxPage(for: session.output)
-        page.addOverview(of: list, withAllRows: true)
+        page.addOverview(of: list, reported: reported, withAllRows: true)
         try session.output.lines(page.lines)
         if let group = list.groups.first { InboxListCommand.remarkOnDeciding(group.identifier, to: session.output) }
     }

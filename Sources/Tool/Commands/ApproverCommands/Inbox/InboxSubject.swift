@@ -16,7 +16,7 @@ enum InboxSubject {
     case request(InboxEntry)
     case proposal(RulesProposal)
     /// With a group if the user has given that group's ID, which stands for its exact texts.
-    case list(InboxList, PaymentGroup?)
+    case list(InboxList, PaymentGroup?, reported: ReportedList?)
 }
 
 /// How a user names something in the inbox.
@@ -39,17 +39,21 @@ struct InboxSubjectOptions: ParsableArguments {
             (try await $0[0].inbox(), try await $0[0].proposals())
         }
         let lists = InboxList.all(in: entries)
-        guard let digits = id?.lowercased() else { return .list(try named(among: lists), nil) }
+        let reports = await ListReports(of: lists, at: address, in: session)
+        func subject(_ list: InboxList, _ group: PaymentGroup?) -> InboxSubject {
+            .list(list, group, reported: reports[list.caller, list.name])
+        }
+        guard let digits = id?.lowercased() else { return subject(try named(among: lists), nil) }
         var found = [try proposals.proposal(beginningWith: digits)].compactMap { $0.map(InboxSubject.proposal) }
         for list in lists {
-            if list.identifier.hasPrefix(digits) { found.append(.list(list, nil)) }
-            found += list.groups.filter { $0.identifier.hasPrefix(digits) }.map { .list(list, $0) }
+            if list.identifier.hasPrefix(digits) { found.append(subject(list, nil)) }
+            found += list.groups.filter { $0.identifier.hasPrefix(digits) }.map { subject(list, $0) }
         }
-        guard let subject = found.first else { return .request(try entries.entry(beginningWith: digits)) }
+        guard let first = found.first else { return .request(try entries.entry(beginningWith: digits)) }
         guard found.count == 1, !entries.contains(where: { $0.name.hasPrefix(digits) }) else {
             throw CommandFailure.severalIdentifiers(beginningWith: digits)
         }
-        return subject
+        return first
     }
 
     private func named(among lists: [InboxList]) throws(CommandFailure) -> InboxList {
@@ -60,6 +64,15 @@ struct InboxSubjectOptions: ParsableArguments {
                 hint: "To see the lists and their IDs, run: renclave inbox")
         }
         return found[0]
+    }
+}
+
+extension ListReports {
+    /// People must be able to decide without them, and the screen then says that a list may have more rows.
+    init(of lists: [InboxList], at address: GatewayAddress, in session: CommandSession) async {
+        self.init()
+        guard !lists.isEmpty else { return }
+        self = (try? await GatewayClient.withClient(of: address, in: session) { try await $0.listReports() }) ?? self
     }
 }
 

@@ -18,6 +18,7 @@ struct ListReview {
     let list: InboxList
     /// nil if the user has named the whole list.
     let namedGroup: PaymentGroup?
+    let reported: ReportedList?
     let options: InboxDecisionOptions
     let manifest: CheckedManifest
     let session: CommandSession
@@ -31,7 +32,7 @@ struct ListReview {
             $0.hasApproval(by: person.alias, key: person.pair.publicKey)
         }
         let approved = verdict.approved.rows.map(\.entry)
-        try show(approved + verdict.rejected) { $0.add(verdict, on: list, withAllRows: whole) }
+        try show(approved + verdict.rejected) { $0.add(verdict, on: list, reported: reported, withAllRows: whole) }
         guard !approved.isEmpty || !verdict.rejected.isEmpty else {
             try session.output.lines(["None of these payments is waiting for an approval by \(person.alias.quoted)."])
             return remarkOnRest(beside: group)
@@ -45,14 +46,17 @@ struct ListReview {
         remarkOnRest(beside: group)
     }
 
-    /// Rejects the named group, or else everything in the list that isn't signed yet.
+    /// Rejects the whole list, unless the user has named a group that is only a part of what waits.
     func reject(for reason: String) async throws {
-        let entries = namedGroup?.rows.map(\.entry) ?? list.entries.toReject
-        try show(entries) { $0.addRejection(of: entries, in: list) }
+        let all = list.entries.toReject
+        let entries = namedGroup?.rows.map(\.entry) ?? all
+        let isWhole = entries.count == all.count
+        try show(entries) { $0.addRejection(of: entries, in: list, reported: reported) }
         guard !entries.isEmpty else { throw CommandFailure.failed("Nothing in this list can still be rejected.") }
         let person = try await options.person(under: manifest, in: session)
-        try Confirmation.ask("Reject \(entries.count.payments)?", isGiven: options.yes, in: session)
-        try await send(entries, as: person, rejectingFor: reason)
+        let rest = isWhole ? ", and any others of this list that aren't paid yet" : ""
+        try Confirmation.ask("Reject \(entries.count.payments)\(rest)?", isGiven: options.yes, in: session)
+        try await send(entries, as: person, rejectingFor: reason, wholeList: isWhole)
         guard list.count(.signed) > 0 else { return }
         session.output.remark("Warning: It's too late for \(list.count(.signed).payments), already signed.")
     }
@@ -95,15 +99,24 @@ struct ListReview {
         }
     }
 
-    private func send(_ entries: [InboxEntry], as person: OwnKey, rejectingFor reason: String?) async throws {
+    private func send(
+        _ entries: [InboxEntry], as person: OwnKey, rejectingFor reason: String?, wholeList: Bool = false
+    ) async throws {
         guard !entries.isEmpty else { return }
         let outcome = try await GatewayClient.withClients(of: [options.gateway.address(in: session)], in: session) {
-            try await $0[0].decide(all: entries, as: person, rejectingFor: reason)
+            try await $0[0].decide(all: entries, as: person, rejectingFor: reason, wholeList: wholeList)
         }
         let waiting = outcome.states.count { $0 == .waiting }
         let rest = waiting == 0 ? "" : " More approvals are needed for \(waiting.payments)."
         let verb = reason == nil ? "Approved" : "Rejected"
         try session.output.lines(["\(verb) \(outcome.states.count.payments) as \(person.alias.quoted).\(rest)"])
+        if wholeList {
+            session.output.remark(
+                outcome.coversWholeList
+                    ? "No other row of this list will be paid without new approvals."
+                    : "Warning: This gateway can't reject rows that haven't arrived. Ask the sender to cancel them."
+            )
+        }
         for (entry, message) in outcome.refusals.prefix(Self.mostRefusalsShown) {
             session.output.remark("  \((entry.text.paymentID ?? entry.name).quoted): \(message)")
         }

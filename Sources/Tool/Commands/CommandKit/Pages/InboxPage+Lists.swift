@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import Contract
 package import GatewayAPI
 package import InboxLists
@@ -15,9 +16,9 @@ extension InboxPage {
     private static let largestForEachAsset = 3
 
     /// Adds a list with the summary of each group.
-    package mutating func addOverview(of list: InboxList, withAllRows: Bool = false) {
+    package mutating func addOverview(of list: InboxList, reported: ReportedList?, withAllRows: Bool = false) {
         addGap()
-        addHead(of: list)
+        addHead(of: list, reported)
         for group in list.groups {
             if withAllRows { add("Rows", group.rows.map { ("", Self.line(of: $0.entry)) }) }
             addSummary(of: group, under: "\(group.identifier)  \(group.rows.count.payments) to approve together")
@@ -26,8 +27,8 @@ extension InboxPage {
     }
 
     /// Adds what a person is about to sign. A terminal shows the end of a long screen, so the totals come last.
-    package mutating func add(_ verdict: ListVerdict, on list: InboxList, withAllRows: Bool) {
-        addHead(of: list)
+    package mutating func add(_ verdict: ListVerdict, on list: InboxList, reported: ReportedList?, withAllRows: Bool) {
+        addHead(of: list, reported)
         addExceptions(of: list, atMost: Self.mostExamples)
         addRejections(verdict.rejected, atMost: .max)
         let rows = verdict.approved.rows
@@ -39,12 +40,12 @@ extension InboxPage {
     }
 
     /// Adds what a person is about to reject.
-    package mutating func addRejection(of entries: [InboxEntry], in list: InboxList) {
-        addHead(of: list)
+    package mutating func addRejection(of entries: [InboxEntry], in list: InboxList, reported: ReportedList?) {
+        addHead(of: list, reported)
         addRejections(entries, atMost: Self.mostExamples)
     }
 
-    private mutating func addHead(of list: InboxList) {
+    private mutating func addHead(of list: InboxList, _ reported: ReportedList?) {
         let counts = InboxEntry.State.allCases.map { (state: $0, count: list.count($0)) }
         let states = counts.filter { $0.count > 0 }.map { "\($0.count) \($0.state.rawValue)".withThousands }
         add(
@@ -53,6 +54,17 @@ extension InboxPage {
                 ("Name", list.name.readableQuote), ("Caller", list.caller),
                 ("Rows", states.joined(separator: ", ")),
             ])
+        guard let reported else {
+            return add("The whole list", [("", "Its signer hasn't reported it yet, so it may have more rows.")])
+        }
+        let rows = reported.parts.map { part -> Statement in
+            let totals = part.totals.map { total in
+                "\(total.amount.asMoney) on \(ChainName(total.chain)?.description ?? total.chain)"
+            }
+            let remark = part.standing == .overBudget ? ["waiting until it has room"] : []
+            return (part.standing.label, ([part.count.payments] + totals + remark).joined(separator: ", "))
+        }
+        add("The whole list, as its signer reports it (not verified)", rows)
     }
 
     private mutating func addRejections(_ entries: [InboxEntry], atMost limit: Int) {
@@ -126,4 +138,17 @@ extension InboxPage {
 extension Int {
     /// Such as `1,000 payments`.
     package var payments: String { self == 1 ? "1 payment" : "\(self) payments".withThousands }
+}
+
+extension ReportedList.Standing {
+    fileprivate var label: String {
+        switch self {
+        case .waiting: "Waiting"
+        case .overBudget: "Over ceiling"
+        case .pending: "Not here yet"
+        case .paid: "Paid"
+        case .rejected: "Rejected"
+        case .failed: "Not paid"
+        }
+    }
 }

@@ -130,6 +130,12 @@ package struct InboxPage {
     }
 
     private static func drop(of proposal: RulesProposal) -> [Statement] {
+        guard proposal.state != .outdated else {
+            return [
+                ("NOT ACTIVE", "Other rules were loaded first."), ("Propose again", proposal.commandToRepeat),
+                ("Or drop it", "renclave inbox reject \(proposal.name) --reason TEXT"),
+            ]
+        }
         guard let drop = proposal.drop else { return [] }
         return [("Dropped", "by \(drop.name): \(drop.reason.readableQuote)")]
     }

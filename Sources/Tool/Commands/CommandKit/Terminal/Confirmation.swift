@@ -24,13 +24,21 @@ package enum Confirmation {
     /// - Parameter question: such as "Approve this manifest?".
     /// - Throws: ``CommandFailure`` for any answer other than `yes`.
     package static func ask(_ question: String, isGiven: Bool, in session: CommandSession) throws(CommandFailure) {
-        guard !isGiven else { return }
-        session.output.prompt("\(question) Type yes to confirm: ")
+        guard isGiven || isYes("\(question) Type yes to confirm: ", in: session) else {
+            throw .failed("Not confirmed. Nothing was changed.")
+        }
+    }
+
+    /// Asks a question after which the command continues either way.
+    package static func choose(_ question: String, in session: CommandSession) -> Bool {
+        isYes("\(question) Type yes or no: ", in: session)
+    }
+
+    private static func isYes(_ prompt: String, in session: CommandSession) -> Bool {
+        session.output.prompt(prompt)
         let answer = try? session.input.line(limit: SecretOrigin.limit)
         if answer == nil { session.output.endPrompt() }
         let word = (answer ?? []).filter { !SavedText.isWhiteSpace($0) }.map { $0 | 0x20 }
-        guard word.elementsEqual("yes".utf8) else {
-            throw .failed("Not confirmed. Nothing was changed.")
-        }
+        return word.elementsEqual("yes".utf8)
     }
 }

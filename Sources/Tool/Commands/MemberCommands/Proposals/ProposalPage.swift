@@ -14,6 +14,8 @@ import TextFormats
 
 /// What a person reads of a proposal, the same for `rules propose`, `inbox approve` and `inbox show`.
 package struct ProposalPage {
+    private static let linesInView = 8
+
     let rules: SigningRules
     let proven: ProvenRules
     let manifest: CheckedManifest
@@ -62,7 +64,9 @@ package struct ProposalPage {
         if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(say) }
         if let current = proven.current { rules.warnings(ofCeilingsLostSince: current).forEach(say) }
         for warning in lookAlikes { say(warning.line) }
-        if comparison.permitsMore { say("Warning: These rules permit MORE than before.") }
+        // On a short screen, each change's own mark is still in view.
+        let isLong = showsAllRules || comparison.lines.count > Self.linesInView
+        if comparison.permitsMore, isLong { say("Warning: These rules permit MORE than before.") }
         let bases = proven.current.map { [$0] } ?? predecessors.map(\.rules)
         try await UndoneRemovals(by: rules, since: bases, at: proven.address, in: session).lines.forEach(say)
         if isInForce, proven.lackGrant(rules) {

@@ -6,9 +6,11 @@ package import CommandKit
 import Contract
 package import GatewayAPI
 import GatewayAccess
+import Intent
 package import Members
 import Quorum
 import QuotedText
+import RuleAnalysis
 package import Rules
 package import Session
 import TextFormats
@@ -60,8 +62,7 @@ package struct ProposalReview {
             throw .failed(
                 "This proposal is for version \(rules.version), but the enclave only accepts version "
                     + "\(proven.lowestVersion) or higher. Ask for the rules to be proposed again.",
-                hint: proven.current?.version ?? 0 < rules.version
-                    ? RulesProposal.howToRepeat(rules.proposalIdentifier) : RulesProposal.howToStartAgain)
+                hint: RulesProposal.howToRepeat(rules.proposalIdentifier))
         }
         try options.approving.requireNew(rules, in: session)
         _ = try options.approving.endsFreeze(proven.freezes)
@@ -73,10 +74,24 @@ package struct ProposalReview {
             reported, whole: options.whole, keepsFreeze: options.approving.keepFrozen, say: session.output.remark)
     }
 
+    /// The usual question would make a removal sound like a grant.
+    private var question: String {
+        guard let active = proven.current, case let changes = rules.changes(from: active, quote: \.quoted),
+            !changes.isEmpty, !changes.contains(where: \.permitsMore)
+        else { return RulesApprovalOptions.question }
+        let removed = Set(active.names.addresses.map(\.name)).subtracting(rules.names.addresses.map(\.name))
+        guard removed.count == 1, let name = removed.first,
+            changes.allSatisfy({ !$0.lines.isEmpty && $0.lines.allSatisfy { $0.text.firstRange(of: name) != nil } })
+        else {
+            return "Approve these changes, which permit nothing new?"
+        }
+        return "Remove \(name.quoted)?"
+    }
+
     /// - Parameter isGiven: whether an option stands for the answer.
     package func confirm(isGiven: Bool) throws(CommandFailure) {
         guard try options.approving.endsFreeze(proven.freezes) else {
-            return try Confirmation.ask(RulesApprovalOptions.question, isGiven: isGiven, in: session)
+            return try Confirmation.ask(question, isGiven: isGiven, in: session)
         }
         guard !isGiven || options.liftFreeze else {
             throw .failed(
@@ -162,7 +177,6 @@ extension RulesProposal {
 
     /// How a proposal that is closed gets a successor.
     package static func howToRepeat(_ identifier: [UInt8]) -> String {
-        "To propose it again with a higher version: renclave rules get again.json --proposal \(Hex.encode(identifier)) "
-            + "&& renclave rules propose again.json"
+        "To propose its change again: renclave rules propose --again \(Hex.encode(identifier))"
     }
 }

@@ -94,22 +94,30 @@ struct Proposer {
 
     /// Puts rules into the inbox, shows them, and approves them if the member wants to.
     ///
-    /// - Parameter remarks: for the author, after the screen.
-    func propose(_ rules: SigningRules, reading: ProposalOptions, remarks: [String] = []) async throws {
+    /// - Parameters:
+    ///   - remarks: for the author, after the screen.
+    ///   - earlier: a proposal of the same change, which is dropped.
+    func propose(
+        _ rules: SigningRules, reading: ProposalOptions, remarks: [String] = [], after earlier: RulesProposal? = nil
+    ) async throws {
         let (address, current) = (proven.address, proven.current)
         let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
         let review = ProposalReview(
             rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
         try review.requireApprovable()
         let undone = try await UndoneRemovals(by: rules, since: [current].compactMap(\.self), at: address, in: session)
-        let note = options.note
+        let note = options.note ?? earlier?.note
         let proposal = try await GatewayClient.withClient(of: address, in: session) { [name, manifest] in
             try await $0.propose(
                 rules, replacing: current, by: name, note: note, warnings: undone.sentences, under: manifest)
         }
         let identifier = Hex.encode(rules.proposalIdentifier)
         try session.output.lines(["Proposed. Ask the members to run: renclave inbox approve \(identifier)"])
-        for other in others where other.state == .waiting && other.identifier != rules.proposalIdentifier {
+        if let earlier, earlier.identifier != rules.proposalIdentifier {
+            try await drop(earlier, for: "proposed again as \(identifier)")
+        }
+        let known = [rules.proposalIdentifier, earlier?.identifier]
+        for other in others where other.state == .waiting && !known.contains(other.identifier) {
             session.output.remark(
                 """
                 Warning: The proposal \(other.name) is also pending. Whichever rules are loaded last replace all \
@@ -123,6 +131,14 @@ struct Proposer {
         try await review.approve(proposal, as: key)
         var copy = copy
         await copy?.drillIfMissing(as: key)
+    }
+
+    /// Does nothing for one that is closed already.
+    func drop(_ proposal: RulesProposal, for reason: String) async throws {
+        guard proposal.state == .waiting || proposal.state == .outdated else { return }
+        _ = try await GatewayClient.withClient(of: proven.address, in: session) { [name] in
+            try await $0.drop(proposal, by: name, reason: reason)
+        }
     }
 
     private func wantsToApprove(_ review: ProposalReview) throws(CommandFailure) -> Bool {

@@ -26,7 +26,7 @@ struct RulesProposeCommand: ToolCommand {
             A file that was made from rules that have since been replaced is refused, because it would undo the later \
             changes.
             """,
-        examples: [#"renclave rules propose --note "for the May invoices""#])
+        examples: [#"renclave rules propose --note "for the May invoices""#, "renclave rules propose --again 4b441203"])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file = RulesEditOptions.usualFile
@@ -39,11 +39,28 @@ struct RulesProposeCommand: ToolCommand {
             "Propose an older file on purpose, to undo the changes in the active rules with this ID.", valueName: "id"))
     var replace: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Propose the change of this proposal again, on the active rules, instead of a file.", valueName: "id"))
+    var again: String?
+
     @OptionGroup var proposing: ProposerOptions
     @OptionGroup var reading: ProposalOptions
 
+    func validate() throws {
+        guard let again else { return }
+        try InboxIdentifier.requireDigits(again)
+        guard !newMembers, replace == nil, file == RulesEditOptions.usualFile else {
+            throw ValidationError("--again can't be combined with a file, --new-members or --replace.")
+        }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         let proposer = try await Proposer(proposing, in: session)
+        if let again {
+            try await repeatProposal(beginningWith: again.lowercased(), by: proposer, in: session)
+            return .done
+        }
         guard !newMembers else {
             try await proposer.propose(adjustedRules(for: proposer, in: session), reading: reading)
             return .done
@@ -63,6 +80,31 @@ struct RulesProposeCommand: ToolCommand {
         }
         try await proposer.propose(numbered(written, for: proposer, in: session), reading: reading)
         return .done
+    }
+
+    /// Members see the result as a change of the active rules, so a gateway gains nothing by naming a wrong base.
+    private func repeatProposal(
+        beginningWith digits: String, by proposer: Proposer, in session: CommandSession
+    ) async throws {
+        guard let earlier = try proposer.others.proposal(beginningWith: digits) else {
+            throw CommandFailure.failed("The inbox has no proposal \(digits).", hint: "Run renclave inbox --all.")
+        }
+        let proposed = try earlier.rules(under: proposer.manifest)
+        let base = try await earlier.base(
+            among: proposer.others, at: proposer.proven.address, under: proposer.manifest, in: session)
+        guard let base else {
+            throw CommandFailure.failed(
+                "Can't find the rules that this proposal was made from. Nothing was proposed.",
+                hint: "To propose its whole document instead: renclave rules get again.json --proposal \(earlier.name) "
+                    + "&& renclave rules propose again.json")
+        }
+        var draft = try proposer.draft()
+        try draft.apply(changeFrom: base, to: proposed)
+        guard draft.isChanged else {
+            try await proposer.drop(earlier, for: "the active rules have this change")
+            return try session.output.lines(["The active rules already have this change. The proposal is closed."])
+        }
+        try await proposer.propose(proposer.finish(&draft), reading: reading, after: earlier)
     }
 
     /// Refuses a file that would undo changes which were loaded after it was made.

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import CommandKit
 import Intent
+import Networks
 import PaymentLists
+import QuotedText
 import Session
 import Signer
 import SignerAPI
@@ -41,11 +44,17 @@ struct ListCancellation {
     }
 
     private struct Row {
-        let item: PayoutPlan.Item
+        /// nil if the file doesn't have it.
+        let number: Int?
+        let id: String
+        let amount: String
+        /// nil if only the file knows the row.
+        let chain: String?
+        var wasRejected = false
         var payment: ReportedPayment?
 
         var standing: Standing {
-            guard let payment else { return item.entry.wasRejected ? .rejected : .unsubmitted }
+            guard let payment else { return wasRejected ? .rejected : .unsubmitted }
             if payment.isCancelling { return .cancelling }
             switch payment.state {
             case .rejected where payment.isRejectedByPerson:
@@ -62,17 +71,60 @@ struct ListCancellation {
         }
     }
 
+    private static let timeToWithdraw = Duration.seconds(3)
+
     private var rows: [Row]
     private var faults: [PaymentList.Fault]
     /// The places of the rows to cancel.
     private let targets: [Int]
 
-    init(_ plan: PayoutPlan) {
-        let rows = plan.items.map { Row(item: $0, payment: $0.entry.payment) }
+    private init(_ rows: [Row], faults: [PaymentList.Fault]) {
         self.rows = rows
-        faults = plan.faults
+        self.faults = faults
         targets = rows.indices.filter { rows[$0].standing == .unsigned }
     }
+
+    init(_ plan: PayoutPlan) {
+        let rows = plan.items.map { item in
+            Row(
+                number: item.row.number, id: item.row.id, amount: item.entry.amount,
+                chain: item.entry.chain.description, wasRejected: item.entry.wasRejected, payment: item.entry.payment)
+        }
+        self.init(rows, faults: plan.faults)
+    }
+
+    /// For the rows of a list that its file lacks.
+    init(of payments: [ReportedPayment]) { self.init(payments.map { Self.row(nil, of: $0) }, faults: []) }
+
+    /// Compares each row with the journal's own words, so it needs neither the rules nor a gateway.
+    init(lookingUp list: PaymentList, from sender: String?, through client: SignerClient) async throws {
+        var (rows, faults) = ([Row](), list.faults)
+        for row in list.rows {
+            guard let payment = try await client.find(row.id) else {
+                rows.append(Row(number: row.number, id: row.id, amount: row.amount, chain: nil))
+                continue
+            }
+            if payment.matches(row, from: sender) {
+                rows.append(Self.row(row.number, of: payment))
+            } else {
+                faults.append(PaymentList.Fault(row: row.number, "Its ID belongs to another payment."))
+            }
+        }
+        self.init(rows, faults: faults)
+    }
+
+    private static func row(_ number: Int?, of payment: ReportedPayment) -> Row {
+        Row(
+            number: number, id: payment.handle ?? "", amount: payment.amount ?? "", chain: payment.chain?.description,
+            payment: payment)
+    }
+
+    /// Of the lists that its open and cancelled rows are in.
+    var listNames: Set<String> {
+        Set(rows.filter { [.unsigned, .cancelled, .cancelling].contains($0.standing) }.compactMap(\.payment?.list))
+    }
+
+    var hasFaults: Bool { !faults.isEmpty }
 
     /// nil if there is nothing to cancel.
     var question: String? {
@@ -88,7 +140,7 @@ struct ListCancellation {
     /// It begins at the end of the list, because the signer may be paying from its start.
     mutating func run(through client: SignerClient) async throws {
         for place in targets.reversed() {
-            let row = rows[place].item.row
+            let row = rows[place]
             // It may have been signed since the summary, and cancelling it then would cost a fee.
             rows[place].payment = try await client.show(row.id)
             guard rows[place].standing == .unsigned else { continue }
@@ -98,7 +150,24 @@ struct ListCancellation {
                 rows[place].payment = try await client.show(row.id)
                 guard rows[place].standing == .unsigned else { continue }
                 guard !refusal.needsConfirmation else { throw refusal }
-                faults.append(PaymentList.Fault(row: row.number, refusal.sentence))
+                guard let number = row.number else { throw refusal }
+                faults.append(PaymentList.Fault(row: number, refusal.sentence))
+            }
+        }
+        try await awaitWithdrawals(through: client)
+    }
+
+    /// A signer inside this command stops with it. It withdraws the oldest rows first.
+    private mutating func awaitWithdrawals(through client: SignerClient) async throws {
+        let waiting = targets.filter { rows[$0].payment?.isWithdrawing == true }
+        let order = waiting.sorted { rows[$0].payment?.number ?? 0 < rows[$1].payment?.number ?? 0 }
+        for place in order {
+            let end = ContinuousClock.now + Self.timeToWithdraw
+            while true {
+                rows[place].payment = try await client.show(rows[place].id)
+                guard rows[place].payment?.isWithdrawing == true else { break }
+                guard .now < end else { return }
+                try await Task.sleep(for: .milliseconds(100))
             }
         }
     }
@@ -108,12 +177,11 @@ struct ListCancellation {
         var page = LabelledLines()
         let groups = Dictionary(grouping: rows, by: \.standing)
         for standing in Standing.allCases {
-            guard let items = groups[standing]?.map(\.item) else { continue }
+            guard let items = groups[standing] else { continue }
             let (label, remark) = standing.words
             page.add(
                 isPlan && standing == .unsigned ? "To cancel" : label,
-                "\(RowSummary.count(items.count)) (\(Self.totals(of: items))): "
-                    + RowSummary.ranges(items.map(\.row.number)))
+                "\(RowSummary.count(items.count)) (\(Self.totals(of: items))): \(Self.names(of: items))")
             if !remark.isEmpty { page.add("", remark) }
         }
         let problems = faults.sorted { $0.row < $1.row }.map {
@@ -122,31 +190,36 @@ struct ListCancellation {
         return page.lines + RowSummary.folding(problems)
     }
 
-    /// Only an approver can remove a request from the inbox.
+    /// Says what approvers still see.
     var inboxHints: [String] {
         let stopped = targets.map { rows[$0] }.filter { [.cancelled, .cancelling].contains($0.standing) }
-        let requests = stopped.compactMap(\.item.entry.payment).filter { $0.inboxRequest != nil }
-        return Set(requests.map { $0.list ?? "" }).sorted().map { name in
-            let start = "Cancelled payments stay in the inbox, but this signer won't pay them."
-            guard !name.isEmpty else { return "\(start) To find and reject them, an approver runs: renclave inbox" }
-            return "\(start) To reject everything that waits in their list, an approver runs: "
-                + "renclave inbox reject \(RowSummary.option(forList: name)) --reason cancelled"
-        }
+        guard stopped.contains(where: { $0.payment?.isWithdrawing == true }) else { return [] }
+        return [
+            "The gateway hasn't responded, so approvers may still see the cancelled payments. They won't be paid, and "
+                + "they leave the inbox once a running signer reaches the gateway."
+        ]
     }
 
     var json: JSONValue {
         .fields([
-            "payments": .array(rows.map { $0.payment?.json ?? .fields(["id": .string($0.item.row.id)]) }),
+            "payments": .array(rows.map { $0.payment?.json ?? .fields(["id": .string($0.id)]) }),
             "errors": .array(faults.map(\.json)),
         ])
     }
 
-    private static func totals(of items: [PayoutPlan.Item]) -> String {
+    private static func names(of rows: [Row]) -> String {
+        let numbers = rows.compactMap(\.number)
+        guard numbers.isEmpty else { return RowSummary.ranges(numbers) }
+        let more = rows.count > RowSummary.mostAlike ? " and \(rows.count - RowSummary.mostAlike) more" : ""
+        return rows.prefix(RowSummary.mostAlike).map(\.id.quoted).joined(separator: ", ") + more
+    }
+
+    private static func totals(of rows: [Row]) -> String {
         var sums: [String: WholeUnits] = [:]
-        for entry in items.map(\.entry) {
-            let number = entry.amount.prefix { $0 != " " }
-            let asset = "\(entry.amount[number.endIndex...]) on \(entry.chain)"
-            sums[asset] = sums[asset, default: .zero] + (WholeUnits(String(number)) ?? .zero)
+        for row in rows {
+            let number = row.amount.prefix { $0 != " " }
+            let asset = row.amount[number.endIndex...] + (row.chain.map { " on \($0)" } ?? "")
+            sums[String(asset)] = sums[String(asset), default: .zero] + (WholeUnits(String(number)) ?? .zero)
         }
         return sums.sorted { $0.key < $1.key }.map { "\($0.value)\($0.key)".asMoney }.joined(separator: ", ")
     }
@@ -154,4 +227,18 @@ struct ListCancellation {
 
 extension PaymentList.Fault {
     var json: JSONValue { .fields(["row": .number(row), "error": .string(sentence)]) }
+}
+
+extension ReportedPayment {
+    fileprivate func matches(_ row: PaymentList.Row, from sender: String?) -> Bool {
+        // Only the addresses of EVM chains are the same in any case.
+        func isSame(_ one: String, _ other: String?) -> Bool {
+            one == other || chain?.network == .ethereum && one.lowercased() == other?.lowercased()
+        }
+        let words = row.amount.split(separator: " ").map(String.init)
+        guard words.count == 2, words[1] == symbol, let written = WholeUnits(words[0]) else { return false }
+        return written == quantity.flatMap { WholeUnits($0) } && (row.to == recipientName || isSame(row.to, to))
+            && row.network.map { ChainName($0) == chain } ?? true
+            && [sender, row.sender].compactMap(\.self).allSatisfy { isSame($0, from) }
+    }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
 import CommandKit
 import Contract
 import NodeAccess
@@ -21,6 +22,8 @@ struct Payout {
         /// A recovery has imported its rejection, and the journal has no payment that shows it.
         case rejectedEarlier
         case recorded(ReportedPayment)
+
+        var wasAsked: Bool { if case .notAsked = self { false } else { true } }
 
         var payment: ReportedPayment? {
             if case .recorded(let payment) = self { payment } else { nil }
@@ -49,6 +52,8 @@ struct Payout {
     private var open: Set<Int> = []
     private var queued: Set<Int> = []
     private var nextSample = 0
+    /// Set if a person rejects the whole list during this run. Its other rows are then not sent.
+    private var isListRejected = false
     private var news: ListNews
     private var estimate = TimeEstimate()
 
@@ -71,6 +76,7 @@ struct Payout {
     /// All waits count against the client's patience. The time in which rows are paid doesn't.
     mutating func run() async throws {
         estimate.begin(done: minedCount)
+        try await announce(plan.items.filter(\.isDue))
         for (place, item) in plan.items.enumerated() {
             guard item.isDue else {
                 guard let payment = progress[place].payment else { continue }
@@ -79,10 +85,11 @@ struct Payout {
                 continue
             }
             guard try await wait(while: { $0.queued.count >= Self.mostQueued }) else { return }
+            guard !isListRejected else { continue }
             do {
                 let start = ContinuousClock.now
                 let payment = try await patiently {
-                    try await client.pay(item.request, from: item.entry.from, list: plan.name)
+                    try await client.pay(item.request, from: item.entry.from, under: plan.terms)
                 }
                 record(payment, at: place)
                 // A screening program that hangs costs seconds for each row.
@@ -92,14 +99,33 @@ struct Payout {
                 }
             } catch let refusal as SignerRefusal where refusal.isOfOnePayment {
                 progress[place] = .refused(refusal)
+                noteRejectionOfList(at: refusal.fields.listRejected)
             }
             guard isTimeForProgress else { continue }
             try await refresh()
             showProgress()
         }
+        if progress.allSatisfy(\.wasAsked) { try await announce([]) }
+        guard !isListRejected else { return try await read(Array(open)) }
         // Only now, so that approvers get the whole list.
         tellApprovers()
         _ = try await wait { !$0.open.isEmpty }
+    }
+
+    private func announce(_ items: [PayoutPlan.Item]) async throws {
+        guard plan.isList, plan.hasWork, let name = plan.terms.name else { return }
+        let rows = items.map { item in
+            AnnouncedRow {
+                $0.id = item.row.id
+                $0.amount = item.entry.amount
+                $0.chain = item.entry.chain.word
+            }
+        }
+        try await patiently { try await client.announce(rows, ofList: name) }
+    }
+
+    private mutating func noteRejectionOfList(at time: Int64?) {
+        if plan.isList, let time, time > plan.listRejected ?? 0 { isListRejected = true }
     }
 
     /// - Returns: false if the time is over.
@@ -183,6 +209,7 @@ struct Payout {
         let before = progress[place].payment
         progress[place] = .recorded(payment)
         track(payment, at: place)
+        noteRejectionOfList(at: payment.listRejected)
         let isNews = before?.state != payment.state || before?.inboxRequest != payment.inboxRequest
         // The explanation counts the approvals, and tells of a freeze.
         let hasProgress =
@@ -311,6 +338,9 @@ struct Payout {
         if isSummarized { lines += RowSummary.approvals(of: waitingForApproval).map(\.line) }
         let outside = progress.count { $0.payment?.needsRoomInInbox == true }
         if outside > 0 { lines.append(RowSummary.fullInbox(for: RowSummary.count(outside))) }
+        if isListRejected || plan.items.contains(where: \.isRejectedWithList) {
+            lines.append("The whole list was rejected. To ask approvers again, repeat this command with --again.")
+        }
         return lines + [([counts] + rejections).joined(separator: " ")]
     }
 

@@ -22,6 +22,7 @@ struct PayoutPlan {
         let row: PaymentList.Row
         let entry: CheckedRows.Entry
         let isInList: Bool
+        let isHeld: Bool
 
         /// Whether a person's rejection stands. Only a single payment with a changed note asks again.
         var staysRejected: Bool {
@@ -32,7 +33,11 @@ struct PayoutPlan {
         var state: StateName? { staysRejected ? .rejected : entry.payment?.state }
 
         /// Whether the signer must be asked for it: it is not signed, and does not go on by itself.
-        var isDue: Bool { entry.forecast != nil && entry.payment?.goesOn != true && !staysRejected }
+        var isDue: Bool { entry.forecast != nil && !staysRejected && (entry.payment?.goesOn != true || addsHold) }
+
+        private var addsHold: Bool {
+            isHeld && entry.payment?.requiresApprovals == false && entry.payment?.isInInbox == false
+        }
 
         /// With the address that was shown, so that a change of the rules cannot move the name meanwhile.
         var request: PaymentList.Row {
@@ -42,23 +47,37 @@ struct PayoutPlan {
             return request
         }
 
+        /// Set if no wait would let the rules permit it. A single payment that is over a budget gets the enclave's own
+        /// refusal.
+        func lastingRefusal(under terms: ListTerms) -> String? {
+            guard entry.forecast == Reason.notPermitted.rawValue || isInList && entry.exceedsLimit else { return nil }
+            let way =
+                terms.requiresApprovals ? " Send it without --hold, or ask the members for a rule with approvals." : ""
+            return (entry.explanation ?? "No rule permits this.") + way
+        }
+
+        var isSentAgain: Bool { isDue && entry.listRejected != nil }
+
+        /// Whether it stays unpaid only because its whole list was rejected.
+        var isRejectedWithList: Bool { staysRejected && entry.listRejected != nil }
+
         var receiver: String { entry.name.map { "\($0.quoted), \(entry.to)" } ?? entry.to }
     }
 
-    private static let mostRowsNamed = 10
-
     let checked: CheckedList
     let isList: Bool
-    /// The name under which approvers see its payments together.
-    let name: String?
+    let terms: ListTerms
     private(set) var items: [Item] = []
     /// In the order of their rows.
     private(set) var faults: [PaymentList.Fault]
-    private let otherColumns: [String]
+    let otherColumns: [String]
 
     /// - Parameter isToCancel: then a row that no rule permits isn't a fault.
-    init(_ list: PaymentList, _ checked: CheckedRows, isList: Bool, name: String? = nil, isToCancel: Bool = false) {
-        self.name = name
+    init(
+        _ list: PaymentList, _ checked: CheckedRows, isList: Bool, terms: ListTerms = ListTerms(),
+        isToCancel: Bool = false
+    ) {
+        self.terms = terms
         self.checked = checked.response
         self.isList = isList
         faults = list.faults
@@ -68,11 +87,11 @@ struct PayoutPlan {
             case .failure(let refusal):
                 faults.append(PaymentList.Fault(row: row.number, Self.sentence(refusal, about: row)))
             case .success(let entry):
-                let item = Item(row: row, entry: entry, isInList: isList)
+                let item = Item(row: row, entry: entry, isInList: isList, isHeld: terms.requiresApprovals)
                 if let contradiction = Self.contradiction(in: item) {
                     faults.append(PaymentList.Fault(row: row.number, contradiction))
-                } else if !isToCancel, item.isDue, entry.forecast == Reason.notPermitted.rawValue {
-                    faults.append(PaymentList.Fault(row: row.number, entry.explanation ?? "No rule permits this."))
+                } else if !isToCancel, item.isDue, let refusal = item.lastingRefusal(under: terms) {
+                    faults.append(PaymentList.Fault(row: row.number, refusal))
                 } else {
                     items.append(item)
                 }
@@ -118,6 +137,30 @@ struct PayoutPlan {
     /// The addresses that pay.
     var senders: [String] { checked.chains.map(\.from) }
 
+    /// The list that holds the most of these IDs among its open or rejected rows.
+    var existingName: String? {
+        let names = items.filter { $0.entry.payment?.isOpen == true || $0.isRejectedWithList || $0.isSentAgain }
+            .compactMap(\.entry.payment?.list)
+        return Dictionary(grouping: names) { $0 }.max { ($0.value.count, $1.key) < ($1.value.count, $0.key) }?.key
+    }
+
+    /// Whether an earlier run has held rows of this list. The rest then follows, also without the option.
+    func wasHeld(as name: String?) -> Bool {
+        items.compactMap(\.entry.payment).contains {
+            $0.requiresApprovals && $0.list == name && ($0.state != .rejected || $0.isRejectedByPerson)
+        }
+    }
+
+    /// When a person last rejected the whole list.
+    var listRejected: Int64? { items.compactMap(\.entry.listRejected).max() }
+
+    /// Whether a budget would pay some rows at once, and is too small for the others.
+    var isCoveredInPart: Bool {
+        let forecasts = Set(items.filter(\.isDue).map(\.entry.forecast))
+        return forecasts.contains(CheckedRow.permitted) && forecasts.count > 1
+            && checked.budgets.contains { $0.exceedsLimit || $0.retryAfter != nil }
+    }
+
     var hasWork: Bool { items.contains(where: \.isDue) }
 
     /// How many rows are in the inbox, or are expected there.
@@ -140,120 +183,6 @@ struct PayoutPlan {
         throw .failed(
             "This needs \(needed), but the wallet has \(balance). Nothing was paid.",
             hint: "Fund \(short.from), then run the command again.")
-    }
-
-    // MARK: The page
-
-    /// Each row of a list as it was understood.
-    var table: [String] {
-        guard isList else { return [] }
-        let rows = items.map { item in
-            let state = item.isDue ? item.entry.forecast : item.state?.rawValue
-            let amount = item.entry.amount.asMoney + (checked.chains.count > 1 ? " on \(item.entry.chain)" : "")
-            return [item.row.id.quoted, amount, item.receiver, state ?? "", item.row.note?.quoted ?? ""]
-        }
-        return ([["ID", "AMOUNT", "TO", "STATE", "NOTE"]] + rows).inColumns + [""]
-    }
-
-    var lines: [String] {
-        var page = LabelledLines()
-        if isList { addList(to: &page) } else if let item = items.first { add(item, to: &page) }
-        if let name, !isList || requestCount > 0 { page.add("List", name.quoted) }
-        for chain in checked.chains { add(chain: chain, to: &page) }
-        for budget in checked.budgets {
-            let left = budget.left.map { "\($0.asMoney) left of" } ?? "NO GRANT for"
-            let limit = budget.limit.asMoney
-            let needed = budget.needed.asMoney
-            page.add(
-                "Budget",
-                "\(budget.title.quoted): \(left) \(limit); this needs \(needed)")
-            if let room = Self.room(in: budget) { page.add("", room) }
-        }
-        addForecasts(to: &page)
-        for item in items where item.isDue {
-            if let warning = item.entry.warning {
-                page.add("LOOK-ALIKE", (isList ? "row \(item.row.number): " : "") + warning)
-            }
-        }
-        return page.lines
-    }
-
-    private static func room(in budget: CheckedBudget) -> String? {
-        if budget.exceedsLimit {
-            return "That is more than it can pay in one window."
-        }
-        guard let wait = budget.retryAfter.map({ min($0, 1 << 40) }) else { return nil }
-        // Rounded up to a second, so that a command that starts then isn't early.
-        let time = Moment(milliseconds: Moment.now.milliseconds + wait + 999)
-        return "It will have room by \(time.text), if nothing else is spent."
-    }
-
-    private func add(chain: CheckedChain, to page: inout LabelledLines) {
-        let name = ChainName(chain.chainID)
-        page.add("From", "\(chain.from) on \(name?.description ?? "an unknown chain")")
-        let totals = checked.totals.filter { $0.chain == chain.chain }
-        for total in totals {
-            let amount = total.amount.asMoney
-            let balance = total.balance.asMoney
-            let text = isList ? "\(amount) (balance: \(balance))" : balance
-            page.add(isList ? "Total" : "Balance", text + (total.isEnough ? "" : ": NOT ENOUGH"))
-        }
-        if hasWork, !totals.isEmpty { page.add("Fees", Self.fees(on: chain)) }
-    }
-
-    private func add(_ item: Item, to page: inout LabelledLines) {
-        page.add("Pay", item.entry.amount.asMoney)
-        page.add("To", item.receiver)
-        page.add("ID", item.row.id.quoted)
-        if let note = item.row.note { page.add("Note", note.quoted) }
-        if let earlier = item.entry.payment { page.add("Before", "it \(earlier.words)") }
-    }
-
-    private func addList(to page: inout LabelledLines) {
-        let due = items.count(where: \.isDue)
-        let earlier = Dictionary(grouping: items.filter { !$0.isDue }) { $0.state?.rawValue ?? "" }
-        let counts = earlier.map { "; \($0.value.count) already \($0.key)" }.sorted().joined()
-        page.add("Payments", "\(due) of \(items.count) to pay\(counts)")
-        if !otherColumns.isEmpty { page.add("Ignored columns", otherColumns.map(\.shown).joined(separator: ", ")) }
-    }
-
-    private static func fees(on chain: CheckedChain) -> String {
-        guard let fees = chain.fees else {
-            return "unknown: the node expects a payment to fail"
-        }
-        let balance = fees.balance.asMoney
-        let warning = !fees.isEnough ? ", but ONLY \(balance) is left for fees" : ""
-        return "up to about \(fees.amount.asMoney)\(warning)"
-    }
-
-    /// The rows that need no approval and fit the budgets, with their totals.
-    private var permittedShare: String {
-        let permitted = items.filter { $0.isDue && $0.entry.forecast == CheckedRow.permitted }
-        guard !permitted.isEmpty else { return "no payments" }
-        var sums: [String: DecimalAmount] = [:]
-        let count = RowSummary.count(permitted.count)
-        for entry in permitted.map(\.entry) {
-            let number = entry.amount.prefix { $0 != " " }
-            guard let amount = DecimalAmount(number) else { return count }
-            let unit = entry.amount[number.endIndex...] + (checked.chains.count > 1 ? " on \(entry.chain)" : "")
-            sums[String(unit)] = sums[String(unit), default: DecimalAmount()] + amount
-        }
-        let totals = sums.sorted { $0.key < $1.key }.map { "\($0.value)\($0.key)".asMoney }
-        return "\(count), for \(totals.joined(separator: " and "))"
-    }
-
-    /// The rows that will not be signed at once, by their cause.
-    private func addForecasts(to page: inout LabelledLines) {
-        let held = items.filter { $0.isDue && $0.entry.explanation != nil }
-        if isList, !held.isEmpty { page.add("Within limits", permittedShare) }
-        let groups = Dictionary(grouping: held) { $0.entry.explanation ?? "" }
-        for (explanation, group) in groups.sorted(by: { $0.key < $1.key }) {
-            let numbers = group.prefix(Self.mostRowsNamed).map { "\($0.row.number)" }.joined(separator: ", ")
-            let more = group.count > Self.mostRowsNamed ? " and \(group.count - Self.mostRowsNamed) more" : ""
-            let rows = isList ? "\(group.count == 1 ? "row" : "rows") \(numbers)\(more): " : ""
-            let waits = [Reason.approvalRequired.rawValue, Reason.noGrant.rawValue].contains(group[0].entry.forecast)
-            page.add(waits ? "Will wait" : "WILL BE REFUSED", rows + explanation)
-        }
     }
 }
 

@@ -14,7 +14,9 @@ import TextFormats
 extension ReportedPayment {
     /// Whether it only waits for its turn, or for the end of an outage that holds up all payments.
     var isQueued: Bool {
-        let ownReasons = [Reason.approvalRequired.rawValue, Reason.noGrant.rawValue, "insufficient_funds"]
+        let ownReasons = [
+            Reason.approvalRequired.rawValue, Reason.noGrant.rawValue, "insufficient_funds", "fee_too_high",
+        ]
         return goesOn && inboxRequest == nil && !awaitsScreening && !ownReasons.contains(reason ?? "")
     }
     var isInInbox: Bool { state == .waiting && inboxRequest != nil && !isCancelling }
@@ -81,6 +83,8 @@ extension ReportedPayment {
         case .failed, .cancelled: return "This ID can't be used again. To make the payment, use a new ID."
         case .replaced, .outcomeUnknown:
             return "Check the transactions of \(from) before you pay under another ID."
+        case .rejected where isRejectedByPerson && listRejected != nil:
+            return "To request approval again, send its list with --again, or send it alone with a different note."
         case .rejected:
             return isRejectedByPerson ? "To request approval again, send it alone, with a different note." : nil
         case .sent, .mined: return nil

@@ -35,6 +35,7 @@ struct SendCommand: ToolCommand {
             #"renclave send 0.5 ETH --to Northwind --id INV-0008 --note "May rent""#,
             "renclave send 500 USDT --to Acme --id INV-0009 --chain tron",
             "renclave send --file payouts.csv --dry-run",
+            "renclave send --file payouts.csv --hold",
             "renclave send --file payouts.csv --cancel",
             "renclave send --file export.csv --column Payee=to --ignore Status",
         ])
@@ -66,6 +67,12 @@ struct SendCommand: ToolCommand {
             "The name under which approvers see payments together. (default: from the file's name and IDs)",
             valueName: "name"))
     var listName: String?
+
+    @Flag(help: "Hold the payments until people approve them, even if a budget would pay them.")
+    var hold = false
+
+    @Flag(help: "Ask approvers again about payments that were rejected with their whole list.")
+    var again = false
 
     @Flag(help: "Cancel the payments in --file that aren't signed yet.")
     var cancel = false
@@ -101,6 +108,9 @@ struct SendCommand: ToolCommand {
         guard file != nil || !cancel else {
             throw ValidationError("--cancel requires --file. For one payment, use renclave payments cancel.")
         }
+        guard !cancel || !hold && !again else {
+            throw ValidationError("--cancel can't be combined with --hold or --again.")
+        }
         guard file == nil else {
             guard amount.isEmpty, to == nil, id == nil, note == nil else {
                 throw ValidationError(
@@ -132,24 +142,40 @@ struct SendCommand: ToolCommand {
             if let failure = error as? CommandFailure { session.output.failure(failure) }
             throw try failure(of: list.faults, in: session)
         } catch let bad as BadRows {
-            throw try failure(of: bad.faults, in: session)
+            throw try failure(of: bad.faults, besideOpen: bad.openCount, in: session)
         }
     }
 
     private struct BadRows: Error {
         let faults: [PaymentList.Fault]
+        /// Of the rows that an earlier run has submitted.
+        let openCount: Int
     }
 
     private func send(
         _ list: PaymentList, through client: SignerClient, in session: CommandSession
     ) async throws -> CommandStatus {
-        var list = list
-        let checked = try await client.check(list.rows, from: from)
-        list.refuseMarkedRows(given: checked.response)
+        let planner = PayoutPlanner(
+            list: list, isList: file != nil, sender: from, canAsk: session.input.isTerminal && !yes && !dryRun,
+            client: client, session: session)
         let name = listName ?? file.map { list.defaultName(forFile: MemberFiles.isStandardInput($0) ? nil : $0) }
-        let plan = PayoutPlan(list, checked, isList: file != nil, name: name, isToCancel: cancel)
-        guard !cancel else { return try await cancelRest(of: plan, through: client, in: session) }
-        guard plan.faults.isEmpty else { throw BadRows(faults: plan.faults) }
+        let terms = ListTerms(name: name, requiresApprovals: hold, sendsAgain: again)
+        guard !cancel else { return try await cancelRest(under: terms, with: planner, in: session) }
+        var plan = try await planner.plan(under: terms, isNamed: listName != nil, isToCancel: false)
+        if plan.faults.isEmpty { plan = try await planner.offeringChoices(for: plan) }
+        let names = Set([plan.terms.name, plan.existingName].compactMap(\.self))
+        guard plan.faults.isEmpty else {
+            var open = 0
+            for name in names { open += try await client.waitingPayments(ofList: name).count }
+            throw BadRows(faults: plan.faults, openCount: open)
+        }
+        try await planner.settle(missing: planner.missingRows(in: names))
+        return try await pay(plan, through: client, in: session)
+    }
+
+    private func pay(
+        _ plan: PayoutPlan, through client: SignerClient, in session: CommandSession
+    ) async throws -> CommandStatus {
         guard !dryRun else {
             try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
             try plan.requireBalance()
@@ -185,9 +211,17 @@ struct SendCommand: ToolCommand {
     }
 
     private func cancelRest(
-        of plan: PayoutPlan, through client: SignerClient, in session: CommandSession
+        under terms: ListTerms, with planner: PayoutPlanner, in session: CommandSession
     ) async throws -> CommandStatus {
-        var work = ListCancellation(plan)
+        let client = planner.client
+        var work: ListCancellation
+        do {
+            work = ListCancellation(try await planner.plan(under: terms, isNamed: listName != nil, isToCancel: true))
+        } catch is SignerRefusal {
+            // The check needs the rules and a node, but a locked enclave must not keep anyone from cancelling.
+            work = try await ListCancellation(lookingUp: planner.list, from: from, through: client)
+        }
+        let missing = try await planner.missingRows(in: work.listNames.union([terms.name].compactMap(\.self)))
         var interruption: (any Error)?
         if let question = work.question, !dryRun {
             for line in work.lines(isPlan: true) { session.output.remark(line) }
@@ -198,7 +232,10 @@ struct SendCommand: ToolCommand {
         try json ? session.output.json(work.json.line) : session.output.lines(work.lines(isPlan: dryRun))
         if work.question == nil { session.output.remark("Nothing was cancelled this time.") }
         for hint in work.inboxHints { session.output.remark(hint) }
-        guard let interruption else { return (dryRun ? plan.faults.isEmpty : work.isComplete) ? .done : .failed }
+        guard let interruption else {
+            let isWhole = try await planner.settle(missing: missing)
+            return (dryRun ? !work.hasFaults : work.isComplete && isWhole) ? .done : .failed
+        }
         session.output.remark("Stopped before finishing. Run the command again to cancel the rest.")
         throw interruption
     }
@@ -229,14 +266,18 @@ struct SendCommand: ToolCommand {
     }
 
     /// Names every bad row.
-    private func failure(of faults: [PaymentList.Fault], in session: CommandSession) throws -> CommandFailure {
+    private func failure(
+        of faults: [PaymentList.Fault], besideOpen open: Int = 0, in session: CommandSession
+    ) throws -> CommandFailure {
         if json {
             try session.output.json(JSONValue.fields(["errors": .array(faults.map(\.json))]).line)
         }
         guard file != nil else { return .failed("\(faults.map(\.sentence).joined(separator: " ")) Nothing was paid.") }
         for fault in faults { session.output.remark("Row \(fault.row): \(fault.sentence)") }
         let count = Set(faults.map(\.row)).count
-        return .failed("The list has \(count) invalid \(count == 1 ? "row" : "rows"). Nothing was paid.")
+        let earlier = ", and \(RowSummary.count(open, "earlier row")) \(open == 1 ? "is" : "are") still open"
+        return .failed(
+            "The list has \(RowSummary.count(count, "invalid row")). Nothing was paid\(open > 0 ? earlier : "").")
     }
 
     private func list(in session: CommandSession) throws(CommandFailure) -> PaymentList {

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import SignerAPI
+import TextFormats
+
+// What each dry run's result means for its job. A dry run can't be signed, so it's no attempt.
+
+/// A transaction with which a dry run can ask about a payment. It may have expired, and the journal doesn't keep it.
+struct LastRequest<Chain: ChainTypes>: Sendable {
+    let slot: Slot
+    let transaction: Chain.Transaction
+    let maxFee: String?
+    /// Whether the gateway couldn't sign any such request, as during a freeze.
+    var hasMetOutage: Bool
+}
+
+extension Engine {
+    /// Call it when the active job ends with a payment that waits.
+    mutating func rememberRequest(of key: PaymentKey, after error: SignerError? = nil) {
+        guard let draft = job.draft else { return }
+        lastRequests[key] = LastRequest(
+            slot: draft.slot, transaction: draft.transaction, maxFee: draft.maxFee,
+            hasMetOutage: error?.isOutageOfGateway == true)
+    }
+
+    mutating func dryRun(_ order: SignatureOrder<Family>, asking question: Job<Family>.Question) {
+        job.stage = .dryRun(question)
+        perform(.dryRun(order))
+    }
+
+    mutating func dryRunEnded(_ result: Result<DryRun, SignerError>) throws(SignerError) {
+        guard case .dryRun(let question) = job.stage else { return }
+        switch question {
+        case .outage: try outageChecked(result)
+        case .lastRequest(let key): try lastRequestChecked(result, of: key)
+        case .draft(let draft): try draftChecked(result, draft)
+        case .opening(let signing): try openingEnded(result, signing)
+        case .replacement(let signing): try replacementChecked(result, signing)
+        }
+    }
+
+    /// Any other refusal may be due to the old transaction, so only a new one can show it.
+    private mutating func outageChecked(_ result: Result<DryRun, SignerError>) throws(SignerError) {
+        switch result.map(verdict(in:)) {
+        case .success(.refused(let error)), .failure(let error): if error.isOutageOfGateway { throw error }
+        case .success(.wouldSign), .success(.needsApprovals): noteFreeze(false)
+        }
+        if let key = job.key { lastRequests[key]?.hasMetOutage = false }
+        job.stage = .ready(.needsQuote(nil))
+    }
+
+    private mutating func lastRequestChecked(
+        _ result: Result<DryRun, SignerError>, of key: PaymentKey
+    ) throws(SignerError) {
+        switch try outcome(of: result, for: key) {
+        case .outdated: job.stage = .ready(.checkedForDrops)
+        case .stillInInbox(let entry): endAsStillWaiting(key, entry)
+        case .refused(let error):
+            // That transaction has an earlier fee, which may have fallen since.
+            let mayPass = error.setback == .declined || error.isOf(.feeTooHigh)
+            guard mayPass, job.order != nil, lastRequests[key] != nil else { throw error }
+            job.stage = .ready(.needsQuote(nil))
+        case .cleared(let route):
+            // A refused attempt would have to expire before the next one.
+            job.stage = .ready(.needsQuote(Family.transactionsExpire ? nil : Job.Clearance(route: route)))
+        }
+    }
+
+    private mutating func draftChecked(
+        _ result: Result<DryRun, SignerError>, _ draft: Draft<Family>
+    ) throws(SignerError) {
+        switch try outcome(of: result, for: job.key) {
+        case .outdated: job.stage = .ready(.drafted(draft))
+        case .cleared(let route): job.stage = .ready(.cleared(draft, route))
+        case .stillInInbox(let entry):
+            // With nonces, a client's repeat gets the refusal itself, which has more details.
+            let isEnough = Family.transactionsExpire || job.call == nil && draft.maxFee != nil
+            guard isEnough, let key = job.key else { return job.stage = .ready(.cleared(draft, .toInbox)) }
+            endAsStillWaiting(key, entry)
+        case .refused(let error):
+            if error.isOfLimit, let cheaper = draft.cheaper { return job.stage = .ready(.drafted(cheaper)) }
+            guard case .success = result, needsRealRefusal(after: error) else { throw error }
+            job.stage = .ready(.cleared(draft, .toSignature))
+        }
+    }
+
+    /// With nonces, a refused attempt delays nothing else, and its refusal has more details than a dry run's.
+    private func needsRealRefusal(after error: SignerError) -> Bool {
+        let isFollowUp = job.call == nil && activePayment?.refusal?.request != nil && error.setback == .declined
+        let isOwnVerdict = error.circumstance == .passingCondition || error.circumstance == .noApprovers
+        return !Family.transactionsExpire && error.setback != .outage && !isOwnVerdict && !isFollowUp
+    }
+
+    /// New flexible approvals could pay once more, in another slot. So a replacement is flexible only while the
+    /// payment's own approvals still cover it.
+    private mutating func replacementChecked(
+        _ result: Result<DryRun, SignerError>, _ signing: Job<Family>.Signing
+    ) throws(SignerError) {
+        var signing = signing
+        switch result.map(\.verdict) {
+        case .success(.wouldSign): break
+        case .success(.needsApprovals): signing.draft.maxFee = nil
+        case .success(.refused(let error)), .failure(let error):
+            if error.setback == .outage || error.circumstance == .outdatedGateway { throw error }
+            signing.draft.maxFee = nil
+        }
+        guard let payment = book[signing.key] else { throw .tooLate }
+        try requestSignature(signing, of: payment)
+    }
+
+    // MARK: People
+
+    /// What a dry run means for its job.
+    private enum Outcome {
+        /// It has led to a hold, and its verdict only applies without the hold.
+        case outdated
+        case stillInInbox(Refusal)
+        case refused(SignerError)
+        case cleared(Job<Family>.Route)
+    }
+
+    /// - Throws: a rejection that the journal didn't have yet.
+    private mutating func outcome(
+        of result: Result<DryRun, SignerError>, for key: PaymentKey?
+    ) throws(SignerError) -> Outcome {
+        let run: DryRun
+        do {
+            run = try result.get()
+        } catch {
+            let isFeeTooHigh = error.refusal?.isOfMaxFee == true && job.order?.continues == true
+            return .refused(isFeeTooHigh ? .aboveMaxFee : error)
+        }
+        let wasHeld = requiresApprovals
+        try review(run)
+        switch verdict(in: run) {
+        case .wouldSign: return requiresApprovals == wasHeld ? .cleared(.toSignature) : .outdated
+        case .refused(let error):
+            if case .needsApprovals(entry: .some) = run.verdict, let key = job.key { withdrawRequests(of: key) }
+            return .refused(error)
+        case .needsApprovals(let entry):
+            // A dry run can name a stale request that the same text would renew.
+            guard var entry, let key, let payment = book[key], entry.request == payment.refusal?.request,
+                job.hint != .gone, !changesPayment(payment)
+            else { return .cleared(.toInbox) }
+            if let status = run.status { entry.explanation = status.words(needed: approvalsNeeded[key]) }
+            return .stillInInbox(entry)
+        }
+    }
+
+    /// A client's repeat can hold a payment, or make it continue by itself again.
+    private func changesPayment(_ payment: Payment<Family>) -> Bool {
+        guard let order = job.order, order.continues else { return false }
+        return !payment.continues(as: settings.caller) || requiresApprovals && !payment.review.requiresApprovals
+    }
+
+    private mutating func endAsStillWaiting(_ key: PaymentKey, _ entry: Refusal) {
+        rememberRequest(of: key)
+        if let payment = book[key], case .waiting(let known, let continues) = payment.state {
+            if known != entry { book.update(key) { $0.phase = .waiting(entry, continues: continues) } }
+            if payment.continues(as: settings.caller) { schedule.retry(payment, after: .needsApprovals, at: now) }
+        }
+        finish(.success(.stillAwaitsApprovals))
+    }
+
+    /// A real request would be an attempt, which finalized blocks must prove dead before the approved one is signed.
+    mutating func openRequest(_ signing: Job<Family>.Signing, of payment: Payment<Family>) {
+        let draft = signing.draft
+        var order = payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)
+        order.opensRequest = true
+        book.save(payment)
+        dryRun(order, asking: .opening(signing))
+    }
+
+    /// The usual result is the refusal that names the request. Without one, the job makes a real request.
+    private mutating func openingEnded(
+        _ result: Result<DryRun, SignerError>, _ signing: Job<Family>.Signing
+    ) throws(SignerError) {
+        try review(result, (try? result.get())?.rejections ?? Rejections(), of: signing)
+        switch result.map(verdict(in:)) {
+        case .success(.refused(let error)), .failure(let error): throw error
+        case .success(.wouldSign), .success(.needsApprovals): job.stage = .ready(.cleared(signing.draft, .toSignature))
+        }
+    }
+}
+
+extension SignerError {
+    fileprivate var isOutageOfGateway: Bool {
+        setback == .outage && !isOf(.nodeUnavailable) || reason == Reason.noGrant.rawValue
+    }
+}

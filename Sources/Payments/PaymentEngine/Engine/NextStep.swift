@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import NodeCache
+import SignerAPI
+import TextFormats
+
+// What happens next to an order, up to the request for its first signature. Nothing here changes anything, and
+// `Engine.pay` carries it out.
+//
+// A row that people must approve takes two jobs. The first goes through `quote`, `build`, `dryRun` and `askPeople`.
+// Once they have approved, the second goes through `repeatDryRun`, `quote`, `build` and `sign`.
+
+/// The next thing to do for an order.
+enum NextStep<Family: ChainFamily> {
+    /// Ends the job, and changes nothing.
+    case reply(Result<Reply, SignerError>, delivering: PaymentKey? = nil)
+    /// Ends the job with an error, after which its payment waits or is rejected.
+    case fail(SignerError)
+    /// The order repeats a request that a person has rejected.
+    case reject(Rejection)
+    /// The screening program has denied it.
+    case deny(reason: String)
+    /// The order bumps or cancels a payment that was sent.
+    case replace(Payment<Family>)
+    case detectDrops([Slot])
+    /// Asks about an earlier transaction, which needs nothing from a node.
+    case repeatDryRun(SignatureOrder<Family>, Job<Family>.Question)
+    case queue
+    case screen
+    case quote(Job<Family>.Clearance?)
+    case build(Family.Quote, Job<Family>.Clearance?)
+    case dryRun(Draft<Family>)
+    case askPeople(Draft<Family>)
+    case sign(Draft<Family>)
+}
+
+extension Engine {
+    /// How long after a lost response an equal request without an ID still gets the first transaction.
+    private static var timeForRepeat: Duration { .seconds(600) }
+
+    /// The journal can change while a job waits, so everything that ends or delays an order is checked at each step.
+    func nextStep(
+        for order: Order<Family>, after earlier: Payment<Family>?, _ retry: EngineRequest<Family>.Retry,
+        _ progress: Job<Family>.Progress
+    ) -> NextStep<Family> {
+        if let step = repeatWithoutID(order, progress) ?? end(of: order, after: earlier) { return step }
+        if let earlier, let step = repeatedDryRun(of: earlier, for: order, retry, progress) { return step }
+        if let step = delay(of: order, after: earlier) { return step }
+        switch progress {
+        case .new, .checkedForDrops: return .quote(nil)
+        case .needsQuote(let clearance): return .quote(clearance)
+        case .quoted(let quote, let clearance): return .build(quote, clearance)
+        case .drafted(let draft): return .dryRun(draft)
+        case .cleared(let draft, let route) where job.hasOldQuote(at: now):
+            return .quote(Job.Clearance(route: route, refusedFees: draft.refusedFees))
+        case .cleared(let draft, .toInbox) where order.waitsWithoutAttempt(draft): return .askPeople(draft)
+        case .cleared(let draft, _): return .sign(draft)
+        }
+    }
+
+    /// Without an ID, it's the oldest equal one that is unsigned, so that a retry finds its slot and its approvals.
+    func earlierPayment(of order: Order<Family>) -> Payment<Family>? {
+        if let id = order.id { return book.payment(withID: id) }
+        let named = Family.slot(namedIn: order.transfer)
+        return book.paymentsWithoutID(effect: order.effect).first { payment in
+            [.waiting, .rejected].contains(payment.state.name) && (named == nil || payment.attempts.last?.slot == named)
+        }
+    }
+
+    // MARK: Orders that get no first signature
+
+    private func end(of order: Order<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
+        if let earlier {
+            if job.call == nil, !earlier.continues(as: settings.caller) { return .reply(.success(.recorded)) }
+            if job.call != nil, let result = result(ofRepeating: earlier, with: order) { return .reply(result) }
+        }
+        do {
+            try requireCompleteJournal()
+            if let replaced = try paymentReplaced(by: order) { return .replace(replaced) }
+        } catch {
+            return .fail(error)
+        }
+        if cannotScreen(order) { return .reply(.failure(.cannotBeScreened)) }
+        // A cancellation pays nothing, and is the way to clear a slot that blocks others.
+        if order.id == nil, settings.requiresID, !family.isCancellation(order.transfer) { return .fail(.idRequired) }
+        if let rejection = (earlier ?? blankPayment(for: order)).rejection(repeatedBy: order) {
+            return .reject(rejection)
+        }
+        if let objection = objectionOfScreening { return objection }
+        if let earlier, lacksScreening(for: earlier, order) { return .fail(.lacksScreening) }
+        return nil
+    }
+
+    /// nil if the payment may be signed for this order.
+    func result(ofRepeating payment: Payment<Family>, with order: Order<Family>) -> Result<Reply, SignerError>? {
+        guard payment.effect == order.effect else {
+            return .failure(.conflict(with: payment, of: family.accountDescription))
+        }
+        if let first = payment.firstTransaction { return .success(.transaction(first)) }
+        let isUnpaid = [.failed, .replaced, .cancelled].contains(payment.state.name)
+        let closed: Result<Reply, SignerError> =
+            order.continues ? .success(.recorded) : .failure(isUnpaid ? .cancelled : .stillCancelling)
+        if payment.isCancelRequested { return closed }
+        let canBeSigned = [.waiting, .rejected].contains(payment.state.name) || payment.hasExpiredTooOften
+        if canBeSigned, lacksScreening(for: payment, order) { return .failure(.lacksScreening) }
+        let addsHold = order.review.requiresApprovals && !payment.review.requiresApprovals
+        switch payment.state {
+        case .sent where payment.hasExpiredTooOften: return nil
+        case .waiting where order.continues && payment.continues(as: settings.caller) && !addsHold:
+            return .success(.recorded)
+        case .waiting, .rejected: return nil
+        case .outcomeUnknown: return .failure(.mayBePaid(payment))
+        case .sent, .mined, .failed, .replaced, .cancelled, .withdrawn: return closed
+        }
+    }
+
+    // MARK: Without an ID
+
+    // A repeat then looks like a second, equal payment. It counts as a repeat only if its client has a reason to
+    // repeat: the client has missed the response, or the node has dropped the transaction.
+
+    /// nil if the order is a payment of its own.
+    private func repeatWithoutID(_ order: Order<Family>, _ progress: Job<Family>.Progress) -> NextStep<Family>? {
+        guard order.id == nil, Family.slot(namedIn: order.transfer) == nil else { return nil }
+        let equal = book.paymentsWithoutID(effect: order.effect)
+        let beingDelivered = Set(deliveries.values)
+        guard let twin = equal.first(where: { $0.repeatMark != nil && !beingDelivered.contains($0.key) }) else {
+            return if case .new = progress { dropDetection(among: equal) } else { nil }
+        }
+        guard let first = twin.firstTransaction else { return .reply(.failure(.mayBePaid(twin)), delivering: twin.key) }
+        let isFresh = twin.repeatMark == .undelivered && !now.hasReached(twin.since.adding(Self.timeForRepeat))
+        let result: Result<Reply, SignerError> =
+            isFresh && twin.canAnswerRepeat ? .success(.transaction(first)) : .failure(.mayBeRepeat(of: twin, first))
+        return .reply(result, delivering: twin.key)
+    }
+
+    /// The client may have missed its transaction at the node before the signer has.
+    private func dropDetection(among equal: [Payment<Family>]) -> NextStep<Family>? {
+        guard !isRestored, (try? family.requireMatchingChain(forID: false)) != nil else { return nil }
+        let slots = equal.filter(\.warnsOfDrop).compactMap(\.attempts.last?.slot).filter(book.unmined.contains)
+        guard let oldest = slots.min(), let newest = slots.max() else { return nil }
+        return .detectDrops(Set([oldest, newest]).sorted())
+    }
+
+    // MARK: Before the node is asked
+
+    /// A dry run can't be signed, so it's no attempt, and its transaction may have expired.
+    private func repeatedDryRun(
+        of payment: Payment<Family>, for order: Order<Family>, _ retry: EngineRequest<Family>.Retry,
+        _ progress: Job<Family>.Progress
+    ) -> NextStep<Family>? {
+        switch progress {
+        case .new, .checkedForDrops: break
+        case .needsQuote, .quoted, .drafted, .cleared: return nil
+        }
+        if retry.awaitsApprovals, let request = requestInInbox(of: payment) {
+            return .repeatDryRun(request, .lastRequest(payment.key))
+        }
+        if job.call == nil, let last = lastRequests[payment.key], last.hasMetOutage {
+            return .repeatDryRun(payment.order(for: last.transaction, in: last.slot, maxFee: last.maxFee), .outage)
+        }
+        // A repeat that had to wait for its turn, only to be refused again, would write a second pair of events.
+        guard order.continues, case .rejected = payment.state, let last = payment.attempts.last,
+            let transaction = last.transaction, !hasFreeSlot(payment, for: order) || mustQueue(order, from: job.call)
+        else { return nil }
+        let request = payment.accepting(order).order(for: transaction, in: last.slot, maxFee: nil)
+        return .repeatDryRun(request, .lastRequest(payment.key))
+    }
+
+    /// nil if only a new transaction can tell how the payment's request stands.
+    private func requestInInbox(of payment: Payment<Family>) -> SignatureOrder<Family>? {
+        guard payment.refusal?.request != nil else { return nil }
+        // The new transaction gets a dry run of its own.
+        if Family.transactionsExpire, job.hint == .approved, payment.permittedSlots == .any { return nil }
+        // Only a transaction at today's prices can show that a high fee has passed.
+        if job.call == nil, payment.maxFee != nil, !payment.review.requiresApprovals { return nil }
+        if payment.maxFee != nil, let last = lastRequests[payment.key] {
+            return payment.order(for: last.transaction, in: last.slot, maxFee: payment.maxFee)
+        }
+        guard let last = payment.attempts.last, let transaction = last.transaction else { return nil }
+        // Approvals of exact bytes are of no use once another payment has their slot.
+        guard payment.maxFee != nil || last.status == .open && !book.isTaken(last.slot) else { return nil }
+        return payment.order(for: transaction, in: last.slot, maxFee: payment.maxFee)
+    }
+
+    // MARK: Waiting for a turn
+
+    private func delay(of order: Order<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
+        if let earlier, !hasFreeSlot(earlier, for: order) {
+            return .fail(.mustWait(for: earlier, "belongs to another payment that is not final yet"))
+        }
+        if earlier?.permittedSlots ?? .any == .any, mustQueue(order, from: job.call) { return .queue }
+        return needsVerdict(order) ? .screen : nil
+    }
+
+    private func hasFreeSlot(_ payment: Payment<Family>, for order: Order<Family>) -> Bool {
+        switch payment.permittedSlots {
+        case .any: true
+        case .only(let slot): !book.isTaken(slot) || Family.slot(namedIn: order.transfer) == slot
+        case .none: false
+        }
+    }
+
+    var hasRoom: Bool { book.unmined.count < settings.mostUnmined && !broadcaster.isPoolFull(among: book.unmined) }
+
+    func mustQueue(_ order: Order<Family>, from call: CallID?) -> Bool {
+        // A client that numbers its transactions also decides how many are unmined.
+        guard Family.slot(namedIn: order.transfer) == nil else { return false }
+        guard order.continues else { return book.unmined.count >= settings.mostUnmined }
+        return !hasRoom || call != nil && isStarted && schedule.hasBacklog
+    }
+}
+
+extension Order where Chain: ChainFamily {
+    /// Approvals of exact bytes name a nonce, which only an attempt keeps on record.
+    func waitsWithoutAttempt(_ draft: Draft<Chain>) -> Bool {
+        Chain.transactionsExpire || continues && draft.maxFee != nil
+    }
+}
+
+extension Payment {
+    /// A transaction that can never be mined must not pass for success.
+    fileprivate var canAnswerRepeat: Bool {
+        switch state {
+        case .mined, .failed: true
+        case .sent: !wasDropped
+        case .waiting, .rejected, .replaced, .cancelled, .withdrawn, .outcomeUnknown: false
+        }
+    }
+}
+
+extension Payment where Chain: ChainFamily {
+    /// A client that names its slot can repeat safely, as can one with an ID.
+    var isProtectedByRepeatMark: Bool { id == nil && transfer.flatMap(Chain.slot(namedIn:)) == nil }
+
+    var warnsOfDrop: Bool { isProtectedByRepeatMark && repeatMark == nil && !wasDropped }
+}

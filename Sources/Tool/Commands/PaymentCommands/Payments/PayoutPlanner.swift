@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CommandKit
+import PaymentLists
+import QuotedText
+import Session
+import SignerAPI
+import SignerClient
+import TextFormats
+
+/// Compares a file with what the signer knows of its list, and asks a person about the differences.
+struct PayoutPlanner {
+    let list: PaymentList
+    let isList: Bool
+    let sender: String?
+    /// Whether a person is there to answer questions.
+    let canAsk: Bool
+    let client: SignerClient
+    let session: CommandSession
+
+    /// - Parameter isNamed: false if the name is only a default, which gives way to the list that has the file's IDs.
+    func plan(under given: ListTerms, isNamed: Bool, isToCancel: Bool) async throws -> PayoutPlan {
+        let first = try await check(under: given, isToCancel: isToCancel)
+        guard isList else { return first }
+        var terms = given
+        if !isNamed, let name = first.existingName { terms.name = name }
+        if first.wasHeld(as: terms.name) { terms.requiresApprovals = true }
+        return terms == given ? first : try await check(under: terms, isToCancel: isToCancel)
+    }
+
+    private func check(under terms: ListTerms, isToCancel: Bool = false) async throws -> PayoutPlan {
+        var list = list
+        let checked = try await client.check(list.rows, from: sender, under: terms)
+        list.refuseMarkedRows(given: checked.response)
+        return PayoutPlan(list, checked, isList: isList, terms: terms, isToCancel: isToCancel)
+    }
+
+    /// Offers to send a rejected list again, and to hold one that a budget covers only in part.
+    func offeringChoices(for given: PayoutPlan) async throws -> PayoutPlan {
+        guard isList, canAsk else { return given }
+        var (plan, terms) = (given, given.terms)
+        if let rejected = plan.items.first(where: \.isRejectedWithList) {
+            session.output.remark(rejected.entry.explanation ?? "The whole list was rejected.")
+            terms.sendsAgain = Confirmation.choose("Ask approvers about it again?", in: session)
+            if terms.sendsAgain { plan = try await check(under: terms) }
+        }
+        guard plan.faults.isEmpty, plan.isCoveredInPart else { return plan }
+        terms.requiresApprovals = true
+        let held = try await check(under: terms)
+        // Under a ceiling, a hold could get rows refused that the budget would have paid.
+        guard held.faults.isEmpty, held.requestCount >= held.items.count(where: \.isDue) else { return plan }
+        session.output.remark(
+            "The budget covers only part of this list: \(plan.permittedShare). That part would be paid before "
+                + "approvers see the rest.")
+        return Confirmation.choose("Hold the whole list for approval instead?", in: session) ? held : plan
+    }
+
+    /// The open rows of these lists that the file doesn't have.
+    func missingRows(in names: Set<String>) async throws -> [ReportedPayment] {
+        guard isList else { return [] }
+        let own = Set(list.rows.map { PaymentID($0.id).text })
+        var missing: [ReportedPayment] = []
+        for name in names.sorted() {
+            missing += try await client.waitingPayments(ofList: name)
+                .filter { !own.contains(PaymentID($0.id ?? "").text) }
+        }
+        return missing
+    }
+
+    /// Names them, and cancels them if a person wants that.
+    ///
+    /// - Returns: whether none of them can still be paid.
+    @discardableResult
+    func settle(missing: [ReportedPayment]) async throws -> Bool {
+        guard !missing.isEmpty else { return true }
+        var work = ListCancellation(of: missing)
+        let verb = missing.count == 1 ? "is" : "are"
+        session.output.remark(
+            "Warning: \(RowSummary.count(missing.count)) of this list \(verb) still open, but not in the file:")
+        let table = ([ReportedPayment.headings] + missing.prefix(RowSummary.mostAlike).map(\.cells)).inColumns
+        let more = missing.count - RowSummary.mostAlike
+        for line in table + (more > 0 ? ["and \(more) more".withThousands] : []) { session.output.remark("  \(line)") }
+        guard canAsk, let question = work.question, Confirmation.choose(question, in: session) else {
+            session.output.remark(
+                "They stay in the list, and can still be paid. To cancel them, run this at a terminal without --yes, "
+                    + "or use renclave payments cancel.")
+            return false
+        }
+        try await work.run(through: client)
+        for line in work.lines(isPlan: false) + work.inboxHints { session.output.remark(line) }
+        return work.isComplete
+    }
+}
