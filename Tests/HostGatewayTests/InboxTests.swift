@@ -4,12 +4,11 @@
 import Contract
 import Foundation
 import GatewayAPI
+@testable import HostGateway
 import Protocol
 import Synchronization
 import Testing
 import VectorKit
-
-@testable import HostGateway
 
 @Suite("the gateway's copy of the inbox")
 struct InboxTests {
@@ -37,7 +36,7 @@ struct InboxTests {
         return approval
     }
 
-    @Test("a thousand rejections outlive their entries and a restart until they expire, and block no request")
+    @Test("a thousand rejections outlive their entries and a restart for three days, and block no request")
     func rejections() throws {
         let inbox = Inbox(now: { 0 })
         for number in 0..<1000 {
@@ -53,9 +52,9 @@ struct InboxTests {
             return Inbox(rejections: stored.rejections, now: { now }).requests(for: payment).map(\.rejection?.name)
         }
         #expect(stored.rejections.count == 1000 && stored.entries.count == 1001)
-        #expect(try rejecters(caller: "c", at: 999) == ["a"])
+        #expect(try rejecters(caller: "c", at: Limits.approvalMilliseconds) == ["a"])
         #expect(try rejecters(caller: "other", at: 999) == [])
-        #expect(try rejecters(caller: "c", at: 1000) == [])
+        #expect(try rejecters(caller: "c", at: Limits.approvalMilliseconds + 1) == [])
 
         let restarted = Inbox(rejections: stored.rejections, now: { 0 })
         restarted.merge(try Self.entry(0, paymentID: "INV-0"))
@@ -88,7 +87,7 @@ struct InboxTests {
         let lines = Array(bytes).split(separator: 0x0A).map { Array($0) }
         let stored = try #require(StoredInbox(head: lines[0], lines: Array(lines.dropFirst())))
         #expect(stored.entries.map(\.state) == [.rejected, .waiting])
-        #expect(stored.rejections == stored.entries.compactMap { KeptRejection($0) })
+        #expect(stored.rejections.map(\.request) == stored.entries.compactMap { KeptRejection($0)?.request })
     }
 
     @Test("copies give the same entry in every order")

@@ -57,8 +57,8 @@ struct RejectionTests {
     @Test("approvals from before a rejection release no signature, but those of a later request do")
     func olderApprovals() throws {
         let kept = [try #require(KeptRejection(Self.rejected(0)))]
-        for (end, isReleased): (Int64, Bool) in [(999, false), (1001, true)] {
-            var request = try InboxTests.entry(1, paymentID: "INV-0", validUntil: end)
+        for (time, isReleased): (Int64, Bool) in [(0, false), (2, true)] {
+            var request = try InboxTests.entry(1, at: time, paymentID: "INV-0")
             request.approvals = ["a", "b"].map { InboxTests.approval($0, at: 0) }
             #expect(kept.permit(.init([1]), isApproved: false, requests: [request]) == isReleased)
         }

@@ -54,7 +54,7 @@ extension WalletResult {
     var callersPayment: CallersPayment? { CallersPayment(caller: decision?.caller, identifier: paymentID) }
 }
 
-/// The rejection of a payment, which is kept until its request expires, even if the entry leaves a full inbox.
+/// The rejection of a payment, which is kept for three days, even if the entry leaves a full inbox.
 struct KeptRejection: Equatable, Sendable {
     private enum Keys {
         static let caller = Field("caller", Text(), "The caller that made the request.")
@@ -78,8 +78,8 @@ struct KeptRejection: Equatable, Sendable {
         self.payment = payment
         request = entry.paymentRequest
         list = rejection.isOfList ? entry.callersList : nil
-        // The list's other rows can be younger than this request.
-        validUntil = max(entry.text.validUntil, rejection.isOfList ? rejection.time + Limits.approvalMilliseconds : 0)
+        // The caller can choose a short life for its request, and a list's other rows can be younger.
+        validUntil = max(entry.text.validUntil, rejection.time + Limits.approvalMilliseconds)
     }
 
     init(json: [UInt8]) throws {
@@ -106,7 +106,7 @@ struct KeptRejection: Equatable, Sendable {
     }
 }
 
-/// The rejections of payments whose requests haven't expired.
+/// The rejections of payments from the last three days.
 struct KeptRejections: Sendable {
     /// Of their JSON, which is about 100,000 usual ones. Only people can fill it.
     static let mostBytes = 24 << 20

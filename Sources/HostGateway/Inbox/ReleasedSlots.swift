@@ -41,7 +41,10 @@ extension [KeptRejection] {
         let isReplacement = contains { $0.releasedSlot == slot }
         let isApprovedSince = requests.contains { request in
             request.state == .approved
-                && allSatisfy { $0.payment == request.callersPayment && $0.validUntil < request.text.validUntil }
+                && allSatisfy {
+                    $0.payment == request.callersPayment
+                        && $0.validUntil - Limits.approvalMilliseconds <= request.askedAt
+                }
         }
         return isApproved || isReplacement || isApprovedSince
     }

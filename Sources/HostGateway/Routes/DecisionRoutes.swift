@@ -135,7 +135,7 @@ struct DecisionRoutes: RouteGroup {
         }
         guard !rejections.isEmpty else { return [] }
         return inbox.own.entries.compactMap { entry in
-            guard entry.isUndecided, !entry.isWithdrawn, let rejection = entry.callersList.flatMap({ rejections[$0] }),
+            guard entry.isUndecided, let rejection = entry.callersList.flatMap({ rejections[$0] }),
                 entry.askedAt <= rejection.time
             else { return nil }
             return inbox.own.change(entry.identifier) { if $0.isUndecided { $0.rejection = rejection } }

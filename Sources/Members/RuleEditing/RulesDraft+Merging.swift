@@ -50,6 +50,10 @@ private struct ThreeVersions {
     }
 
     private func mergedMembers(at path: [String]) throws(CommandFailure) -> JSONValue {
+        // A rule's conditions limit each other. Without both of two lists of recipients, it would pay anyone.
+        if path.first == "rules", path.count == 2, changes(in: proposed).union(changes(in: active)).count > 1 {
+            throw Self.conflict(at: path)
+        }
         var members: [JSONMember] = []
         for name in JSONValue.names(in: [active, proposed].compactMap(\.self)) {
             let part = ThreeVersions(
@@ -57,6 +61,11 @@ private struct ThreeVersions {
             if let value = try part.merged(at: path + [name]) { members.append(JSONMember(name: name, value: value)) }
         }
         return .object(members)
+    }
+
+    /// The names of the members that differ from the base's.
+    private func changes(in version: JSONValue?) -> Set<String> {
+        Set(JSONValue.names(in: [base, version].compactMap(\.self)).filter { base?.member($0) != version?.member($0) })
     }
 
     /// The order of rules matters, so a new element follows the one that it follows in the proposal.

@@ -104,8 +104,8 @@ def test_after_new_rules_and_a_restart_the_list_is_still_one_thing_to_approve(pa
     assert payday.group() == before
     office.load(name="renamed")
     payday.wait_for(ROWS - len(REJECTED))
-    # The stale requests could open again, so the new ones warn of them.
-    approve = f"approve {payday.group('maybe_signed')} --yes --despite-warning"
+    # The stale requests lack approvals, so none can have been signed.
+    approve = f"approve {payday.group()} --yes"
     payday.inbox(f"{approve} --as alice")
     payer.kill()
     payday.inbox(f"{approve} --as bob")

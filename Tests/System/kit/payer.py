@@ -144,6 +144,12 @@ class Payer:
             "0", "--type", self.wallet["seed_type"], "--data", self.wallet["seed_data"], *options,
             **{"RENCLAVE_SIGNER_STATE": self.database or str(self.state)} | settings))
 
+    @property
+    def own_options(self):
+        """With these, a command runs a signer of its own on this journal."""
+        return (f"--node {self.node.url} --type hot --data '{self.wallet['seed_data']}' "
+                f"--state {self.database or self.state} --caller payouts.pem")
+
     def start(self, *options, **settings):
         """The first start also gives the wallet ether."""
         self.options, self.signer = options, self.another_signer(*options, **settings)

@@ -157,6 +157,16 @@ def test_a_payment_that_waits_only_for_a_high_fee_is_paid_without_approvals_when
     payer.reaches("urgent", "sent")
 
 
+def test_a_payment_that_is_approved_during_a_fee_spike_keeps_its_approvals(payer):
+    payer.node.tip = 1000 * GWEI
+    request = payer.order("large", "2 ETH")["request"]
+    payer.node.tip = 3000 * GWEI
+    payer.office.approve(request)
+    payer.until("it waits for the fee", lambda: payer.payment("large")["reason"] == "fee_too_high")
+    payer.node.tip = 1000 * GWEI
+    payer.reaches("large", "sent")
+
+
 def test_a_hold_that_no_rule_can_honor_is_refused_and_changes_nothing(payer):
     office = payer.office
     office.members.load(office.instance, RULES[0] | {"max_fee": "0.001 ETH"}, **NAMES)

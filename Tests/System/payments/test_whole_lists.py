@@ -2,10 +2,12 @@
 # Copyright (c) the renclave authors
 """A list is one thing: it is held, shown, rejected, corrected and sent again as a whole."""
 
+import contextlib
 import json
 import pathlib
 import random
 import re
+import sqlite3
 
 import pytest
 from approvers import Inbox
@@ -108,10 +110,34 @@ def test_no_later_row_of_a_rejected_list_is_paid_and_the_list_can_be_sent_again(
 
     clerk.reject()
     payer.reaches("row 5", "rejected")
+    payer.tool("recover")  # This imports the rows' rejections, which must not count as new ones.
     clerk.at_terminal(("Ask approvers about it again? Type yes or no: ", "yes"), ("Type yes to confirm: ", "yes"))
     for entry in clerk.waiting().values():
         clerk.office.approve(entry["request"])
     payer.until("all are paid", lambda: sorted(payer.paid()) == [n * ETHER // 100 for n in (5, 101, 102)])
+
+
+def test_the_rest_of_a_list_is_held_once_the_gateway_may_have_forgotten_its_rejection(clerk):
+    clerk.write([101])
+    clerk.send()
+    clerk.payer.stop()
+    with contextlib.closing(sqlite3.connect(clerk.payer.journal)) as journal, journal:
+        journal.execute("UPDATE payments SET created_ms = created_ms - 72 * 3600 * 1000")
+    clerk.payer.start()
+    clerk.write([101, 5])
+    clerk.send()
+    assert "row 5" in clerk.waiting() and not clerk.payer.gateway.signed
+
+
+def test_a_hold_reaches_the_open_rows_before_the_commands_own_signer_resumes_them(clerk):
+    payer = clerk.payer
+    payer.gateway.refusals["/sign"] = 503, "busy"
+    clerk.write(range(1, 9))
+    clerk.send()
+    payer.stop()
+    payer.gateway.refusals.clear()
+    clerk.run(f"send --file May.csv --hold --yes --timeout 0 {payer.own_options}", 1)
+    assert len(clerk.waiting()) == 8 and not payer.gateway.signed
 
 
 def test_send_stops_when_its_list_is_rejected_while_it_runs(clerk):

@@ -38,7 +38,7 @@ def test_printed_commands_pay_in_the_sandbox_and_never_reach_anything_else(folde
         refused = sandbox.call("payments", {"id": "X", "to": STRANGER, "amount": "200001 USDC"})
         assert refused["reason"] == "over_budget" and '"ceiling USDC" has 200,000 USDC left' in refused["error"]
         ran = sandbox.renclave("send 200001 USDC --to Succeeds --id Y --yes", status=1)
-        assert '"ceiling USDC" doesn\'t have enough left' in ran.stdout + ran.stderr
+        assert 'more than the whole budget "ceiling USDC"' in ran.stdout + ran.stderr
 
         waiting = sandbox.renclave("send 1 USDC --to NeedsApproval --id T-3 --yes --timeout 0", status=1)
         sandbox.paste(re.search(r"run (\S+ \S+ payments cancel T-3)", waiting.stderr)[1] + " --yes")

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import RuleAnalysis
 import RuleEditing
 import Rules
 import Session
@@ -37,6 +38,20 @@ struct MergingTests {
         #expect(try merge(Self.adding("Birch", 8), onto: removal) == ["Birch"])
         #expect(try merge(Self.adding("Birch", 8), onto: Self.adding("Oak", 9)) == ["Birch", "Cedar", "Oak"])
         #expect(try merge(removal, onto: removal).isEmpty)
+    }
+
+    @Test("changes to different conditions of one rule are a conflict, because together they could permit more")
+    func conditions() throws {
+        let (own, other) = try (EditedRules(RandomEdit.terms(chain: 8453)), EditedRules(RandomEdit.terms(chain: 8453)))
+        for file in [own, other] { try file.edit(Self.adding("Ash", 6)) }
+        let (base, changed) = try other.edit(Self.adding("Birch", 8))
+        let text = String(decoding: changed.bytes, as: UTF8.self).replacing(/"max_fee": ?"/, with: #""max_fee": "1"#)
+        let dearer = try SigningRules(Array(text.utf8))
+        try own.edit(Self.adding("Oak", 9))
+        let failure = #expect(throws: CommandFailure.self) {
+            try own.edit { try $0.apply(changeFrom: base, to: dearer) }
+        }
+        #expect(failure?.sentence.contains(#"both changed "rules""#) == true)
     }
 
     @Test("two addresses for one name are a conflict, which is named")

@@ -63,8 +63,10 @@ extension Engine {
             guard mayPass, job.order != nil, lastRequests[key] != nil else { throw error }
             job.stage = .ready(.needsQuote(nil))
         case .cleared(let route):
-            // A refused attempt would have to expire before the next one.
-            job.stage = .ready(.needsQuote(Family.transactionsExpire ? nil : Job.Clearance(route: route)))
+            // A refused attempt would have to expire before the next one. And only a dry run of the new transaction
+            // tells a high fee from a refusal for good.
+            let needsDryRun = Family.transactionsExpire || job.order?.continues == true
+            job.stage = .ready(.needsQuote(needsDryRun ? nil : Job.Clearance(route: route)))
         }
     }
 

@@ -59,7 +59,8 @@ extension Engine {
         }
         guard error.setback == .needsApprovals || error.setback == .inboxFull else { return }
         guard let condition = error.refusal?.passingCondition, !payment.review.requiresApprovals else {
-            if error.openRequest != nil { updateReview { $0.hold() } }
+            // Also if the inbox is full, because the client is told that approvers will see it.
+            if error.openRequest != nil || job.order?.continues == true { updateReview { $0.hold() } }
             return
         }
         // The condition has begun since the dry run.
@@ -74,7 +75,7 @@ extension Engine {
         var new: Rejection?
         updateReview { new = $0.add(news.ofPayment) }
         if let ofList {
-            let note = activePayment?.accepting(order).note ?? order.note
+            let note = activePayment.map { $0.accepting(order) }.map { $0.marked($0.note) } ?? order.note
             let rejection = new ?? Rejection(note: note, with: ofList)
             updateReview { $0.add([rejection]) }
             rejectList(ofList)
@@ -108,7 +109,7 @@ extension Engine {
             guard row.caller == settings.caller, case .waiting = row.phase, row.firstTransaction == nil,
                 !row.review.wasSent(after: rejection)
             else { continue }
-            let own = Rejection(note: row.note, with: rejection)
+            let own = Rejection(note: row.marked(row.note), with: rejection)
             withdrawRequests(of: row.key)
             book.update(row.key) {
                 $0.review.add([own])

@@ -142,7 +142,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
         case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
         case .surveyed(let survey): surveyEnded(survey)
         case .freezeChecked(let isFrozen): freezeChecked(isFrozen)
-        case .started: isStarted = true
+        case .started:
+            isStarted = true
+            rejectOldPayments()
         case .inboxChecked(let hints): schedule.endInboxCheck(with: hints, at: now)
         case .withdrawalEnded(let ids): withdrawalEnded(of: ids)
         case .tick:

@@ -9,7 +9,7 @@ import TextFormats
 // `Engine.pay` carries it out.
 //
 // A row that people must approve takes two jobs. The first goes through `quote`, `build`, `dryRun` and `askPeople`.
-// Once they have approved, the second goes through `repeatDryRun`, `quote`, `build` and `sign`.
+// Once they have approved, the second goes through `quote`, `build`, `dryRun` and `sign`.
 
 /// The next thing to do for an order.
 enum NextStep<Family: ChainFamily> {
@@ -172,7 +172,7 @@ extension Engine {
     private func requestInInbox(of payment: Payment<Family>) -> SignatureOrder<Family>? {
         guard payment.refusal?.request != nil else { return nil }
         // The new transaction gets a dry run of its own.
-        if Family.transactionsExpire, job.hint == .approved, payment.permittedSlots == .any { return nil }
+        if job.hint == .approved, payment.maxFee != nil, payment.permittedSlots == .any { return nil }
         // Only a transaction at today's prices can show that a high fee has passed.
         if job.call == nil, payment.maxFee != nil, !payment.review.requiresApprovals { return nil }
         if payment.maxFee != nil, let last = lastRequests[payment.key] {

@@ -8,8 +8,8 @@ package import TextFormats
 
 // Why a payment that a person has rejected is never paid without new approvals, if the gateway is honest.
 //
-// 1. The gateway keeps a rejection until its request would have expired. Until then, it reports the rejection with
-//    every dry run and every signature for that ID. The engine discards a signature that comes with a new rejection.
+// 1. The gateway keeps a rejection for three days. Until then, it reports the rejection with every
+//    dry run and every signature for that ID. The engine discards a signature that comes with a new rejection.
 // 2. The journal records that approvers may see a payment before the request leaves. If the inbox no longer has that
 //    request, a rejection may have expired unseen, and the payment requires approvals from then on.
 // 3. The journal keeps each rejection for good, and a recovery imports them from the audit log.

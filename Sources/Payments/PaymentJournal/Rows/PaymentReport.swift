@@ -126,6 +126,8 @@ extension Records {
         let before = selection.before ?? .max
         let filters: [(column: String, value: any ColumnValue)?] = [
             selection.state.map { ("state", $0) }, selection.list.map { ("list", $0.withoutNulls) },
+            // Each caller has lists of its own.
+            selection.list.flatMap { _ in caller.map { ("caller", $0) } },
         ]
         let given = filters.compactMap(\.self)
         let found: [JournalEntry<UnreadChain>] = try entries(

@@ -110,7 +110,9 @@ struct ListReview {
         let rest = waiting == 0 ? "" : " More approvals are needed for \(waiting.payments)."
         let verb = reason == nil ? "Approved" : "Rejected"
         try session.output.lines(["\(verb) \(outcome.states.count.payments) as \(person.alias.quoted).\(rest)"])
-        if wholeList {
+        if wholeList, outcome.states.isEmpty {
+            session.output.remark("Warning: The list was NOT rejected. Ask the sender to cancel it, or freeze signing.")
+        } else if wholeList {
             session.output.remark(
                 outcome.coversWholeList
                     ? "No other row of this list will be paid without new approvals."

@@ -101,8 +101,11 @@ struct RulesProposeCommand: ToolCommand {
         var draft = try proposer.draft()
         try draft.apply(changeFrom: base, to: proposed)
         guard draft.isChanged else {
-            try await proposer.drop(earlier, for: "the active rules have this change")
-            return try session.output.lines(["The active rules already have this change. The proposal is closed."])
+            // A recipient that it removes may only have been renamed, so a member decides.
+            throw CommandFailure.failed(
+                "This proposal's change makes no difference to the active rules. Nothing was proposed.",
+                hint: "Check them with renclave rules show. To drop it: renclave inbox reject \(earlier.name) "
+                    + "--reason TEXT")
         }
         try await proposer.propose(proposer.finish(&draft), reading: reading, after: earlier)
     }

@@ -6,7 +6,9 @@ import CommandKit
 import Contract
 import InboxLists
 import Networks
+import NodeCache
 import PaymentLists
+import Protocol
 import QuotedText
 import Session
 import Signer
@@ -35,7 +37,7 @@ struct PayoutPlan {
         /// Whether the signer must be asked for it: it is not signed, and does not go on by itself.
         var isDue: Bool { entry.forecast != nil && !staysRejected && (entry.payment?.goesOn != true || addsHold) }
 
-        private var addsHold: Bool {
+        var addsHold: Bool {
             isHeld && entry.payment?.requiresApprovals == false && entry.payment?.isInInbox == false
         }
 
@@ -142,6 +144,15 @@ struct PayoutPlan {
         let names = items.filter { $0.entry.payment?.isOpen == true || $0.isRejectedWithList || $0.isSentAgain }
             .compactMap(\.entry.payment?.list)
         return Dictionary(grouping: names) { $0 }.max { ($0.value.count, $1.key) < ($1.value.count, $0.key) }?.key
+    }
+
+    /// Whether a row has waited for longer than the gateway keeps a rejection. People may have rejected the whole list
+    /// while no signer ran.
+    func mayHaveLostRejection(as name: String?) -> Bool {
+        let oldest = Moment.now.adding(.seconds(3600) - .milliseconds(Limits.approvalMilliseconds)).rfc3339
+        return items.compactMap(\.entry.payment).contains {
+            $0.list == name && $0.created < oldest && ($0.needsApproval || $0.state == .rejected && $0.reason == nil)
+        }
     }
 
     /// Whether an earlier run has held rows of this list. The rest then follows, also without the option.

@@ -26,6 +26,13 @@ struct PayoutPlanner {
         var terms = given
         if !isNamed, let name = first.existingName { terms.name = name }
         if first.wasHeld(as: terms.name) { terms.requiresApprovals = true }
+        if !terms.requiresApprovals, !isToCancel, first.mayHaveLostRejection(as: terms.name) {
+            var held = terms
+            held.requiresApprovals = true
+            let plan = try await check(under: held)
+            // Without a rule with approvals, no one can have rejected it.
+            if plan.faults.isEmpty { return plan }
+        }
         return terms == given ? first : try await check(under: terms, isToCancel: isToCancel)
     }
 

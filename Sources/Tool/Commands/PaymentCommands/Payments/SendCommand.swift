@@ -191,6 +191,10 @@ struct SendCommand: ToolCommand {
             try Confirmation.demandPossible(isGiven: yes, in: session)
             try Confirmation.ask(plan.question, isGiven: yes, in: session)
         }
+        // Otherwise, the budget could pay an open row before its hold arrives.
+        for item in plan.items where item.isDue && item.addsHold {
+            _ = try await client.pay(item.request, from: item.entry.from, under: plan.terms)
+        }
         if isOpen { client.carryOn() }
         if plan.hasWork, plan.isList {
             session.output.remark(
