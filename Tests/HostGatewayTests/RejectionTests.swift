@@ -13,9 +13,8 @@ import VectorKit
 @Suite("rejections and withdrawals at the gateway")
 struct RejectionTests {
     private static func rejected(_ number: Int, caller: String = "c") throws -> InboxEntry {
-        var entry = try InboxTests.entry(
-            number, caller: caller, paymentID: "INV-\(number)", validUntil: 1000 + Int64(number))
-        entry.rejection = InboxEntry.Rejection(name: "a", reason: "duplicate", at: 1)
+        var entry = try InboxTests.entry(number, caller: caller, paymentID: "INV-\(number)")
+        entry.rejection = InboxEntry.Rejection(name: "a", reason: "duplicate", at: 1 + Int64(number))
         return entry
     }
 

@@ -80,6 +80,7 @@ def test_what_waited_in_a_backup_and_was_paid_or_cancelled_since_is_not_paid_aft
     payer.until("the node has it", payer.node.pooled)
     payer.settle()
     payer.until("it is final", lambda: payer.payment("paid")["final"])
+    payer.gateway.refusals["/inbox/withdraw"] = 503, "busy"
     assert payer.cancel("cancelled")["state"] == "cancelled"
     office.approve(cancelled)
     unsettled = json.loads(restore(payer, folder / "backup").tool("recover --json").stdout)["unsettled"]

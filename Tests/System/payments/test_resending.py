@@ -183,6 +183,7 @@ def test_a_cancellation_that_the_node_missed_is_sent_again_after_a_restart(payer
 
 
 def test_an_order_that_waits_is_cancelled_at_once_and_no_later_approval_pays(office, payer):
+    payer.gateway.refusals["/inbox/withdraw"] = 503, "busy"
     request = payer.start().order("invoice", "2 ETH")["request"]
     assert payer.cancel("invoice")["state"] == "cancelled"
     office.approve(request)

@@ -6,7 +6,6 @@ import CommandKit
 import Contract
 import InboxLists
 import Networks
-import NodeCache
 import PaymentLists
 import Protocol
 import QuotedText
@@ -149,7 +148,7 @@ struct PayoutPlan {
     /// Whether a row has waited for longer than the gateway keeps a rejection. People may have rejected the whole list
     /// while no signer ran.
     func mayHaveLostRejection(as name: String?) -> Bool {
-        let oldest = Moment.now.adding(.seconds(3600) - .milliseconds(Limits.approvalMilliseconds)).rfc3339
+        let oldest = Moment(milliseconds: Moment.now.milliseconds - Limits.approvalMilliseconds + 3_600_000).rfc3339
         return items.compactMap(\.entry.payment).contains {
             $0.list == name && $0.created < oldest && ($0.needsApproval || $0.state == .rejected && $0.reason == nil)
         }
