@@ -6,7 +6,7 @@ package import TextFormats
 
 /// What the holder of a token may call.
 package enum Role: String, CaseIterable, Sendable {
-    case monitor, seed, approver, member, peer, `operator`
+    case monitor, mnemonic, seed, approver, member, peer, `operator`
 }
 
 /// One call of the REST API: its request, its answer, and the reasons for which it can be refused.

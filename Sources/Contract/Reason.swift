@@ -91,6 +91,7 @@ package enum Reason: String, CaseIterable, Sendable {
     case unknownProposal = "unknown_proposal"
     case proposalClosed = "proposal_closed"
     case inboxFull = "inbox_full"
+    case logUnread = "log_unread"
     case otherRun = "other_run"
     case grantUsed = "grant_used"
     case grantEnded = "grant_ended"
@@ -130,7 +131,7 @@ package enum Reason: String, CaseIterable, Sendable {
         case .notFound, .noManifest, .noGenesis, .unknownRequest, .unknownProposal: 404
         case .methodNotAllowed: 405
         case .wrongState, .manifestNotApproved, .olderRules, .otherRun, .grantUsed, .grantEnded, .grantInForce,
-            .handoverUsed, .handoverLate, .handoverForOtherRun, .requestClosed, .proposalClosed, .inboxFull:
+            .handoverUsed, .handoverLate, .handoverForOtherRun, .requestClosed, .proposalClosed, .inboxFull, .logUnread:
             409
         case .bodyTooLarge: 413
         case .unsupportedMediaType: 415

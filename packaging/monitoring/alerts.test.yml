@@ -354,6 +354,17 @@ tests:
         eval_time: 31m
         exp_samples: [{labels: '{alertname="RenclaveCannotCatchUp", instance="a"}', value: 1}]
 
+  - name: a second journal that pays from a signer's address
+    interval: 1m
+    input_series:
+      - {series: 'up{job="renclave", instance="a"}', values: 1x7}
+      - {series: 'renclave_signer_second_journal{instance="a"}', values: 0 1x6}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="RenclaveSecondJournal", instance="a"}', value: 1}]
+
   - name: a signer's certificate in its last two weeks
     interval: 1m
     input_series:

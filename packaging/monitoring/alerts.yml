@@ -211,8 +211,15 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "A database failover would need a person, because the audit log is unreadable or has a gap."
+          summary: "The audit log is unreadable or has a gap, so only the journal keeps an ID from being paid twice."
           steps: docs/operating/alerts.md#renclavecannotcatchup
+      - alert: RenclaveSecondJournal
+        expr: renclave_signer_second_journal == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A signer with another journal pays from the same address. That is safe, but slow."
+          steps: docs/operating/alerts.md#renclavesecondjournal
       - alert: RenclaveJournalDiskLow
         expr: renclave_signer_journal_free_bytes < 256 * 1024 * 1024
         for: 5m

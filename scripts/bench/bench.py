@@ -26,6 +26,7 @@ import bench_ceremony
 import bench_failover
 import bench_fleet
 import bench_forwarding
+import bench_journal
 import bench_machine
 import bench_network
 import bench_nodes
@@ -56,6 +57,7 @@ PARTS = {
     "payday": ("a list that waits for approvals", bench_payday.measure),
     "sandbox": ("a first payment in the sandbox", bench_sandbox.measure),
     "failover": ("catching up after a database failover", bench_failover.measure),
+    "journal": ("a signer's reading of the audit log", bench_journal.measure),
     "scrape": ("the database round trips of a signer's scrape", bench_scrape.measure),
     "ceremony": ("ceremonies", bench_ceremony.measure),
     "forwarding": ("the start, and key forwarding", bench_forwarding.measure),
@@ -96,6 +98,7 @@ GOALS = (
     ("time of a payment with ten times the journal", "≤ 1.2", "tenfold_journal_ratio"),
     ("calls to the node for each payment in a list of 1,000", "≤ 3", "list_node_calls"),
     ("the signer's CPU for each of them, over the baseline's", "≤ 0.5", "baseline_list_cpu_ratio"),
+    ("the time of that list, over the baseline's", "≤ 1.1", "baseline_list_time_ratio"),
     ("the signer's memory while it pays 10,000 rows, MB", "< 100", "list_memory_mb"),
     ("node calls for each row of 1,000 token payments, EVM", "≤ 3", "node_long_list_ethereum"),
     ("the same on Solana", "≤ 4", "node_long_list_solana"),
@@ -118,6 +121,11 @@ GOALS = (
     ("bytes written for 120 waiting requests, over the baseline's", "≤ 0.05", "baseline_inbox_ratio"),
     ("catching up after a failover, with 100 earlier payments, s", "reported", "catch_up_seconds"),
     ("the same with ten times the history, over that", "≤ 1.5", "tenfold_catch_up_ratio"),
+    ("a signer's start with ten times the log", "≤ 1.5", "tenfold_signer_start_ratio"),
+    ("a gateway's start with ten times the log", "≤ 1.5", "tenfold_gateway_start_ratio"),
+    ("a sweep of a new deposit with ten times the log", "≤ 1.5", "tenfold_sweep_ratio"),
+    ("a new journal's reading of 100,000 entries, over audit verify", "≤ 3", "new_journal_ratio"),
+    ("its memory, MB", "< 200", "new_journal_memory_mb"),
     ("database round trips for a scrape of 100 wallets", "reported", "scrape_round_trips"),
     ("the same with ten times the wallets, over that", "≤ 1", "tenfold_scrape_ratio"),
     ("signatures a second with TLS, over without", "≥ 0.75", "tls_ratio"),
@@ -140,7 +148,8 @@ GOALS = (
 )
 # A busy host can double p99 in one load and spare the other. The baseline can be another one in each run.
 NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio", "baseline_payments_ratio",
-                "baseline_list_cpu_ratio", "baseline_memory_ratio", "baseline_sandbox_ratio"}
+                "baseline_list_cpu_ratio", "baseline_list_time_ratio", "baseline_memory_ratio",
+                "baseline_sandbox_ratio"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 

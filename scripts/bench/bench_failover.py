@@ -31,7 +31,7 @@ def time_to_resume(payer: Payer) -> float:
         return payer.log().count("has been recovered from the audit log")
 
     before, start = resumptions(), time.monotonic()
-    payer.start("--database-fenced")
+    payer.start()
     wait_until("it has caught up", lambda: resumptions() > before, 0.005)
     return time.monotonic() - start
 

@@ -31,16 +31,18 @@ def peak_megabytes(pid: int) -> float:
 
 
 def pay_list(own: Sender, rows: int) -> dict:
-    """Counts from the start of `renclave send` until the signer stops following the last payment."""
+    """Counts from the start of `renclave send` until the last payment is final. The time is that of the command."""
     trial, ids = own.payouts.trial, [f"INV-{uuid.uuid4()}" for _ in range(rows)]
     (trial.home / "list.csv").write_text("id,to,amount\n" + "".join(
         f"{each},{TRANSACTION['to']},0.01 ETH\n" for each in ids))
     calls, cpu, mined = len(own.node.calls), cpu_seconds(own.signer.process.pid), len(own.node.mined())
+    began = time.perf_counter()
     trial.run(own.payouts.instance.url, f"renclave send --signer {own.signer.url} --file list.csv --yes")
+    seconds = time.perf_counter() - began
     wait_until("the last payment is final", lambda: own.is_final(ids[-1]), 1)
     own.hashes += [each.hash for each in own.node.mined()[mined:mined + rows]]
     own.payouts.transfers += rows
-    return {"calls": (len(own.node.calls) - calls) / rows,
+    return {"calls": (len(own.node.calls) - calls) / rows, "seconds": seconds,
             "cpu_ms": 1000 * (cpu_seconds(own.signer.process.pid) - cpu) / rows}
 
 
@@ -60,6 +62,7 @@ def costs(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     figures = {"list_runs": runs, "list_node_calls": median(run["calls"] for run in runs["this build"])}
     if chosen.baseline:
         figures["baseline_list_cpu_ratio"] = ratio(runs["this build"], runs["baseline"], "cpu_ms")
+        figures["baseline_list_time_ratio"] = ratio(runs["this build"], runs["baseline"], "seconds")
     return figures
 
 

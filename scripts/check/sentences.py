@@ -28,8 +28,8 @@ READING = re.compile("|".join([
 ]))
 # A file, and the code in it that is allowed to read a text.
 EXCEPTIONS = {
-    # Catching up must give its obstacles typed causes before this can go.
-    "Sources/Payments/Signer/Recovery/CatchUp.swift": "accepted == error.sentence",
+    # The released field `accept` of a confirmation is the error that the operator has seen.
+    "Sources/Payments/Signer/Recovery/LogFollower.swift": "sentence?.contains($0)",
 }
 
 

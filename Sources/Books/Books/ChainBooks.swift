@@ -71,6 +71,7 @@ struct ChainBooks: Sendable {
             if cause == .unlogged { report(unlogged: execution, covered: covered, &doubts) }
             causes.append(cause)
         }
+        reportRepeatedIDs(in: history)
         usedAuthorizations = doubts.permissions.used.union(doubts.bridged)
         let isCovered = covered.upperBound >= history.closing.block.time
         for finding in history.findings {
@@ -81,6 +82,21 @@ struct ChainBooks: Sendable {
         addLedger(
             of: history, lossOfTRX: !isCovered ? .interrupted : history.hasLaterBalances ? .doubtful : .unexplained)
         self.history = history
+    }
+
+    /// An attempt that was replaced was never executed, and one that has failed or was cancelled has moved nothing.
+    private mutating func reportRepeatedIDs(in history: ChainHistory) {
+        var firsts: [[String]: String] = [:]
+        for case (let execution, .logged(let place)) in zip(history.executions, causes) {
+            let logged = log.transactions[place]
+            guard let id = logged.paymentID, !logged.isCancellation, execution.succeeded else { continue }
+            guard let first = firsts[[logged.payer, id]] else {
+                firsts[[logged.payer, id]] = execution.id
+                continue
+            }
+            let fact = "\(name(of: logged.payer)) has paid the ID \(id.quoted) twice, in \(first) and \(execution.id)."
+            report(.unexplained, fact, transaction: execution.id)
+        }
     }
 
     /// Reports the addresses that sent transactions before their check began, if the log has none with those nonces.

@@ -85,7 +85,7 @@ package struct GatewayLogs {
         // First, so that no copy is ahead of its original. An earlier release has no copies.
         let listed = try await client.call(AuditCalls.copies, option: true, value: "\(since)")
         let copied =
-            listed.status != 200
+            listed.status == 404
             ? []
             : try listed.read(AuditCalls.copies, from: client.address) {
                 body throws(RequestError) in try body[AuditCalls.logs]
@@ -93,7 +93,8 @@ package struct GatewayLogs {
         let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
         guard answer.status != 404 else {
             throw CommandFailure.failed(
-                "The gateway is too old to serve audit logs. Upgrade it, or use copies of the log files.")
+                "The gateway is too old to serve audit logs. Upgrade it, or use copies of the log files.",
+                cause: .gatewayRefusal(.notFound))
         }
         let (logs, isByName) = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
             (try body[AuditCalls.logs], try body[AuditCalls.namedPeers])

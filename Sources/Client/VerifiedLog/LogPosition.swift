@@ -40,11 +40,13 @@ package struct LogPosition: Sendable {
 
     /// Takes a verified entry.
     ///
+    /// - Parameter source: nil for a checkpoint's entry, which stands for all earlier ones of its run.
     /// - Returns: whether it's new.
-    mutating func add(_ entry: AuditEntry, from source: Source) -> Bool {
+    mutating func add(_ entry: AuditEntry, from source: Source?) -> Bool {
         let (number, time) = (Int(min(entry.receipt.number, UInt64(Int.max - 1))), entry.event.time)
         var run = runs[entry.receipt.run] ?? Run(firstTime: time)
         let isNew = run.numbers.insert(number, within: 0..<Int.max)
+        if source == nil, run.numbers.contains(0) { run.numbers.insert(contentsOf: 0..<number) }
         if number == 0, isNew { run.previous = entry.previous }
         run.firstTime = run.firstTime.map { min($0, time) }
         if number == run.count - 1 {

@@ -8,8 +8,8 @@ package import Protocol
 package import Quorum
 import Session
 
-/// Reads and verifies what a fleet has logged after a ``LogPosition``. It ignores checkpoints, so an archived file
-/// that the position hasn't passed is a gap.
+/// Reads and verifies what a fleet has logged after a ``LogPosition``. An archived file that the position
+/// hasn't passed is a gap.
 package struct LogTail {
     /// Gets the new entries of one page.
     package typealias Consumer = ([AuditEntry]) async throws -> Void
@@ -19,6 +19,8 @@ package struct LogTail {
     package private(set) var gaps: [String] = []
     /// The instances that gave no log, and may give it later.
     package private(set) var missing: [String] = []
+    /// Whether every instance has responded that it keeps no log.
+    package private(set) var hasNoLog = false
     private let liveKey: (AuditEntry) async throws -> QuorumPublicKey?
 
     /// - Parameter liveKey: verifies the attestation in the start of a run.
@@ -39,6 +41,28 @@ package struct LogTail {
             while let lines = try await file.next(isInBatch: check.isInBatch) {
                 _ = try await verify(lines, with: &check, from: .copy(peer: "the archive"), take)
             }
+        }
+    }
+
+    /// Counts an instance's archived files as read, unless its checkpoint has an entry that matters to the reader. A
+    /// checkpoint has the first use of each address.
+    package mutating func passArchivedPeriods(
+        at client: GatewayClient, unless matters: (AuditEntry) -> Bool
+    ) async throws {
+        let logs = try await GatewayLogs(since: 0, at: client)
+        for instance in logs.instances {
+            var (trial, check, buffer) = (self, AuditCheck(expecting: []), LineBuffer())
+            var isUnused = true
+            try await logs.fetchCheckpoint(of: instance) { page in
+                buffer.append(page[...])
+                var lines = buffer.takeWholeLines().filter { $0.bytes != LogCheckpoint.header }
+                for index in lines.indices { lines[index].beginsStretch = true }
+                let flaw = try await trial.verify(lines, with: &check, from: nil) { entries in
+                    if entries.contains(where: matters) { isUnused = false }
+                }
+                if flaw != nil { isUnused = false }
+            }
+            if isUnused, check.endFile().isEmpty { position = trial.position }
         }
     }
 
@@ -66,6 +90,7 @@ package struct LogTail {
         position.offsets = offsets
         gaps += position.close(originals: Set(uncut.map(\.identity)))
         missing = logs.missing.map(\.sentence)
+        hasNoLog = files.isEmpty && logs.missing.allSatisfy { $0.silentPeer == nil }
     }
 
     /// Each file has a check of its own, so that a forged one can't hide the entries of another.
@@ -87,7 +112,7 @@ package struct LogTail {
 
     /// - Returns: the first lines that no signature covers. The position finds breaks in the chain by itself.
     private mutating func verify(
-        _ lines: [LogLine], with check: inout AuditCheck, from source: LogPosition.Source, _ take: Consumer
+        _ lines: [LogLine], with check: inout AuditCheck, from source: LogPosition.Source?, _ take: Consumer
     ) async throws -> AuditCheck.Finding? {
         var findings: [AuditCheck.Finding] = []
         for line in await ParsedLine.all(lines, for: check) {

@@ -9,7 +9,7 @@ package enum ManifestKeys {
     package static let call = Call(
         .get, "/enclave/manifest", "Returns the enclave's current manifest.", answer: .object(Fields(answer)),
         reasons: [.noManifest],
-        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
+        roles: [.monitor, .mnemonic, .seed, .member, .peer], needsEntry: false)
 
     /// The request of `boot-standard` and `share-manifest`.
     package static let request = Request()

@@ -13,7 +13,7 @@ package enum GenerateSeed {
         reasons: [
             .wrongState, .entropyFailed, .sealedSeedRequired, .badPublicKey, .noManifest,
         ] + .anyCaller + .anyOperation,
-        roles: [.seed], needsEntry: false)
+        roles: [.mnemonic, .seed], needsEntry: false)
 
     /// The request.
     package static let request = Request()

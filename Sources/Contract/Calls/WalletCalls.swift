@@ -180,6 +180,9 @@ package enum WalletCalls {
         package let condition = Field(
             "condition", Text(1...64).optional,
             "Dry run, for `not_permitted`: the condition of the nearest rule that wasn't met, such as `max_fee`.")
+        package let position = Field(
+            "position", Text(1...64).optional,
+            "For a request with [`Renclave-Position`](api.md#log-positions): the position to send next.")
         package let progress = Field(
             "progress", Text().optional,
             "Dry run: a sentence that reports how many approvals the inbox entry has, if it has any.")
@@ -287,12 +290,12 @@ package enum WalletCalls {
                 answer.transactionID,
                 answer.remark, RulesCalls.receipt, answer.intent, answer.words, answer.decision, answer.rule,
                 answer.explanation, answer.condition, WaitingCause.field, answer.inboxRequest, answer.progress,
-                PaymentRequest.list, ListRejection.field,
+                PaymentRequest.list, ListRejection.field, answer.position,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,
             .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed,
-            .overBudget, .noGrant, .clockWentBack, .rejected,
+            .overBudget, .noGrant, .clockWentBack, .rejected, .logUnread,
         ] + .anyOperation,
         roles: [.seed], needsEntry: true)
 }

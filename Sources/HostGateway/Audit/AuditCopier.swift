@@ -29,6 +29,8 @@ final class AuditCopier: ServiceLifecycle.Service {
     private let logger: Logger
     private let disk = NIOThreadPool(numberOfThreads: 1)
     private let progress: Mutex<[PeerAddress: Progress]>
+    /// Each starts a round for the folder in the same place.
+    private let wakes: [(stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation)]
     private let usedShares = Mutex<[PeerAddress: Double]>([:])
 
     /// - Parameter ownGateway: tells this gateway apart, which `PEERS` can name too.
@@ -37,6 +39,7 @@ final class AuditCopier: ServiceLifecycle.Service {
         self.peers = peers
         self.ownGateway = ownGateway
         self.logger = logger
+        wakes = folders.map { _ in AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1)) }
         progress = Mutex(Dictionary(folders.map { ($0.peer, Progress()) }) { first, _ in first })
     }
 
@@ -56,13 +59,29 @@ final class AuditCopier: ServiceLifecycle.Service {
         disk.start()
         await cancelWhenGracefulShutdown {
             await withDiscardingTaskGroup { group in
-                for folder in self.folders { group.addTask { await self.follow(folder) } }
+                for (folder, wake) in zip(self.folders, self.wakes) {
+                    group.addTask { await self.follow(folder, onEach: wake.stream) }
+                }
+                repeat { self.wakeAll() } while (try? await Task.sleep(for: Self.interval)) != nil
             }
         }
         try? await disk.shutdownGracefully()
     }
 
-    private func follow(_ folder: CopyFolder) async {
+    /// Returns once the copies have all that the peers have written until now, or the time is over.
+    func copyNow(within limit: Duration) async {
+        let start = ContinuousClock.now
+        wakeAll()
+        while .now < start + limit, progress.withLock({ $0.values.contains { $0.completeAt < start } }) {
+            guard (try? await Task.sleep(for: .milliseconds(10))) != nil else { return }
+        }
+    }
+
+    private func wakeAll() {
+        for wake in wakes { wake.continuation.yield() }
+    }
+
+    private func follow(_ folder: CopyFolder, onEach wakes: AsyncStream<Void>) async {
         let http = PeerClient.http(on: peers.eventLoopGroup, peers.patience)
         defer { http.closeIdleConnections() }
         var logger = logger
@@ -76,7 +95,7 @@ final class AuditCopier: ServiceLifecycle.Service {
         var since = folder.changedAt ?? Moment.now.milliseconds
         var reported: CopyFolder.Obstacle?
         var isFirstRound = true
-        repeat {
+        for await _ in wakes {
             let used = copy.folder.usedShare
             usedShares.withLock { $0[folder.peer] = used }
             let (start, time) = (ContinuousClock.now, Moment.now.milliseconds)
@@ -107,7 +126,7 @@ final class AuditCopier: ServiceLifecycle.Service {
             guard isComplete else { continue }
             (since, reported) = (time, nil)
             progress.withLock { $0[folder.peer] = Progress(completeAt: start, gateways: gateways) }
-        } while (try? await Task.sleep(for: Self.interval)) != nil
+        }
     }
 
     private func isCopied(_ gateway: String, apartFrom peer: PeerAddress) -> Bool {

@@ -34,6 +34,7 @@ extension Role {
     fileprivate var holders: String {
         switch self {
         case .monitor: "monitoring tools"
+        case .mnemonic: "clients of the seed API"
         case .seed: "paying programs"
         case .approver: "approvers"
         case .member: "members"

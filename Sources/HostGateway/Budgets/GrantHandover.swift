@@ -4,6 +4,7 @@
 import Contract
 import HTTPClient
 import Logging
+import NIOCore
 import Protocol
 import ServiceLifecycle
 import Synchronization
@@ -118,6 +119,8 @@ final class GrantHandover: Sendable {
                 guard let challenge = try? await peer.ask(BudgetCalls.challenge),
                     let handover = try? await enclave.perform(.give, challenge, requestIdentifier: Self.identifier)
                 else { continue }
+                // A signer that the peer refuses from now on must find this enclave's last signatures in its log.
+                try? await audit?.written(nil, on: peers.eventLoopGroup.any()).get()
                 await deliver(handover, to: peer)
                 return true
             }

@@ -22,6 +22,8 @@ struct Received: Sendable {
     var accept: String?
     /// nil without a token.
     var client: Invitee?
+    /// The value of `Renclave-Position`.
+    var position: String?
 
     /// A parameter of the query; nil if it has none of this name.
     func option(_ name: String) -> Substring? {

@@ -170,6 +170,12 @@ extension WalletResult {
         return adding(added)
     }
 
+    func adding(position: String) -> WalletResult {
+        var added = JSONObject()
+        added.write(WalletCalls.answer.position, position)
+        return adding(added)
+    }
+
     fileprivate func adding(_ added: consuming JSONObject) -> WalletResult {
         let members = answer.dropLast() + [UInt8(ascii: ",")] + added.finished().dropFirst()
         var result = WalletResult(answer: Array(members), usesKey: usesKey, decision)

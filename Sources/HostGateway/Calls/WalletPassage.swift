@@ -14,8 +14,14 @@ final class WalletServices: Sendable {
     let restartGate: RestartGate
     let inbox: SharedInbox
     let webhook: Webhook?
+    /// nil without an audit log.
+    let fence: LogFence?
 
-    init(timeout: TimeAmount, holder: GrantHolder?, restartGate: RestartGate, inbox: SharedInbox, webhook: Webhook?) {
+    init(
+        timeout: TimeAmount, holder: GrantHolder?, restartGate: RestartGate, inbox: SharedInbox, webhook: Webhook?,
+        fence: LogFence?
+    ) {
+        self.fence = fence
         self.timeout = timeout
         self.holder = holder
         self.restartGate = restartGate
@@ -32,6 +38,8 @@ struct WalletPassage: Sendable {
     let services: WalletServices
     let kind: WalletCallKind
     let received: Received
+    /// How far a signer has read the audit log; nil for any other client.
+    private let claim: LogClaim?
     /// Set once no peer can be asked for the grant.
     private var missing: MissingGrant?
     /// Whether the grant or the floor has come here since the enclave first had this call.
@@ -41,6 +49,7 @@ struct WalletPassage: Sendable {
         self.kind = kind
         self.received = received
         self.services = services
+        claim = if case .single(.sign) = kind { received.position.map(LogClaim.init) } else { nil }
         missing = services.holder == nil && !received.isPassed ? .lost : nil
     }
 
@@ -48,7 +57,8 @@ struct WalletPassage: Sendable {
     ///
     /// - Parameter repeats: as for ``ask(repeats:_:)``.
     func step(repeats: [BatchRequest.Repeat]? = nil) throws -> Step {
-        try ask(repeats: repeats) { round in
+        if let claim, let fence = services.fence, !fence.admits(claim) { return .after(fence.refusal) }
+        return try ask(repeats: repeats) { round in
             switch try round.get() {
             case .judged(var results):
                 results.parts = results.parts.map { release($0, entry: nil) }
@@ -83,8 +93,8 @@ struct WalletPassage: Sendable {
         }
     }
 
-    /// Withholds a signature for a rejected payment ID. Otherwise, it tells the inbox and the webhook what has become
-    /// of the request.
+    /// Withholds a signature for a rejected payment ID, and one that another journal's has overtaken. Otherwise, it
+    /// tells the inbox and the webhook what has become of the request.
     ///
     /// - Parameter entry: the one in the inbox whose approvals it had.
     func release(_ part: CallResults.Part, entry: [UInt8]?) -> CallResults.Part {
@@ -98,8 +108,14 @@ struct WalletPassage: Sendable {
                 refusal.hint = "to request approval again, change the note and set require_approvals"
                 return .refused(refusal)
             }
+            var result = result
+            if result.paymentID != nil, let fence = services.fence {
+                guard let position = fence.release(result, under: claim) else { return .refused(.overtaken(decision)) }
+                if claim != nil { result = result.adding(position: position) }
+            }
             let signed = services.inbox.noteSignature(result, decision, used: entry)
             if let signed { services.inbox.notices?.announce(.signed, signed) }
+            return .answered(result)
         case .refused(let refusal):
             if let short = refusal.budget { services.webhook?.note(short) }
         case .waits:
@@ -165,6 +181,16 @@ extension Step {
     }
 
     static func refusing(_ error: any Error) -> Step { .outcome(.failure(error)) }
+}
+
+extension Refusal {
+    /// It has no position. The signer's repeat gets one, after this entry has reached the disk.
+    fileprivate static func overtaken(_ decision: Decision) -> Refusal {
+        var refusal = Refusal(
+            RequestError(.logUnread, message: "Another signer has just signed for this address.", hint: "try again"))
+        refusal.decision = decision
+        return refusal
+    }
 }
 
 extension RequestError {

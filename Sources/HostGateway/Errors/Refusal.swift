@@ -27,6 +27,8 @@ struct Refusal: Error, Sendable {
     /// Its id in the inbox.
     var inboxRequest: [UInt8]?
     var rejection: PaymentRequest.Rejection?
+    /// For `log_unread`.
+    var position: String?
     var budget: ShortBudget?
     var decision: Decision?
     /// For 405: the methods of the path.
@@ -104,6 +106,7 @@ struct Refusal: Error, Sendable {
         object.write(keys.rejectedBy, rejection?.name)
         object.write(keys.rejectionReason, rejection?.reason)
         object.write(keys.listRejected, rejection?.listTime)
+        object.write(keys.position, position)
         object.write(keys.budget, budget?.name)
         object.write(keys.left, budget?.left)
         object.write(keys.retryAfter, budget?.wait)

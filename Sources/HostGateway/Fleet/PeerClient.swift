@@ -81,6 +81,7 @@ struct PeerClient: Sendable {
         if let signature = received.context?.authorization {
             request.headers.add(name: "Authorization", value: signature)
         }
+        if let position = received.position { request.headers.add(name: LogClaim.header, value: position) }
         if let accept = received.accept { request.headers.replaceOrAdd(name: "Accept", value: accept) }
         return try await exchange(request, within: limit)
     }

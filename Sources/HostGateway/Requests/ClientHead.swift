@@ -105,6 +105,7 @@ extension ClientHead {
         private(set) var isCrossSite = false
         /// Whether a peer has passed the request on, so that it goes no further.
         private(set) var isPassed = false
+        private(set) var position: String?
 
         init(_ headers: HTTPHeaders) {
             for (name, value) in headers { add(name.lowercased(), Self.trimmingEnd(value)) }
@@ -127,6 +128,7 @@ extension ClientHead {
             case "expect": expect.join(value)
             case "origin": origins.append(value)
             case "renclave-passed": isPassed = true
+            case "renclave-position": position.join(value)
             case "sec-fetch-site": isCrossSite = isCrossSite || value.lowercased() == "cross-site"
             case "traceparent": traceParent.join(value)
             case "transfer-encoding": transferEncoding.join(value)

@@ -8,8 +8,9 @@ extension GatewayParts {
     /// Every route of the gateway is in one of these groups, and each group is a file of this folder.
     var routeGroups: [any RouteGroup] {
         let (timeout, network) = (enclave.timeout, networkRoutes)
+        let fence = audit.map { LogFence(gateway: identifier, audit: $0, loops: eventLoopGroup) }
         let wallets = WalletServices(
-            timeout: timeout, holder: holder, restartGate: restartGate, inbox: inbox, webhook: webhook)
+            timeout: timeout, holder: holder, restartGate: restartGate, inbox: inbox, webhook: webhook, fence: fence)
         let fleet = FleetRuns(enclave: enclave, peers: peers, freeze: freeze)
         let freezeRoutes = FreezeRoutes(fleet: fleet)
         return [
@@ -17,7 +18,7 @@ extension GatewayParts {
             SeedRoutes(timeout: timeout),
             WalletRoutes(timeout: timeout, services: wallets, freezeRoutes: freezeRoutes, watcher: watcher),
             RulesOfferRoutes(store: store),
-            BudgetRoutes(fleet: fleet, handover: handover, bodyBytes: settings.bodyBytes),
+            BudgetRoutes(fleet: fleet, handover: handover, fence: fence, copier: copier, bodyBytes: settings.bodyBytes),
             freezeRoutes,
             GrantOfferRoutes(store: store, freeze: freeze),
             MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, restartGate: restartGate),

@@ -9,6 +9,8 @@ import TextFormats
 struct BudgetRoutes: RouteGroup {
     let fleet: FleetRuns
     let handover: GrantHandover?
+    let fence: LogFence?
+    let copier: AuditCopier?
     /// `MAX_BODY_BYTES`.
     let bodyBytes: Int
 
@@ -23,8 +25,16 @@ struct BudgetRoutes: RouteGroup {
                     object.write(BudgetCalls.mostBytes, bodyBytes)
                 }
             },
-            Route(checking: BudgetCalls.handover) { Answer(body: try await fleet.ask(.take, $0).json) },
+            Route(checking: BudgetCalls.handover, take),
         ]
+    }
+
+    private func take(_ received: Received) async throws -> Answer {
+        fence?.raiseAll()
+        let status = try await fleet.ask(.take, received)
+        // The giver is about to stop, and signers must still be able to read what it has signed.
+        await copier?.copyNow(within: .seconds(1))
+        return Answer(body: status.json)
     }
 
     private func show(_ received: Received) async throws -> Answer {
@@ -38,6 +48,7 @@ struct BudgetRoutes: RouteGroup {
 
     private func grant(_ received: Received) async throws -> Answer {
         await fleet.freeze.synchronize()
+        fence?.raiseAll()
         do {
             return Answer(body: try await fleet.ask(.grant, received).json)
         } catch {

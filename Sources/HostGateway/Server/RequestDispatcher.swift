@@ -84,7 +84,8 @@ struct RequestDispatcher: Sendable {
         return try route.begin(
             Received(
                 query: query, body: Array(buffer: body), requestIdentifier: requestIdentifier, context: context,
-                isPassed: head.fields.isPassed, accept: head.fields.accept, client: client))
+                isPassed: head.fields.isPassed, accept: head.fields.accept, client: client,
+                position: head.fields.position))
     }
 
     /// Refuses a field of the body in the URL, where it would be ignored and the call might do something else.

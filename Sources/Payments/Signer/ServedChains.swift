@@ -8,6 +8,7 @@ import Networks
 import NodeAccess
 import PaymentJournal
 import Session
+import SignerAPI
 
 /// Sets up the payments of each chain that the signer has a node for.
 struct ServedChains: Sendable {
@@ -31,7 +32,11 @@ struct ServedChains: Sendable {
             payers.append(try await Self.payers(on: each.chain?.network ?? .ethereum, options, accounts))
         }
         let journal =
-            if let open = options.sending.openJournal { open } else { await Journal(at: state, logger: logger) }
+            if let open = options.sending.openJournal { open } else {
+                await Journal(at: state, for: payers.joined().map(\.address), logger: logger)
+            }
+        do { try journal.requireOwnDatabase() } catch { throw CommandFailure.failed(error.sentence, hint: error.hint) }
+        let readings = LogReadings()
         let rules = VerifiedRules(client: client, directory: Self.rulesDirectory(options.sending, journal))
         let (budget, paymentMonitor, caller) = (AnswerBudget(), PaymentMonitor(logger: logger), options.caller ?? "")
         let chains = zip(options.chains, payers).map { each, payers -> any PayingChain in
@@ -39,7 +44,8 @@ struct ServedChains: Sendable {
                 each.nodes.map { Node($0, timeLimit: options.nodeTimeLimit, budget: budget) },
                 on: each.chain ?? options.chainID.map(ChainName.init))
             let context = ChainContext(
-                nodes: nodes, payers: payers, client: client, journal: journal, rules: rules, monitor: paymentMonitor,
+                nodes: nodes, payers: payers, client: client, journal: journal, readings: readings, rules: rules,
+                monitor: paymentMonitor,
                 options: options.sending, caller: caller)
             return switch nodes.network.family {
             case .solana: ChainPayments(SolanaService(context: context))
@@ -47,7 +53,8 @@ struct ServedChains: Sendable {
             default: ChainPayments(EVMService(context, maxFee: options.maxFee))
             }
         }
-        payments = Payments(chains: chains, journal: journal, monitor: paymentMonitor, caller: caller)
+        payments = Payments(
+            chains: chains, journal: journal, readings: readings, monitor: paymentMonitor, caller: caller)
         firstEVM = chains.lazy.compactMap { $0 as? ChainPayments<EVMService> }.first
         self.rules = rules
         self.journal = { journal }

@@ -35,6 +35,7 @@ package struct Signer: Sendable {
     private let screens: Bool
     /// These are nil without a node.
     let paymentCalls: PaymentCalls?
+    private let follower: LogFollower?
     private let webhook: EventWebhook?
     private let health: HealthWatch?
 
@@ -50,11 +51,12 @@ package struct Signer: Sendable {
         let served = try await ServedChains(options, accounts: accounts, monitor: monitor)
         try await Self.proveKeysOfOtherChains(options.wallets, client: client, logger: logger)
         let rules = served.rules
-        paymentCalls = served.payments.map { payments in
-            let log = payments.journal.isDurable ? options.sending.log?(client.gateway) : nil
-            return PaymentCalls(
-                payments: payments, terms: PaymentTerms(payments: payments, rules: rules),
-                follower: log.map { LogFollower(payments, log: $0, options: options.sending) })
+        paymentCalls = served.payments.map {
+            PaymentCalls(payments: $0, terms: PaymentTerms(payments: $0, rules: rules))
+        }
+        follower = served.payments.map { payments in
+            let log = payments.journal.isDurable && client.trust != nil ? options.sending.log?(client.gateway) : nil
+            return LogFollower(payments, log: log, options: options.sending)
         }
         if let target = options.webhook, let journal = served.payments?.journal {
             webhook = await EventWebhook(target, journal: journal, logger: logger)
@@ -62,7 +64,7 @@ package struct Signer: Sendable {
             webhook = nil
         }
         health = paymentCalls.map { [credentials] in
-            HealthWatch($0.payments, follower: $0.follower, webhook: options.webhook) {
+            HealthWatch($0.payments, webhook: options.webhook) {
                 credentials.certificate?.current.expiry
             }
         }
@@ -79,10 +81,11 @@ package struct Signer: Sendable {
         wallets = WalletProxy(
             client: client, wallets: ServedWallets(all: options.wallets, rules: rules), accounts: accounts,
             chain: chain,
-            signedIDs: SignedIDs(journal: served.journal, refusesRepeats: options.sending.requiresID))
+            signedIDs: SignedIDs(
+                journal: served.journal, readings: served.payments?.readings, refusesRepeats: options.sending.requiresID
+            ))
         budgets = BudgetReport(rules: rules, caller: options.caller)
         try await checkNodes()
-        await paymentCalls?.follower?.prepare()
         // With these, a payment can be accepted while the enclave is locked.
         if paymentCalls != nil { _ = try? await rules.recent() }
     }
@@ -119,12 +122,15 @@ package struct Signer: Sendable {
         }
         // The group handles signals before it starts a service.
         let service = ClosureService {
-            logger.info("listening", metadata: ["url": "\(url)"])
-            try announce(url)
             let reporter = signer.paymentCalls.map {
                 Reporter(terms: $0.terms, gateway: client.gateway, health: signer.health, logger: logger)
             }
-            try await signer.lookingAfterPayments(with: reporter) { try await listener.run() }
+            try await signer.lookingAfterPayments(with: reporter) {
+                await signer.paymentCalls?.payments.awaitFirstReading(atMost: .seconds(3))
+                logger.info("listening", metadata: ["url": "\(url)"])
+                try announce(url)
+                try await listener.run()
+            }
             await reporter?.signOff()
         }
         var reloader = reloader
@@ -144,6 +150,8 @@ package struct Signer: Sendable {
         _ body: (any PaymentService) async throws -> Value
     ) async throws -> Value {
         try await withSigner(options, client: client, logger: logger) { own in
+            let payments = own.calls.payments
+            _ = await payments.readings.firstReport(in: payments.journal.term)
             let reporter = Reporter(terms: own.calls.terms, gateway: client.gateway, health: nil, logger: logger)
             return try await reporter.reporting(after: options.sending.gate) { try await body(own) }
         }
@@ -178,7 +186,7 @@ package struct Signer: Sendable {
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await calls.payments.run() }
             group.addTask { await BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).run() }
-            group.addTask { try? await calls.follower?.run() }
+            group.addTask { await follower?.run() }
             group.addTask { await webhook?.run() }
             group.addTask { await reporter?.run() }
             defer { group.cancelAll() }
@@ -261,11 +269,8 @@ package struct Signer: Sendable {
     /// Anyone may ask, so the response doesn't say what is wrong with the journal. Nodes and the gateway don't count,
     /// because the sender accepts payments while they are down.
     private func readiness() -> SignerResponse {
-        guard let journal = paymentCalls?.payments.journal, !journal.isUsable || journal.term == nil || journal.isHeld
-        else {
-            return SignerResponse(text: "OK")
-        }
-        let word = journal.isUsable && !journal.isHeld ? "standby" : "journal_unavailable"
+        guard let payments = paymentCalls?.payments, payments.role != .sender else { return SignerResponse(text: "OK") }
+        let word = payments.role == .standby ? "standby" : "journal_unavailable"
         return SignerResponse(.object([("status", .text(word))]), status: 503)
     }
 

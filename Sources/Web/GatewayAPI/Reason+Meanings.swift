@@ -131,6 +131,7 @@ extension Reason {
             "The grant is for a different enclave process, or the renewal is for a grant that this one does not hold.",
         .grantUsed: "The enclave has already accepted this grant or renewal.",
         .grantEnded: "The grant has expired, or its approvals are more than seven days old.",
+        .logUnread: "The signer must read the audit log first, because it may lack a signature of this address.",
         .grantInForce: "The enclave already holds a grant, or the grant being replaced has not expired.",
         .handoverUsed: "The enclave has already accepted this handover.",
         .handoverLate: "The handover arrived more than 60 seconds after its challenge.",

@@ -8,7 +8,7 @@ import json
 import struct
 import time
 
-from bookkeeping import Business, fund
+from bookkeeping import Business, found, fund
 from calls import entries
 from eth_abi import encode
 from eth_account import Account
@@ -37,10 +37,6 @@ class Chat(JSONServer):
     def answer(self, _method, _path, _headers, body):
         self.texts.append(json.loads(body)["text"])
         return self.status, b"ok"
-
-
-def found(result, kind="unexplained"):
-    return [each.get("transaction_id", each["text"]) for each in result["findings"] if each["kind"] == kind]
 
 
 def play_month(business):

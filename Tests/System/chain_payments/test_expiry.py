@@ -161,7 +161,7 @@ def test_a_freeze_makes_a_payment_wait_without_an_attempt(payer, chain):
     payer.reaches("invoice", "sent")
 
 
-def test_after_a_lost_disk_a_recovery_and_the_same_list_pay_each_id_once(office, payer, chain):
+def test_after_a_lost_disk_the_same_list_pays_each_id_once(office, payer, chain):
     other = payer.solana if chain is payer.tron else payer.tron
     other.fund()
     rows = [("named", "Ann", f"25 {chain.token}"), ("unnamed", other.stranger, f"7 {other.token}"),
@@ -176,25 +176,25 @@ def test_after_a_lost_disk_a_recovery_and_the_same_list_pay_each_id_once(office,
     payer.start()
     with chain.mining(), other.mining():
         recovered = payer.run("payments recover --json")
-        assert "from before the restore to expire" in recovered.stderr
-        assert [each["id"] for each in json.loads(recovered.stdout)["unsettled"]] == ["dropped"]
+        assert "dropped" in [each["id"] for each in json.loads(recovered.stdout)["unsettled"]]
         assert "4 of 4 mined" in payer.run("send --file list.csv --yes").stdout
     assert (chain.dollars(chain.ann), other.dollars(other.stranger)) == (28 * DOLLAR, 7 * DOLLAR)
     assert len(chain.mined()) == 3
 
 
-def test_a_restored_backup_is_confirmed_only_after_the_longest_expiry(payer):
+def test_after_a_restore_only_the_imported_ids_wait_for_their_expiry(payer):
     chain = payer.start().solana
     chain.fund()
-    order(payer, chain, "before")
     payer.office.trial.run("", f"renclave payments backup backup.sqlite --force --state {payer.state}")
+    chain.node.drops = True
+    order(payer, chain, "dropped")
     payer.kill()
+    chain.node.drops = False
     shutil.copy(payer.office.folder / "backup.sqlite", payer.journal)
-    assert order(payer.start(), chain)["reason"] == "needs_confirmation"
-    assert payer.signer.ask("payments/confirm", {})[1]["field"] == "expiry"
-    with payer.solana.mining(), payer.tron.mining():
-        payer.run("payments confirm --yes")
-    assert order(payer, chain)["state"] == "sent"
+    assert order(payer.start(), chain, "dropped")["state"] == "waiting" and order(payer, chain)["state"] == "sent"
+    with chain.mining():
+        payer.reaches("dropped", "mined")
+    assert len(chain.mined()) == 2
 
 
 def test_a_hundred_payments_are_mined_exactly_once_while_the_signer_is_killed_and_transactions_expire(payer, chain):

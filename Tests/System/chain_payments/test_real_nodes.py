@@ -74,7 +74,7 @@ def test_a_recovery_does_not_take_missing_statuses_and_histories_for_an_unpaid_i
     node.status_cache_blocks, node.unindexed = 0, range(0 if loss == "all slots" else slot, slot + 1)
     start_with(payer, stack, f"solana={node.url}")
     with solana.mining():
-        payer.run("payments recover")
+        payer.reaches("invoice", "mined", "stuck")
     assert payer.order("invoice", "25 USDC")["state"] in ("mined", "stuck")
     node.unindexed = range(0)
     assert payer.is_final("invoice")["transaction_id"] == paid and len(payer.gateway.signed) == 1
@@ -96,9 +96,9 @@ def test_a_recovery_continues_its_search_of_blocks_after_a_failed_call(payer, st
     node.drops, node.faults["getBlocksWithLimit"] = False, failing_once
     start_with(payer, stack, f"solana={node.url}")
     with solana.mining():
-        payer.run("payments recover")
-    assert not node.faults and payer.order("invoice", "25 USDC")["state"] == "sent"
-    assert len(payer.gateway.signed) == 2
+        assert payer.order("invoice", "25 USDC")["state"] == "waiting"
+        payer.reaches("invoice", "sent", "mined")
+    assert not node.faults and len(payer.gateway.signed) == 2
 
 
 def test_a_wallet_that_is_funded_during_a_burst_pays_at_once(payer):

@@ -105,7 +105,7 @@ def test_a_header_file_goes_only_to_the_node_of_the_chain_that_it_names(payer):
 
 
 @pytest.mark.parametrize("has_snapshot", [False, True])
-def test_a_chain_that_a_recovery_had_no_node_for_needs_its_own_recovery(funded, folder, has_snapshot):
+def test_a_chain_that_a_restored_signer_had_no_node_for_is_recovered_when_it_returns(funded, folder, has_snapshot):
     funded.order("earlier", "1 SOL")
     funded.stop()
     shutil.copytree(funded.state, folder / "snapshot")
@@ -115,9 +115,10 @@ def test_a_chain_that_a_recovery_had_no_node_for_needs_its_own_recovery(funded, 
     if has_snapshot:
         shutil.copytree(folder / "snapshot", funded.state)
     funded.signer = Payer.another_signer(funded)
-    assert "that this signer doesn't serve" in funded.run("payments recover").stderr
+    funded.pay("on another chain")
     funded.stop()
-    assert funded.start().order("invoice", "1 SOL")["reason"] == "needs_confirmation"
+    funded.start().order("invoice", "1 SOL")
+    assert funded.reaches("invoice", "mined") and len(funded.solana.mined()) == 2
 
 
 def signing(payer, blockhash):
@@ -147,12 +148,13 @@ def test_sign_warns_when_it_signs_an_id_for_a_second_transaction_also_after_a_re
     assert warns(signing(funded, 3) | {"payment_id": "paid"})
 
 
-def test_a_recovery_waits_on_a_signer_that_has_run_for_long_and_frees_no_id_that_sign_has_signed(funded):
+def test_a_signature_of_sign_is_no_sign_of_a_loss_and_a_recovery_frees_no_such_id(funded):
     funded.order("earlier", "1 SOL")
-    with funded.solana.mining(), funded.tron.mining():
-        funded.run("payments recover")
-        funded.signer.ask("sign", signing(funded, 1))
-        assert "from before the restore to expire" in funded.run("payments recover").stderr
+    funded.signer.ask("sign", signing(funded, 1))
+    assert funded.order("later", "1 SOL")["state"] == "sent"
+    funded.restart()
+    funded.run("payments recover")
+    assert not funded.restorations() and funded.payment("invoice")["reason"] == "unknown_payment"
     assert funded.order("invoice", "0.001 SOL")["reason"] == "id_conflict"
 
 

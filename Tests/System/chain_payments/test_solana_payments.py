@@ -3,7 +3,6 @@
 """What is Solana's own: token programs, accounts that aren't wallets, the reference, and nodes with gaps."""
 
 import base64
-import json
 
 import pytest
 from chain_payer import PYUSD, VAULT
@@ -123,10 +122,11 @@ def test_a_recovery_does_not_take_a_gap_in_the_ledger_for_an_unpaid_id(payer, so
     solana.mine()
     solana.node.gap, solana.node.status_cache_blocks = [solana.node.chain.head.slot], 0
     payer.lose_disk()
+    solana.expire()
     payer.start()
-    with solana.mining(), payer.tron.mining():
-        unsettled = json.loads(payer.run("payments recover --json").stdout)["unsettled"]
-    assert [each["state"] for each in unsettled] == [payer.order("invoice", "1 USDC")["state"]] == ["stuck"]
+    with solana.mining():
+        payer.reaches("invoice", "stuck")
+    assert payer.order("invoice", "1 USDC")["state"] == "stuck"
     solana.node.gap = range(0)
     assert payer.is_final("invoice")["state"] == "mined" and len(payer.gateway.signed) == 1
 

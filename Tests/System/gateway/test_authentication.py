@@ -87,6 +87,12 @@ def test_a_token_with_the_wrong_role_is_told_who_can_make_the_call(shared):
     assert b"Only approvers, members and operators can reject a payment. Your token has the seed role." in refusal
 
 
+def test_a_client_of_the_seed_api_can_have_a_token_that_reads_no_payments(shared):
+    token = bearer(shared, "mnemonic")
+    assert {path for method, path in ROWS if reason(shared.instance, method, path, token) != "wrong_role"} == {
+        "/info", "/enclave/info", "/openapi.json", "/generate-seed", "/validate-seed"}
+
+
 def test_no_token_is_logged(shared):
     for role in ROLES:
         for header in bearer(shared, role), bearer(shared, role)[:-1]:

@@ -98,3 +98,7 @@ class Business:
 
 def fund(business, dollars=500):
     business.ledger.deposit(business.hot, dollars=dollars, coins=business.ledger.float)
+
+
+def found(result, kind="unexplained"):
+    return [each.get("transaction_id", each["text"]) for each in result["findings"] if each["kind"] == kind]

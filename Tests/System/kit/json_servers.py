@@ -57,7 +57,8 @@ class EthereumNode(JSONServer):
 class HostileGateway(JSONServer):
     """Passes calls on to an instance. changes[path](answer) replaces an answer, and refusals[path] the call."""
 
-    HEADERS = ("Authorization",)
+    HEADERS = ("Authorization", "Renclave-Position")
+    hides_log = False
 
     def __init__(self, instance):
         super().__init__()
@@ -65,8 +66,8 @@ class HostileGateway(JSONServer):
 
     def answer(self, method, path, headers, body):
         self.bodies.append((path, body))
-        if path in self.refusals:
-            status, reason = self.refusals[path]
+        if refusal := (403, "wrong_role") if self.hides_log and path.startswith("/audit/") else self.refusals.get(path):
+            status, reason = refusal
             return status, json.dumps({"error": "It is refused.", "code": status, "reason": reason}).encode()
         passed = {name: headers[name] for name in self.HEADERS if name in headers}
         status, _, answer = ask(self.instance.port, method, path, body or None, passed)

@@ -158,6 +158,23 @@ class Payer:
             self.node.set_balance(self.address, FUNDS)
         return self
 
+    def hide_log(self):
+        """From now on, only the journal protects."""
+        self.gateway.hides_log = True
+        return self
+
+    def restorations(self):
+        """How many events have said that the journal went back."""
+        count, query = 0, ""
+        while events := self.signer.ask(f"events?limit=1000{query}")[1].get("events"):
+            count += sum(each["type"] == "journal.restored" for each in events)
+            query = f"&after={events[-1]['id']}"
+        return count
+
+    def resumes(self, times=1):
+        self.until("it has recovered by itself", lambda: self.restorations() >= times)
+        return self
+
     def kill(self):
         self.signer.process.kill()
         self.signer.process.wait()

@@ -7,6 +7,7 @@ They share no folder. They have a call, in which each says the words and address
 
 import re
 import shutil
+import subprocess
 
 from instances import ROOT
 from terminal import HIDDEN
@@ -59,6 +60,21 @@ class Readers:
     def converse(self, name, command, answer):
         """Run a line at that person's terminal, as `terminal.converse` does."""
         raise NotImplementedError
+
+    def environment(self, name):
+        """That of a person who isn't the administrator."""
+        raise NotImplementedError
+
+    def pay_first_invoice(self, node):
+        """A plain process takes the place of the signer's service, and ends afterwards."""
+        command = ["renclave", "signer", "hot", "--node", node.url, "--listen", "127.0.0.1:0"]
+        with subprocess.Popen(command, env=self.environment("payouts"), cwd=self.home("payouts"),
+                              stdout=subprocess.PIPE, text=True) as signer:
+            try:
+                self.placeholders["--signer SIGNER"] = f"--signer {signer.stdout.readline().strip()}"
+                assert '"INV-0001" was mined' in self.follow("renclave send")
+            finally:
+                signer.terminate()
 
     def fetch(self, file, folder):
         """Copy a file from the administrator's directory."""

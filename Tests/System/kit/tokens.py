@@ -2,7 +2,7 @@
 # Copyright (c) the renclave authors
 """A token for each role, in the folder of a trial."""
 
-ROLES = "monitor", "seed", "approver", "member", "peer", "operator"
+ROLES = "monitor", "mnemonic", "seed", "approver", "member", "peer", "operator"
 
 
 def require_tokens(trial, instance):

@@ -71,18 +71,23 @@ def test_a_small_search_covers_the_bounds_that_catch_a_fault(fault, chain):
     assert any(all(search.get(name, 0) >= value for name, value in bounds.items()) for search in SMALL.values())
 
 
-@pytest.mark.parametrize("chain", [NONCE, EXPIRY], ids=["nonce", "expiry"])
-@pytest.mark.parametrize("fenced", [1, 0], ids=["fenced", "two live primaries"])
-def test_a_failover_pays_no_id_twice_and_resumes_no_cancelled_payment(chain, fenced):
-    result = check("failover", optimization=0, EXPIRY=chain, FENCED=fenced)
-    print(f"EXPIRY={chain}, FENCED={fenced}: {result.states} states")
+@pytest.mark.parametrize("bounds", [{"ADDRESSES": 1}, {"HOLDS": 0}, {"LOSS": 1}], ids=str)
+def test_no_slip_with_a_journal_pays_an_id_twice(bounds):
+    result = check("journals", **bounds)
+    print(f"{bounds}: {result.states} states")
     assert result.violation is None
 
 
-@pytest.mark.parametrize("fault", only_long(list(range(1, 8))) or [2])
-def test_a_planted_fault_in_a_failover_is_caught(fault):
-    result = check("failover", optimization=0, FAULT=fault, EXPIRY=EXPIRY if fault in (4, 5, 6) else NONCE)
-    assert result.violation in ("assertion violated isOnce", "assertion violated isWanted")
+@pytest.mark.parametrize("bounds", [{"JOURNALS": 1}, {"RESTORES": 0}], ids=["a restored snapshot", "two journals"])
+def test_without_the_audit_log_a_slip_pays_twice(bounds):
+    assert check("journals", optimization=0, FAULT=1, **bounds).violation == "assertion violated isOnce"
+
+
+@pytest.mark.parametrize("fault", only_long(list(range(2, 10))) or [3])
+def test_a_planted_fault_in_the_fence_is_caught(fault):
+    broken = "isReleasedByPeople" if fault == 9 else "isOnce"
+    result = check("journals", FAULT=fault, LOSS=int(fault == 8), HOLDS=int(fault == 9), ADDRESSES=1 + (fault == 6))
+    assert result.violation == f"assertion violated {broken}"
 
 
 def test_only_people_release_a_held_payment_or_a_rejected_list():

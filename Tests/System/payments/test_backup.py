@@ -47,19 +47,20 @@ def test_backups_under_load_are_whole_and_hold_up_no_payment(payer, folder):
     assert payer.paid() == [*range(len(hashes))]
 
 
-@pytest.mark.parametrize("command", ["recover", "confirm --yes"])
-def test_a_restored_backup_signs_nothing_until_it_is_recovered_or_confirmed(payer, folder, command):
+@pytest.mark.parametrize("command", ["recover first.jsonl", "confirm --yes --accept-gaps"])
+def test_a_backup_that_cannot_read_the_log_signs_nothing_until_a_person_helps(payer, folder, command):
     """The chain has nothing that the backup lacks, so only its mark stops the signer."""
     first = payer.start().pay("first", 1)
     payer.settle()
     back_up(payer, folder / "backup")
     payer.pay("first", 1)
     assert payer.metric("needs_confirmation") == 0
-    restore(payer, folder / "backup").restart()
+    restore(payer.hide_log(), folder / "backup").restart()
     assert [payer.refusal(name, 2)["reason"] for name in ("new", None)] == ["needs_confirmation"] * 2
     assert payer.order("new")["reason"] == "needs_confirmation" and payer.metric("needs_confirmation") == 1
     assert payer.pay("first", 1) == first and len(payer.gateway.signed) == 1
-    payer.tool(command)
+    payer.office.trial.run(payer.office.instance.url, f"renclave payments {command} --signer {payer.signer.url}")
+    payer.resumes().restart()
     payer.pay("new", 2)
     assert payer.paid() == [1, 2] and payer.metric("needs_confirmation") == 0
 
@@ -69,7 +70,7 @@ def test_a_backup_from_before_the_first_payment_signs_nothing_either(payer, fold
     payer.node.hides_pool = True
     back_up(payer.start(), folder / "backup")
     payer.pay("first", 1)
-    assert restore(payer, folder / "backup").refusal("second", 2)["reason"] == "needs_confirmation"
+    assert restore(payer.hide_log(), folder / "backup").refusal("second", 2)["reason"] == "needs_confirmation"
 
 
 def test_what_waited_in_a_backup_and_was_paid_or_cancelled_since_is_not_paid_after_a_recovery(office, payer, folder):
@@ -110,11 +111,12 @@ def test_an_unpaid_end_is_final_only_after_the_recovery_and_gets_its_event_despi
     payer.until("the node has the cancellation", lambda: payer.node.pooled()[0].value == 0)
     back_up(payer, folder / "backup")
     payer.settle()
+    payer.hide_log()
     assert not restore(payer, folder / "backup").reaches("invoice", "cancelled")["final"] and ends() == [False]
     back_up(payer, folder / "during-recovery")
     assert not restore(payer, folder / "during-recovery").payment("invoice")["final"] and ends() == [False]
-    payer.tool("recover")
-    assert payer.payment("invoice")["final"] and ends() == [False, True]
+    payer.gateway.hides_log = False
+    assert payer.resumes().payment("invoice")["final"] and ends() == [False, True]
 
 
 def test_a_backup_replaces_no_file_unasked_and_leaves_nothing_behind(payer, folder):

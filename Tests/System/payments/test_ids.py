@@ -76,6 +76,7 @@ def test_a_payment_that_was_refused_may_be_asked_again(office, payer):
 
 @pytest.mark.parametrize("name", [None, "rejected invoice"])
 def test_a_rejected_payment_is_asked_again_with_a_note(office, payer, name):
+    name = name and f"{name} of {payer.wallet['seed_data']}"  # A new journal imports the caller's rejections.
     rejected = payer.start(*MAX_FEE).refusal(name, LARGE)["request"]
     office.inbox.reject(rejected, office.dora, "which order?")
     assert payer.refusal(name, LARGE)["reason"] == "rejected"
@@ -151,8 +152,9 @@ def test_an_order_waits_for_its_approval_by_itself_also_after_a_restart(office, 
 
 
 def test_an_order_that_an_approver_rejects_is_rejected(office, payer):
-    office.inbox.reject(payer.start().order("wrong invoice", "3 ETH")["request"], office.dora, "not ours")
-    assert "not ours" in payer.reaches("wrong invoice", "rejected")["explanation"] and not payer.gateway.signed
+    name = f"wrong invoice of {payer.wallet['seed_data']}"
+    office.inbox.reject(payer.start().order(name, "3 ETH")["request"], office.dora, "not ours")
+    assert "not ours" in payer.reaches(name, "rejected")["explanation"] and not payer.gateway.signed
 
 
 def test_a_transaction_that_reverts_has_failed_once_it_is_final_and_is_not_sent_again(payer):

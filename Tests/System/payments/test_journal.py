@@ -41,7 +41,7 @@ def test_a_signer_that_is_killed_before_the_node_answers_pays_once_and_replaces_
 def test_a_transaction_is_durable_before_its_signature_is_asked_for(payer):
     """The signer is killed when the gateway has the signature, and the gateway sends it."""
     payer.gateway.on_signature = lambda _: payer.kill()
-    assert not payer.start().ask("invoice")
+    assert not payer.start().hide_log().ask("invoice")
     kept, = payer.gateway.signed
     payer.gateway.on_signature = None
     payer.node.mine(kept)
@@ -198,7 +198,7 @@ def test_a_node_that_lags_behind_final_blocks_gets_no_nonce_used_twice(payer):
 
 
 def test_a_chain_that_is_ahead_of_the_journal_stops_new_ids_until_an_operator_confirms(payer):
-    first = payer.start().pay("invoice")
+    first = payer.start().hide_log().pay("invoice")
     elsewhere = payer.signer.result("eth_signTransaction", {
         "from": payer.address, "to": ANN, "value": "0x2", "nonce": "0x1", "gas": "0x5208", "gasPrice": hex(GWEI)})
     payer.node.honest("eth_sendRawTransaction", [elsewhere])
@@ -218,11 +218,12 @@ def test_an_id_that_a_restored_or_new_journal_has_missed_is_not_paid_again(payer
     payer.start().pay("first", 1)
     payer.stop()
     shutil.copytree(payer.state, folder / "backup")
-    payer.start().pay("second", 2)
+    second = payer.start().pay("second", 2)
     if is_mined:
         payer.settle()
     payer.stop()
     shutil.rmtree(payer.state)
     if journal == "older":
         shutil.copytree(folder / "backup", payer.state)
-    assert payer.start().refusal("second", 2)["reason"] == "needs_confirmation" and payer.paid() == [1, 2]
+    payer.start().resumes().ask("second", 2)
+    assert payer.paid() == [1, 2] and payer.reaches("second", "mined")["transaction_id"] == second

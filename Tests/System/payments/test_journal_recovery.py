@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""`renclave payments recover`: after a journal is lost, the audit log tells which ids are paid."""
+"""After a journal is lost, the audit log tells which ids are paid. `renclave payments recover` waits for that."""
 
 import json
+import re
 import shutil
 
 import pytest
@@ -25,17 +26,16 @@ def lose_disk(payer):
 
 def run(payer, command, code=0, settings=""):
     """Through the running signer. If there is none, the command has its own."""
-    access = f"--signer {payer.signer.url}" if payer.signer.process.poll() is None else (
-        f"--node {payer.node.url} --type hot --data '{payer.wallet['seed_data']}' --state {payer.state} "
-        "--caller payouts.pem")
-    return payer.office.trial.run(payer.gateway.url, f"{settings} renclave {command} {access}", code)
+    access = f"--signer {payer.signer.url}" if payer.signer.process.poll() is None else payer.own_options
+    return payer.office.trial.run(payer.office.instance.url if payer.gateway.hides_log else payer.gateway.url,
+                                  f"{settings} renclave {command} {access}", code)
 
 
 def recover(payer, files="", code=0):
-    """The result as JSON. A recovery signs nothing, and sends nothing."""
-    before = len(payer.gateway.signed), len(payer.node.offered)
+    """The result as JSON. A recovery signs nothing."""
+    before = len(payer.gateway.signed)
     result = json.loads(run(payer, f"payments recover {files} --json", code).stdout)
-    assert (len(payer.gateway.signed), len(payer.node.offered)) == before
+    assert len(payer.gateway.signed) == before
     return result
 
 
@@ -63,11 +63,12 @@ def lose_journal_of_a_list(payer):
 
 
 def pay_and_lose_journal(payer):
+    """Only the tool can read the log."""
     payer.start().pay("first", 1)
     payer.pay("second", 2)
     payer.settle()
     lose_disk(payer)
-    return payer.start()
+    return payer.hide_log().start()
 
 
 @pytest.mark.parametrize(("files", "has_signer"), [("", True), (LOG, False)],
@@ -77,7 +78,6 @@ def test_after_a_recovery_the_same_list_pays_each_id_once(office, payer, files, 
     payer.node.tip = 2 * GWEI  # so that nothing is signed with the same bytes again
     if has_signer:
         payer.start()
-    assert "renclave payments recover" in run(payer, "send --file list.csv --yes", 1).stderr
     result = recover(payer, files)
     assert (result["signatures"], result["obstacles"], result["conflicts"]) == (5, [], [])
     assert [each["id"] for each in result["unsettled"]] == ["signed"]
@@ -117,7 +117,7 @@ def test_a_signed_transaction_that_turns_up_after_the_recovery_is_not_paid_besid
     payer.node.drop()
     payer.node.tip = 2 * GWEI
     recover(payer.start())
-    payer.pay("other", 2)
+    assert payer.order("other")["reason"] == "nonce_pending", "the nonce is left to the logged transaction"
     payer.ask("signed", 1)
     payer.node.mine(kept)
     payer.settle()
@@ -174,9 +174,8 @@ def test_a_confirmation_does_not_call_a_recovered_payment_rejected_while_it_is_i
     payer.start().pay("pooled", 1)
     lose_disk(payer)
     recover(payer.start())
-    payer.signer.ask("payments/recover", {})
-    payer.confirm()
-    assert "can still be mined" in payer.reaches("pooled", "waiting")["explanation"]
+    payer.signer.ask("payments/confirm", {})
+    payer.reaches("pooled", "waiting")
     assert payer.paid() == [1] and payer.reaches("pooled", "mined")
 
 
@@ -216,7 +215,8 @@ def test_a_second_recovery_changes_nothing(payer):
     first, listed = recover(payer.start()), payer.signer.ask("payments")[1]
     assert recover(payer) == first and payer.signer.ask("payments")[1] == listed
     said = run(payer, "payments recover").stdout
-    assert "5 signed transactions" in said and '"signed"' in said and "The journal is complete." in said
+    assert "5 signed transactions" in said and '"signed"' in said and "every payment of that period" in said
+    assert re.search(r"The audit log from 20.* UTC to 20.* UTC has", said)
 
 
 def test_a_recovery_of_a_whole_journal_leaves_its_payments_as_they_are(office, payer):
@@ -263,7 +263,7 @@ def test_a_log_that_is_cut_altered_or_outdated_does_not_unlock_the_journal(offic
         with subtests.test(name):
             office.trial.write("copy.jsonl", "".join(content))
             ran = run(payer, "payments recover copy.jsonl", 1)
-            assert words in ran.stdout + ran.stderr and "is complete" not in ran.stdout
+            assert words in ran.stdout + ran.stderr and "of that period" not in ran.stdout
             assert payer.refusal("second", 2)["reason"] == "needs_confirmation"
     recover(payer, LOG)
     payer.pay("second", 2)
@@ -276,7 +276,7 @@ def test_an_outdated_log_locks_a_new_journal_even_if_the_chain_shows_nothing(off
     shutil.copy(office.folder / LOG, office.folder / "earlier.jsonl")
     payer.start().pay("hidden", 1)
     lose_disk(payer)
-    assert recover(payer.start(), "earlier.jsonl", 1)["obstacles"]
+    assert recover(payer.hide_log().start(), "earlier.jsonl", 1)["obstacles"]
     assert payer.refusal("new", 2)["reason"] == "needs_confirmation"
 
 
@@ -304,12 +304,18 @@ def test_a_recovery_while_the_node_fails_does_not_unlock_the_journal(payer):
 
 def test_an_id_that_the_log_has_for_two_payments_is_named(payer):
     """An operator has confirmed a new journal, and used a paid id for another amount."""
-    pay_and_lose_journal(payer).confirm()
+    pay_and_lose_journal(payer).tool("confirm --yes --accept-gaps")
     payer.pay("first", 7)
     payer.settle()
     result = recover(payer, code=1)
     assert result["conflicts"] == ["first"] and states(payer) == {"first": "mined", "second": "mined"}
-    assert payer.refusal("new", 3)["reason"] == "needs_confirmation"
+
+
+def test_an_unexplained_nonce_keeps_a_recovery_from_vouching_for_any_address(payer):
+    """The key has signed elsewhere."""
+    pay_and_lose_journal(payer).node.faults["eth_getTransactionCount"] = lambda _: "0x3"
+    assert "no record of" in recover(payer, code=1)["obstacles"][0]
+    assert "a part of the audit log is missing" in payer.order("new")["error"]
 
 
 def test_each_address_of_a_signer_is_recovered(payer):

@@ -104,9 +104,7 @@ def test_a_published_journal_of_version_25_is_migrated_and_switches_over_to_a_su
     payer.until("it has caught up", lambda: subscriber.sql(progress, green) == server.sql(progress, blue))
     subscriber.sql("DROP SUBSCRIPTION green", green)
     payer.database = green
-    payer.start().until("it waits for a person", lambda: payer.refusal("second", 2)["reason"] == "needs_confirmation")
-    payer.settle()
-    payer.tool("confirm --yes")
+    payer.start().resumes()
     assert payer.pay("first", 1) == first
     payer.pay("second", 2)
     assert payer.paid() == [1, 2]
@@ -144,8 +142,8 @@ def test_without_the_write_ahead_log_only_another_server_process_counts_as_a_fai
     payer.kill()
     server.crash()
     server.start()
-    payer.start().until("it has noticed", lambda: has_failed_over(server, payer.database))
-    assert "error" in payer.ask("third", 3) and payer.paid() == [1, 2]
+    payer.start().resumes().pay("third", 3)
+    assert has_failed_over(server, payer.database) and payer.paid() == [1, 2, 3]
 
 
 @pytest.mark.both_stores
@@ -191,3 +189,15 @@ def test_a_journal_of_version_29_opens_whole(office, folder, stack, postgres, da
     checked, = payer.signer.ask("payments/check", {"payments": [row]})[1]["payments"]
     assert checked["list_rejected_ms"] == payer.payment("later")["list_rejected_ms"]
     assert [each["id"] for each in payer.signer.ask("payments?list=May&state=waiting")[1]["payments"]] == ["later"]
+
+
+@pytest.mark.both_stores
+def test_a_journal_of_version_30_opens_whole(office, folder, stack, postgres, database):
+    payer = Payer(office, folder, stack, database)
+    if database:
+        postgres.sql((FILES / "30/journal.sql").read_text(), database)
+    else:
+        shutil.copytree(FILES / "30/signer", payer.state)
+    payer.start()
+    assert [payer.payment(name)["state"] for name in ("INV-0", "INV-1")] == ["outcome_unknown", "mined"]
+    assert payer.restorations() >= 1 and payer.metric("journal_usable") == 1

@@ -213,4 +213,4 @@ def test_a_backup_of_an_earlier_journal_leaves_it_as_it_is(office, payer, folder
     assert payer.journal.read_bytes() == content
     payer.state = copy
     assert states(payer.listed()) == states(reported)
-    assert payer.start().refusal("new", 20)["reason"] == "needs_confirmation"
+    assert payer.hide_log().start().refusal("new", 20)["reason"] == "needs_confirmation"

@@ -130,7 +130,7 @@ def test_a_client_that_names_a_nonce_replaces_its_payment(payer):
 
 
 def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_twice(payer):
-    kept = payer.start().keep_signature("invoice")
+    kept = payer.start().hide_log().keep_signature("invoice")
     payer.node.mine(kept)
     payer.node.pass_blocks(FINALITY)
     payer.node.tip = 2 * GWEI

@@ -42,12 +42,10 @@ def renclave(payer, arguments, code=0):
 
 def recovers(payer, paid):
     """The journal lacks the payment "lost", with the value 2 and this hash."""
-    payer.until("it is back", lambda: payer.metric("needs_confirmation") == 1 and is_ready(payer.signer))
-    payer.until("it has caught up", lambda: "The signer has caught up" in payer.log())
-    assert payer.refusal("lost", 2)["reason"] == "needs_confirmation"
+    payer.resumes().until("it is ready", lambda: is_ready(payer.signer))
     payer.node.hides_pool = False
     payer.settle()
-    payer.tool("recover")
+    payer.reaches("lost", "mined")
     assert payer.pay("lost", 2) == paid
     payer.pay("new", 3)
     assert payer.paid() == [1, 2, 3]
@@ -236,9 +234,14 @@ def test_a_backup_of_the_database_is_a_file_from_which_a_signer_recovers(payer, 
     payer.state.mkdir()
     shutil.copy(folder / "backup", payer.journal)
     payer.database = None
-    assert payer.start().refusal("second", 2)["reason"] == "needs_confirmation"
-    payer.tool("recover")
-    assert payer.pay("first", 1) == first
+    assert payer.start().resumes().pay("first", 1) == first
+
+
+def test_a_signer_for_other_wallets_is_no_standby(payer):
+    options = payer.start().own_options.replace(payer.wallet["seed_data"], "another wallet")
+    said = payer.office.trial.run(payer.gateway.url, f"renclave signer {options} --listen 127.0.0.1:0", 1).stderr
+    assert "in use by a signer for other wallets" in said
+    payer.pay("invoice")
 
 
 def test_a_dump_of_version_20_opens_whole(payer, server):
@@ -248,8 +251,7 @@ def test_a_dump_of_version_20_opens_whole(payer, server):
     for new, old in zip(found, json.loads((files / "19/signer/payments.json").read_text())["payments"], strict=True):
         assert all(new[key] == old[key] for key in ("id", "state", "final", "chain_id", "from"))
     events = json.loads((files / "19/signer/events.json").read_text())
-    assert payer.start().signer.ask("events")[1] == events
-    payer.tool("confirm --yes")
+    assert payer.start().resumes().signer.ask("events")[1]["events"][:len(events["events"])] == events["events"]
     assert payer.order("new")["number"] == len(found) + 1
 
 

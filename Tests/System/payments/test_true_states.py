@@ -144,8 +144,6 @@ def test_a_payment_behind_an_old_cheap_transaction_names_that_nonce(payer):
     payer.start("--stuck-after", "0").node.chain.base_fee = 10 * GWEI
     payer.node.pool.add(payer.foreign(7))
     payer.node.mine()
-    assert payer.refusal("invoice")["reason"] == "needs_confirmation"
-    payer.confirm()
     payer.pay("invoice")
     payer.until("it names the nonce", lambda: "behind nonce 0" in payer.payment("invoice").get("explanation", ""))
     payer.pay(value=0, to=payer.address, nonce="0x0", maxFeePerGas=hex(30 * GWEI), maxPriorityFeePerGas=hex(3 * GWEI))

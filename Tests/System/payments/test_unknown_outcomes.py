@@ -9,7 +9,7 @@ from payer import raising
 
 
 def test_an_unknown_outcome_stays_after_a_failed_asking_and_cannot_be_cancelled(payer):
-    payer.node.mine(payer.start().keep_signature("invoice"))
+    payer.node.mine(payer.start().hide_log().keep_signature("invoice"))
     assert payer.refusal("invoice")["reason"] == "outcome_unknown"
     payer.node.faults["eth_estimateGas"] = raising(HTTPFailure(502))
     assert payer.refusal("invoice")["reason"] == "outcome_unknown"
@@ -19,14 +19,14 @@ def test_an_unknown_outcome_stays_after_a_failed_asking_and_cannot_be_cancelled(
 
 
 def test_an_unsigned_payment_whose_nonce_is_used_is_unknown_and_not_cancelled(payer):
-    payer.node.mine(payer.start().keep_signature("invoice"))
+    payer.node.mine(payer.start().hide_log().keep_signature("invoice"))
     assert payer.cancel("invoice")["reason"] == "outcome_unknown"
     found = payer.payment("invoice")
     assert (found["state"], found["nonce"]) == ("outcome_unknown", 0) and payer.paid() == [1]
 
 
 def test_an_unsigned_payment_is_not_cancelled_while_no_one_knows_what_has_used_its_nonce(payer):
-    kept = payer.start().keep_signature("invoice")
+    kept = payer.start().hide_log().keep_signature("invoice")
     payer.pay("other", 2)
     payer.node.mine(kept)
     assert payer.cancel("invoice").get("reason") == "nonce_pending"
@@ -34,7 +34,7 @@ def test_an_unsigned_payment_is_not_cancelled_while_no_one_knows_what_has_used_i
 
 
 def test_a_count_that_lags_does_not_hide_that_the_journal_was_restored(payer, folder):
-    payer.start().pay("first", 1)
+    payer.start().hide_log().pay("first", 1)
     payer.node.mine()
     payer.stop()
     shutil.copy(payer.journal, folder / "backup")

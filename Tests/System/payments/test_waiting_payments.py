@@ -149,7 +149,8 @@ def test_a_payment_that_waits_polls_with_dry_runs_and_asks_for_a_signature_only_
     payer.until("it has polled twice", lambda: real_and_dry()[1] >= 4)
     assert real_and_dry()[0] == 0
     office.approve(request)
-    assert mine_all(payer, 1) == [LARGE] and real_and_dry()[0] == 1
+    assert mine_all(payer, 1) == [LARGE]
+    assert real_and_dry()[0] == 2, "a signer's first request is refused until it has read the audit log"
 
 
 def test_a_dry_run_names_the_request_that_waits_and_its_progress(own_payer):

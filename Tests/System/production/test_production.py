@@ -74,10 +74,12 @@ class Company(Readers):
     def fetch(self, file, folder):
         self.guest.fetch(file, folder)
 
+    def environment(self, name):
+        return {"HOME": str(self.home(name)), "PATH": f"{self._tools}:/usr/bin:/bin"}
+
     def converse(self, name, command, answer):
         if name != "administrator":
-            environment = {"HOME": str(self.home(name)), "PATH": f"{self._tools}:/usr/bin:/bin"}
-            return converse(["bash", "-ec", command], environment, self.home(name), answer)
+            return converse(["bash", "-ec", command], self.environment(name), self.home(name), answer)
         if "ceremony start" in command:
             command = AT_TERMINAL % (shlex.quote(command), shlex.quote(QUESTION))
         shown = self.guest.type(f'bash -ec {shlex.quote(command)} && echo "@0" || echo "@$?"', WEBHOOK)
@@ -167,8 +169,7 @@ def reach_first_payment(readers, node):
     readers.type("carol", "renclave status --words")
     for words in "wallet import", "rules new", "inbox approve":
         readers.follow(words)
-    readers.placeholders["NODE"] = node.url
-    assert '"INV-0001" was mined' in readers.follow("renclave send")
+    readers.pay_first_invoice(node)
     assert len(readers.commands) <= 20 and len(readers.files) == 4
     assert "17500 USDC left" in readers.type("carol", "renclave budget show").replace(",", "")
     readers.say("with only their invitations, they have paid 2,500 USDC from an imported key under a daily limit")

@@ -5,12 +5,13 @@
 import pytest
 import sentences
 
-CATCH_UP = "Sources/Payments/Signer/Recovery/CatchUp.swift"
-COMPARISON = "guard obstacles.isEmpty || accepted == error.sentence else { throw error }"
+FOLLOWER = "Sources/Payments/Signer/Recovery/LogFollower.swift"
+COMPARISON = "missing.allSatisfy { sentence?.contains($0) == true }"
 
 
 @pytest.mark.parametrize("line", [
     COMPARISON,
+    "guard obstacles.isEmpty || accepted == error.sentence else { throw error }",
     'let messages = NodeQuotation.messages(in: json.text("explanation") ?? "")',
     'let messages = NodeQuotation.messages(in: payment.explanation ?? "")',
     'explanation.split(separator: " It responded with ")',
@@ -28,6 +29,6 @@ def test_passing_on_a_sentence_is_allowed(line):
 
 
 def test_an_exception_covers_one_place_and_must_still_be_needed():
-    assert sentences.findings(CATCH_UP, COMPARISON) == []
-    assert len(sentences.findings(CATCH_UP, f"{COMPARISON}\n{COMPARISON}")) == 1
-    assert sentences.findings(CATCH_UP, "") == [f"{CATCH_UP}: remove its exception from sentences.py"]
+    assert sentences.findings(FOLLOWER, COMPARISON) == []
+    assert len(sentences.findings(FOLLOWER, f"{COMPARISON}\n{COMPARISON}")) == 1
+    assert sentences.findings(FOLLOWER, "") == [f"{FOLLOWER}: remove its exception from sentences.py"]

@@ -124,8 +124,7 @@ def pay_first_invoice(company, node):
     company.follow("rules new")
     company.expect("alice", None, "bob, carol to approve the rules")
     company.follow("inbox approve")
-    company.placeholders["NODE"] = node.url
-    assert '"INV-0001" was mined' in company.follow("renclave send")
+    company.pay_first_invoice(node)
     assert "Nothing to do" in company.status("carol")
     assert "Nothing to do" in company.status("payouts")
     assert not [*company.folder.glob("alice/**/*.pem")], "the caller's secret key never leaves its machine"

@@ -221,15 +221,13 @@ def test_after_an_interruption_the_same_command_pays_the_rest(books, node, stop)
     assert node.eth.get_transaction_count(address) == 4
 
 
-def test_yes_does_not_vouch_for_a_lost_journal_and_the_named_command_does(books):
+def test_a_command_with_a_new_journal_pays_no_id_of_the_earlier_one(books):
     (options, _), receiver = books.own_signer(), stranger()
     books.run(f"send 1 USDC --to {receiver} --id first --yes {options}")
-    command = f"send 1 USDC --to {receiver} --id second --yes {options.replace('--state ', '--state new-')}"
-    code, shown = run_at_terminal(["renclave", *command.split()], books.environment(), books.trial.folder)
-    assert code == 1 and books.has(receiver)[1] == DOLLAR
-    named = shown.split("to confirm, run: renclave ")[1].strip().replace("URL", books.chain.url)
-    assert "Confirmed for 0x" in books.run(f"{named} --yes").stdout
-    books.run(command)
+    new = options.replace("--state ", "--state new-")
+    for name in "first", "second":
+        books.run(f"send 1 USDC --to {receiver} --id {name} --yes {new}")
+    assert books.has(receiver)[1] == 2 * DOLLAR
 
 
 def test_a_stuck_payment_is_told_with_its_way_out(books, node):

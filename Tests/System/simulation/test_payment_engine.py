@@ -75,7 +75,7 @@ FAULTS = {
     "a failure is reported before it is final": (
         "PaymentState", "isSettled ? Self.state(afterOwn: own) : .sent(sending)", "Self.state(afterOwn: own)"),
     "a recovery forgets every second signature": (
-        "RecoveryRows", "isOwner || !known.contains(where: { $0.slot == attempt.slot })", "attempt.slot % 2 == 0"),
+        "RecoveryRows", "!hasSlot || attempt.id != nil && !isHeldByOther", "attempt.slot % 2 == 0"),
     "transactions are broadcast during a freeze": ("Engine+Watching", "isFrozen ?? broadcaster.isFrozen", "false"),
 }
 FAULTS_ON_SOLANA = {
@@ -110,7 +110,7 @@ FAULTS_IN_SCRIPTS = {
     "backupDuringRecovery": {
         "the simulated client forgets what a backup withholds": ("Invoices", "restored($0)?.isFinal == true", "false"),
         "a recovery doesn't announce what was withheld": (
-            "EventRows", "lastEventBeforeFailover() ?? 0", "lastEvent()")},
+            "EventRows", "lastEventBeforeMark() ?? 0", "lastEvent()")},
     "freedNonce": {
         "a newer attempt hides an unexplained one": (
             "EVMFamily+Outcomes", "book.hasAttempt(.unexplained, in: $0)", "!book.hasAttempt(.open, in: $0)")},

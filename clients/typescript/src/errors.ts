@@ -41,6 +41,7 @@ export class InvalidRequest extends RenclaveError {
     "debug_enclave", "bad_signature", "bad_ciphertext", "bad_rules", "unknown_request", "request_closed", "other_run",
     "grant_used", "grant_ended", "grant_in_force", "handover_used", "handover_late", "handover_for_other_run",
     "unlisted_machine", "other_level", "own_machine", "unknown_proposal", "proposal_closed", "inbox_full",
+    "log_unread",
   ];
   override readonly name = "InvalidRequest";
   override readonly nextStep = "Fix the request and retry. For a payment, use the same ID.";

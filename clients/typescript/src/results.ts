@@ -60,13 +60,16 @@ export interface Payment {
   warning?: string;
 }
 
-/** A change of a payment's `state`, `final` or `request`. */
+/** The `type` of the event after which you must send all unfinished payments again, with the same IDs. */
+export const JOURNAL_RESTORED = "journal.restored";
+
+/** A change of a payment's `state`, `final` or `request`, or the news that the journal has gone back in time. */
 export interface PaymentEvent {
   /** The cursor to store once the event is handled. */
   id: string;
-  type: `payment.${State}`;
+  type: `payment.${State}` | typeof JOURNAL_RESTORED;
   timestamp: string;
-  /** The payment at the time of the event. */
+  /** The payment at the time of the event. With `journal.restored`, it has no `id`. */
   data: Payment;
 }
 

@@ -37,6 +37,7 @@ export interface Payout extends Terms {
 export type Fact =
   | { kind: "event"; event: PaymentEvent }
   | { kind: "accepted"; payment: Payment }
+  | { kind: "journal_restored" }
   | { kind: "error"; message: string };
 
 export function newPayout({ id, to, amount }: Terms): Payout {
@@ -63,6 +64,9 @@ export function decide(payout: Payout, fact: Fact): Payout {
     case "accepted":
       // A newer event can arrive before the response to `pay`.
       return payout.status === "queued" ? follow(payout, fact.payment) : payout;
+    case "journal_restored":
+      // The signer may have lost the payment, and an ID is safe to repeat. One that is being cancelled is left out.
+      return { ...payout, status: ["refused", "closing"].includes(payout.status) ? "refused" : "queued" };
     case "error":
       // An error never proves that nothing was paid, so the status stays. A rejection also arrives as an event.
       return payout.error === fact.message ? payout : { ...payout, error: fact.message };

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
-import { IdConflict, InvalidRequest, InvalidWebhook, Signer, verifyWebhook } from "renclave-client";
+import { IdConflict, InvalidRequest, InvalidWebhook, JOURNAL_RESTORED, Signer, verifyWebhook } from "renclave-client";
 import { newPayout, type Payout, type Terms } from "./decide.js";
 import { Store } from "./store.js";
 import { work } from "./worker.js";
@@ -23,6 +23,7 @@ async function route(request: IncomingMessage): Promise<Reply> {
   if (request.method === "POST" && request.url === "/webhook") {
     const event = await verifyWebhook(await readBody(request), request.headers, secret);
     // Store it before responding, because the signer repeats an event only until it gets a 2xx.
+    if (event.type === JOURNAL_RESTORED) store.applyToAll({ kind: "journal_restored" });
     if (event.data.id) store.apply(event.data.id, { kind: "event", event });
     return [200, {}];
   }

@@ -40,6 +40,10 @@ export class Store {
     if (next !== payout) this.#save(next);
   }
 
+  applyToAll(fact: Fact): void {
+    for (const id of this.#payouts.keys()) this.apply(id, fact);
+  }
+
   /** A crash leaves either the old file or the new one. */
   #save(payout: Payout): Payout {
     const path = join(this.folder, `${payout.id}.json`);

@@ -35,6 +35,13 @@ test("a repeated event and a late response don't hide a reorg", () => {
   assert.equal(decide(payout, { kind: "accepted", payment: { state: "mined", final: false } }), payout);
 });
 
+test("after a restored journal, an unfinished payout is sent again, unless it was being cancelled", () => {
+  const next = (state, fields) => nextCall(after(event("1", state, fields), { kind: "journal_restored" }));
+  assert.deepEqual([next("waiting", { goes_on: true }), next("sent"), next("mined")], ["pay", "pay", "pay"]);
+  assert.deepEqual([next("rejected"), next("cancelled")], ["cancel", "cancel"]);
+  assert.equal(next("mined", { final: true }), undefined);
+});
+
 test("the call is repeated after an error, and if the signer won't continue by itself", () => {
   assert.equal(nextCall(after({ kind: "error", message: "Timed out." })), "pay");
   assert.equal(nextCall(after(event("1", "waiting"))), "pay");

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import GatewayAPI
 import HTTPClient
 import NIOCore
 import NIOHTTP1
@@ -89,9 +90,10 @@ package struct GatewayClient: Sendable {
     ///   - body: JSON; by default an empty object.
     ///   - option: whether to set the call's query option, with `value` if it has one.
     ///   - signer: signs as a caller, in place of the token.
+    ///   - claim: how far a journal has read the audit log.
     package func call(
         _ call: Call, _ body: [UInt8] = Array("{}".utf8), option: Bool = false, value: String? = nil,
-        signer: CallerKey.Signer? = nil
+        signer: CallerKey.Signer? = nil, claim: LogClaim? = nil
     ) async throws(CommandFailure) -> GatewayAnswer {
         let query = option ? call.option.map { "?\($0.name)" + (value.map { "=\($0)" } ?? "") } : nil
         var request = JSONRequest(address.path + call.path + (query ?? ""), posting: call.method == .post ? body : nil)
@@ -101,6 +103,7 @@ package struct GatewayClient: Sendable {
         {
             request.headers.add(name: "Authorization", value: header)
         }
+        if let claim { request.headers.add(name: LogClaim.header, value: claim.text) }
         return try await exchange(request)
     }
 

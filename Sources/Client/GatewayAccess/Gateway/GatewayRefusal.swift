@@ -28,6 +28,8 @@ package struct GatewayRefusal: Equatable, Sendable {
     package let passingCondition: PassingCondition?
     /// How many approvals the operation needs in all.
     package let approvalsNeeded: Int?
+    /// For `log_unread`.
+    package let position: String?
     private let rejection: String?
     private let status: Int
 
@@ -49,6 +51,7 @@ package struct GatewayRefusal: Equatable, Sendable {
             briefCause = because?.brief
             passingCondition = because?.passingCondition
             approvalsNeeded = try body[keys.approvalsNeeded].map { Int($0) }
+            position = try body[keys.position]
             let why = try body[keys.rejectionReason] ?? ""
             let subject = try body[keys.listRejected] == nil ? "this request" : "the whole list"
             rejection = try body[keys.rejectedBy].map { "\($0.quoted) rejected \(subject): \(why.quoted)." }

@@ -3,6 +3,7 @@
 
 package import Chains
 package import Contract
+package import GatewayAPI
 package import Networks
 import Primitives
 package import Protocol
@@ -73,8 +74,10 @@ package struct WalletClient: Sendable {
     }
 
     /// Makes a call with exactly this body.
-    package func send(_ call: WalletRequest.Call, _ body: [UInt8]) async throws(CommandFailure) -> Exchange {
-        let answer = try await gateway.call(call.declaration, body, signer: signer)
+    package func send(
+        _ call: WalletRequest.Call, _ body: [UInt8], claim: LogClaim? = nil
+    ) async throws(CommandFailure) -> Exchange {
+        let answer = try await gateway.call(call.declaration, body, signer: signer, claim: claim)
         return Exchange(call: call, request: body, answer: answer, address: gateway.address)
     }
 

@@ -70,10 +70,7 @@ package struct EVMFamily: ChainFamily {
 
     package static var transactionsExpire: Bool { false }
     package static var finalityPause: Duration { .seconds(30) }
-    package var awaitsExpiry: Bool { false }
     package var accountDescription: String { "\(address) on chain \(chainID)" }
-
-    package func beginRecovery(at now: Moment) {}
 
     package static func slot(namedIn transfer: EVMTransfer) -> Slot? { transfer.nonce }
 

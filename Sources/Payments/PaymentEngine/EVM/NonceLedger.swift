@@ -3,6 +3,7 @@
 
 import Chains
 package import SignerAPI
+package import TextFormats
 
 /// How far the journal and the chain agree about the nonces of one address. This is the part of an EVM account that
 /// the journal stores.
@@ -38,7 +39,11 @@ package struct NonceLedger: Equatable, Sendable {
     package var finalCount: Int64 = 0
     /// Nonces of the journal that another sender seems to have used. A receipt clears each by itself.
     package var suspects: Set<Slot> = []
+    /// The nonces from `explainedCount` on that the audit log accounts for.
+    package var logged = RangeSet<Slot>()
     package var discrepancy: Discrepancy?
+    /// With `ahead`: the highest count that a node has shown. The discrepancy ends once each lower nonce is explained.
+    package var aheadCount: Int64?
     package var missing: MissingTransactions?
 
     package init(
@@ -56,6 +61,11 @@ package struct NonceLedger: Equatable, Sendable {
         self.suspects = suspects
         self.discrepancy = discrepancy
         self.missing = missing
+    }
+
+    fileprivate mutating func recordAhead(count: Int64) {
+        discrepancy = discrepancy ?? .ahead
+        aheadCount = max(aheadCount ?? 0, count)
     }
 
     /// Whether ids, or all payments, are refused.
@@ -78,7 +88,7 @@ extension EVMFamily {
 
     /// - Parameter finalCount: the ledger's when the node was asked, because a reading can be older than the ledger.
     mutating func compare(pendingCount: Int64, minedCount: Int64, finalCount: Int64, in book: Book<Self>) {
-        let explained = firstFreeNonce(from: stored.explainedCount, in: book)
+        let explained = firstUnexplainedNonce(in: book)
         hasUnknownInPool = false
         if pendingCount <= explained, minedCount <= explained {
             hasAgreed = true
@@ -86,7 +96,7 @@ extension EVMFamily {
             // Only a restart can bring an old journal. So this is another program, or a node's mistake, and may pass.
             hasUnknownInPool = true
         } else {
-            stored.discrepancy = stored.discrepancy ?? .ahead
+            stored.recordAhead(count: max(pendingCount, minedCount))
         }
         let holdsLaterNonces = stored.minedCount > pendingCount || book.unmined.contains { $0 >= pendingCount }
         if isOnKnownNode || !holdsLaterNonces { stored.nodes = settings.nodes }
@@ -105,18 +115,37 @@ extension EVMFamily {
         return nonce
     }
 
+    private func firstUnexplainedNonce(in book: Book<Self>) -> Slot {
+        var nonce = firstFreeNonce(from: stored.explainedCount, in: book)
+        for range in stored.logged.ranges where range.contains(nonce) {
+            nonce = firstFreeNonce(from: range.upperBound, in: book)
+        }
+        return nonce
+    }
+
     /// A mined nonce shows that all lower ones are used.
     mutating func explain(upTo nonce: Slot, in book: Book<Self>, orMined mined: Set<Slot>) {
-        while stored.explainedCount <= nonce,
-            book.isTaken(stored.explainedCount) || mined.contains(stored.explainedCount)
+        while case let next = stored.explainedCount, next <= nonce,
+            book.isTaken(next) || mined.contains(next) || stored.logged.contains(next)
         {
             stored.explainedCount += 1
         }
-        if stored.explainedCount <= nonce { stored.discrepancy = stored.discrepancy ?? .ahead }
+        stored.logged.remove(contentsOf: 0..<stored.explainedCount)
+        if stored.explainedCount <= nonce { stored.recordAhead(count: nonce + 1) }
     }
 
-    package mutating func record(loggedSlots: Set<Slot>) {
-        while loggedSlots.contains(stored.explainedCount) { stored.explainedCount += 1 }
+    package mutating func record(loggedSlots: Set<Slot>, in book: Book<Self>, at now: Moment) {
+        for slot in loggedSlots.sorted() where slot >= stored.explainedCount {
+            stored.logged.insert(contentsOf: slot..<slot + 1)
+        }
+        // A program can sign any nonces. One that is left out only needs a confirmation.
+        stored.logged = RangeSet(stored.logged.ranges.prefix(1000))
+        let explained = firstUnexplainedNonce(in: book)
+        if stored.discrepancy == .ahead, let count = stored.aheadCount, count <= explained {
+            stored.discrepancy = nil
+            stored.aheadCount = nil
+        }
+        if let count = newestReading?.pendingCount, count <= explained { hasUnknownInPool = false }
         nextLookups = [:]
         lastSurvey = nil
     }
@@ -145,34 +174,28 @@ extension EVMFamily {
         guard hasID, let sentence = discrepancySentence else { return }
         throw SignerError(
             .needsConfirmation, sentence,
-            hint:
-                """
-                run renclave payments recover; or, if none of the IDs that you will send has been paid yet, run \
-                renclave payments confirm
-                """,
-            mayPass: stored.discrepancy == nil)
+            hint: "if none of the IDs that you will send has been paid by them, run renclave payments confirm",
+            mayPass: stored.discrepancy == nil
+        ).marked(as: .unexplainedNonce)
     }
 
     package mutating func confirm(
-        _ confirmation: Confirmation, by quote: EVMQuote, in book: Book<Self>
+        lacking: LackingTransactions?, by quote: EVMQuote, in book: Book<Self>
     ) throws(SignerError) -> ConfirmationResult {
         let sentences = [stored.missing.map(words(for:)), discrepancySentence].compactMap(\.self)
         var result = ConfirmationResult(
             ended: sentences.isEmpty ? nil : sentences.joined(separator: " "),
             stopsWaitingPayments: discrepancySentence != nil)
         let count = max(quote.reading.pendingCount, quote.reading.minedCount)
-        switch (confirmation, stored.missing) {
-        case (.byOperator(lacking: .reset), .some):
+        switch (lacking, stored.missing) {
+        case (.reset, .some):
             result.findings = restart(genesis: quote.reading.genesis, in: book)
             // They can be the rest of a rehearsal.
             result.stopsWaitingPayments = true
-        case (.byOperator(lacking: .resend), .otherNode):
+        case (.resend, .otherNode):
             result.findings = book.mined.keys.filter { $0 >= count }.sorted().map { Finding(slot: $0, status: .open) }
             stored.minedCount = min(stored.minedCount, count)
-        case (.byAuditLog, _):
-            try requireMatchingChain(forID: false)
-            try requireExplained(upTo: count, in: book)
-        case (.byOperator, _):
+        default:
             try requireMatchingChain(forID: false)
         }
         stored.explainedCount = max(stored.explainedCount, count)
@@ -180,22 +203,11 @@ extension EVMFamily {
         stored.nodes = settings.nodes
         stored.suspects = []
         stored.discrepancy = nil
+        stored.aheadCount = nil
         stored.missing = nil
         hasUnknownInPool = false
         lastSurvey = nil
         return result
-    }
-
-    private func requireExplained(upTo count: Int64, in book: Book<Self>) throws(SignerError) {
-        var first = stored.explainedCount
-        // A recovery reads only the newest part of the log, so its pending transactions can follow the journal's own.
-        while book.isTaken(first) || book.hasOpenLoggedAttempt(in: first) { first += 1 }
-        guard first < count else { return }
-        throw SignerError(
-            .needsConfirmation,
-            "\(address) has sent a transaction with nonce \(first) that is in neither the journal nor the audit log.",
-            hint: "pass the older audit files too; if that transaction didn't pay any ID (for example, it was sent "
-                + "before the key was imported), run renclave payments confirm")
     }
 
     /// Begins again on a chain that was reset. Nothing is erased, and what was still open has an unknown outcome.
@@ -211,8 +223,8 @@ extension EVMFamily {
             return "Chain \(chainID) has been reset since \(address) last sent a transaction."
         }
         guard stored.discrepancy == .ahead || hasUnknownInPool || !stored.suspects.isEmpty else { return nil }
-        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, so the signer "
-            + "can't tell which payment IDs they paid."
+        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, in its "
+            + "journal or in the audit log. So it can't tell which payment IDs they paid."
     }
 
     /// Explains to an operator which transactions the node doesn't have.

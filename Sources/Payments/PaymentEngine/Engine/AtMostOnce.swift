@@ -13,8 +13,9 @@
 //
 // So all attempts that are mined, or still can be, share one slot, and at most one of them is executed.
 //
-// The argument assumes that the journal is kept, that no finalized block is undone, and that nodes don't lie about
-// finalized blocks. A node that still serves an abandoned fork at a height that is final counts as lying. Each family
+// The argument assumes that the journal has every attempt (`LogStanding.swift`), that no finalized block is undone,
+// and that nodes don't lie about finalized blocks.
+// A node that still serves an abandoned fork at a height that is final counts as lying. Each family
 // decides in `ChainFamily.record(_:in:at:)` when a slot is final or has expired.
 
 /// The slots in which a payment may make its next attempt.
@@ -52,7 +53,7 @@ extension Payment {
     private func isDead(_ attempt: Attempt<Chain>) -> Bool {
         if attempt.expires { return attempt.status == .expired }
         return switch attempt.status {
-        case .open, .unexplained, .unprovable, .abandoned:
+        case .open, .unexplained, .unprovable, .abandoned, .unchecked:
             false
         case .mined(let receipt):
             // A payment without an id has no such promise, and its client can't wait for finality.

@@ -57,19 +57,21 @@ package enum SlotStatus: Equatable, Sendable {
     case unprovable(reason: String)
     /// The signer no longer follows it, so its outcome stays unknown.
     case abandoned
+    /// The audit log shows it, and no node has been asked about it yet.
+    case unchecked
 
     package var receipt: Receipt? {
         switch self {
         case .mined(let receipt), .final(let receipt): receipt
-        case .open, .unexplained, .expired, .unprovable, .abandoned: nil
+        case .open, .unexplained, .expired, .unprovable, .abandoned, .unchecked: nil
         }
     }
 
     /// Whether the chain can still change it.
-    var isWatched: Bool {
+    package var isWatched: Bool {
         switch self {
         case .open, .unexplained, .mined, .unprovable: true
-        case .final, .expired, .abandoned: false
+        case .final, .expired, .abandoned, .unchecked: false
         }
     }
 }

@@ -71,22 +71,15 @@ package protocol ChainFamily: ChainTypes {
     func requireMatchingChain(forID hasID: Bool) throws(SignerError)
     /// Throws unless the quote shows that no transaction has taken the slot, so far.
     func requireUnused(_ slot: Slot, by quote: Quote, in book: Book<Self>) throws(SignerError)
-    /// From now on, the audit log can bring transactions that were signed until this moment.
-    mutating func beginRecovery(at now: Moment)
-    /// Takes note of slots that the audit log accounts for.
-    mutating func record(loggedSlots: Set<Slot>)
-
+    /// Takes note that the book has new attempts from the audit log, and of the slots that the log accounts for.
+    mutating func record(loggedSlots: Set<Slot>, in book: Book<Self>, at now: Moment)
     /// The slot of an attempt from the audit log, which has one only if transactions don't expire.
     mutating func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot
 
-    /// Whether a transaction that an earlier signer has requested could be mined without leaving a trace in the
-    /// account, because it hasn't expired yet.
-    var awaitsExpiry: Bool { get }
-    /// Accepts the journal as complete, or throws if the quote contradicts that.
+    /// Accepts the transactions that nothing explains, on an operator's word.
     mutating func confirm(
-        _ confirmation: Confirmation, by quote: Quote, in book: Book<Self>
-    ) throws(SignerError)
-        -> ConfirmationResult
+        lacking: LackingTransactions?, by quote: Quote, in book: Book<Self>
+    ) throws(SignerError) -> ConfirmationResult
 }
 
 /// The transaction that the engine wants.
@@ -175,15 +168,6 @@ package enum Delivery: Sendable {
     case refused(SignerError, higherFeeHelps: Bool)
     /// The node may have it, or may have passed it on.
     case unclear(SignerError)
-}
-
-/// A statement that the journal knows every id that was paid.
-package enum Confirmation: Equatable, Sendable {
-    case byOperator(lacking: LackingTransactions?)
-    /// The journal was rebuilt from audit logs that reach to the present.
-    ///
-    /// - Parameter lostNothing: whether it certainly has every cancellation, which the log doesn't show.
-    case byAuditLog(lostNothing: Bool = false)
 }
 
 /// What a confirmation has changed.

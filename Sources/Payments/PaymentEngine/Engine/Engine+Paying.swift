@@ -15,7 +15,7 @@ extension Engine {
     mutating func submit(
         _ order: Order<Family>, after earlier: Payment<Family>?, _ retry: EngineRequest<Family>.Retry, from call: CallID
     ) {
-        if let earlier { book.adopt(earlier) }
+        if let earlier { lookUp(earlier) }
         let earlier = earlier.flatMap { book[$0.key] }
         // A client repeats a payment after it has funded the wallet, for example.
         if let earlier { schedule.endBackoff(of: earlier.key, at: now) }
@@ -58,6 +58,7 @@ extension Engine {
     ) throws(SignerError) {
         guard !job.hasClientLeft else { throw .clientLeft }
         job.key = earlierPayment(of: order)?.key
+        if let earlier = activePayment { lookUp(earlier) }
         markForScreening(by: order)
         let earlier = activePayment
         switch nextStep(for: order, after: earlier, retry, progress) {
@@ -100,6 +101,7 @@ extension Engine {
         let goal = Goal.pay(order, earlier: earlier, age: retry.age)
         guard var draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
         while draft.refusedFees < clearance?.refusedFees ?? 0, let cheaper = draft.cheaper { draft = cheaper }
+        if order.id != nil, isLeftToOtherJournal(draft.slot) { throw .slotTaken }
         if retry.awaitsApprovals, job.call != nil, let earlier, earlier.maxFee == nil {
             guard earlier.attempts.last?.slot == draft.slot else { throw .approvalsOvertaken }
         }

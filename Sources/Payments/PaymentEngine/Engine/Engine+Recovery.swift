@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NodeCache
 import SignerAPI
 package import TextFormats
 
@@ -17,6 +18,8 @@ package struct RecoveredPayment<Chain: ChainTypes>: Sendable {
     package var attempts: [Attempt<Chain>]
     /// The journal's present row for its id.
     package var earlier: Payment<Chain>?
+    /// Whether no node is asked about it until someone needs its outcome.
+    package var isOld = false
 
     package init(
         id: String?, note: String?, effect: [UInt8], transfer: Chain.Transfer?, summary: PaymentSummary,
@@ -33,102 +36,82 @@ package struct RecoveredPayment<Chain: ChainTypes>: Sendable {
     }
 }
 
-// A journal that was lost or restored may lack payments, so it signs nothing until the audit log or an operator has
-// vouched for it.
+// Imports what the audit log has and the journal lacks.
 
 extension Engine {
-    private static var restoredSentence: String {
-        "The journal is a backup or is being recovered, so it may be missing more recent payments."
-    }
-
-    func requireCompleteJournal() throws(SignerError) {
-        guard isRestored else { return }
-        throw SignerError(
-            .needsConfirmation, Self.restoredSentence,
-            hint: """
-                run renclave payments recover, which reads the audit log; if you have no audit log, run renclave \
-                payments confirm
-                """
-        ).marked(as: .restoredJournal)
-    }
-
-    mutating func check() throws(SignerError) {
-        try requireCompleteJournal()
-        guard try quote(for: nil) != nil else { return }
-        try family.requireMatchingChain(forID: true)
-        finish(.success(.recorded))
-    }
-
-    mutating func compareWithChain() throws(SignerError) {
-        guard let quote = try quote(for: nil) else { return }
-        var trial = family
-        _ = try trial.confirm(.byAuditLog(), by: quote, in: book)
-        finish(.success(.recorded))
-    }
-
-    mutating func confirm(_ confirmation: Confirmation) throws(SignerError) {
-        guard let quote = try quote(for: nil) else { return }
-        guard !(isRestored && family.awaitsExpiry) else { throw .awaitsExpiry }
-        let result = try family.confirm(confirmation, by: quote, in: book)
-        apply(result.findings)
-        let mayLackCancellations = isRestored && confirmation != .byAuditLog(lostNothing: true)
-        if result.stopsWaitingPayments || mayLackCancellations { stopWaitingPayments(after: confirmation) }
-        let ended = [isRestored ? Self.restoredSentence : nil, result.ended].compactMap(\.self)
-        isRestored = false
-        watch.noteActivity(at: now)
-        watch.hurry()
-        finish(.success(.confirmed(ended: ended.isEmpty ? nil : ended.joined(separator: " "))))
-    }
-
-    /// An old journal shows as waiting what may have been paid or cancelled since. Only a client may continue that.
-    private mutating func stopWaitingPayments(after confirmation: Confirmation) {
-        let refusal = Refusal(
-            reason: SignerError.Cause.needsConfirmation.rawValue,
-            explanation: """
-                The payment was waiting while the journal was out of sync with the chain. If it hasn't been paid, send \
-                it again.
-                """)
-        for payment in book.payments.values {
-            // Its transaction has expired by now, and must not be rebuilt by itself either.
-            if Family.transactionsExpire, case .sent = payment.state, case .sending = payment.phase {
-                book.update(payment.key) { $0.stopSending() }
-            }
-            guard case .waiting(let own, let continues) = payment.phase else { continue }
-            switch confirmation {
-            case .byOperator where payment.state.name == .waiting:
-                book.update(payment.key) { $0.phase = .rejected(refusal) }
-            case .byOperator, .byAuditLog:
-                guard continues else { continue }
-                let cause = payment.state.name == .waiting ? Refusal.stopped(request: own?.request) : own
-                book.update(payment.key) { $0.phase = .waiting(cause, continues: false) }
-            }
-        }
-    }
+    /// A node can hide its pool. A payment would then take the nonce of such a transaction, and one would be replaced.
+    private static var timeForOtherJournal: Duration { .seconds(15) }
 
     /// Adds the logged attempts. Surveys then find their outcomes, like those of any other attempt.
+    ///
+    /// - Parameter payments: those with an ID come first.
     mutating func recover(_ payments: [RecoveredPayment<Family>], loggedSlots: Set<Slot>) {
-        if !isRestored { family.beginRecovery(at: now) }
-        isRestored = true
-        for recovered in payments {
-            if let earlier = recovered.earlier { book.adopt(earlier) }
-            var payment = recovered.id.flatMap(book.payment(withID:)) ?? newPayment(recovered)
-            var logged = recovered.attempts
-            for place in logged.indices { logged[place].slot = family.slot(forLogged: logged[place], at: now) }
-            payment.add(logged: logged)
-            if settings.screens { payment.needsScreening = true }
-            let wasCancelled = recovered.attempts.last?.isCancellation == true
-            if wasCancelled, [.waiting, .rejected].contains(payment.state.name) {
-                payment.phase = .cancelled(
-                    explanation: "The audit log shows that a cancellation was signed for this payment.")
-            }
-            book.save(payment)
+        guard !payments.isEmpty || !loggedSlots.isEmpty else { return }
+        importCount += 1
+        foreignSlots = foreignSlots.filter { [now] in !now.hasReached($0.value.until) }
+        // A transaction without an ID matters only if it can take a payment's slot.
+        for recovered in payments
+        where recovered.id != nil || recovered.attempts.contains(where: { !book.payments(in: $0.slot).isEmpty }) {
+            recover(recovered)
         }
-        family.record(loggedSlots: loggedSlots)
+        family.record(loggedSlots: loggedSlots, in: book, at: now)
         // A new attempt shares the status of the others in its slot.
         let minedSlots = loggedSlots.sorted().compactMap { slot in
             book.mined[slot].map { Finding(slot: slot, status: .mined($0)) }
         }
         apply(minedSlots)
+        watch.noteActivity(at: now)
+        watch.hurry()
+    }
+
+    private mutating func recover(_ recovered: RecoveredPayment<Family>) {
+        if let earlier = recovered.earlier { book.adopt(earlier) }
+        var payment = recovered.id.flatMap(book.payment(withID:)) ?? newPayment(recovered)
+        let staysUnchecked =
+            recovered.isOld && !payment.continues(as: settings.caller)
+            && payment.attempts.allSatisfy { $0.status == .unchecked }
+        var logged = recovered.attempts
+        for place in logged.indices {
+            logged[place].slot = family.slot(forLogged: logged[place], at: now)
+            if staysUnchecked, logged[place].status == .open { logged[place].status = .unchecked }
+            take(logged[place], for: payment, signedAt: recovered.created)
+        }
+        payment.add(logged: logged)
+        if !staysUnchecked { payment.watchUncheckedAttempts() }
+        if settings.screens { payment.needsScreening = true }
+        let wasCancelled = recovered.attempts.last?.isCancellation == true
+        if wasCancelled, payment.firstTransaction == nil, !payment.isCancelRequested {
+            payment.phase = .cancelled(
+                explanation: "The audit log shows that a cancellation was signed for this payment.")
+        }
+        book.save(payment)
+    }
+
+    /// Gives a logged attempt's transaction and slot to its payment.
+    private mutating func take(_ attempt: Attempt<Family>, for payment: Payment<Family>, signedAt time: Moment) {
+        guard !attempt.expires, let id = attempt.id else { return }
+        // Two equal payments can get the same bytes, and these count for the last one.
+        for other in book.occupants(of: attempt.slot) where other.attempt.id == id && other.key != payment.key {
+            book.update(other.key) { $0.forgetSignature(id) }
+        }
+        guard !payment.attempts.contains(where: { $0.slot == attempt.slot }) else { return }
+        let until = (now.hasReached(time) ? time : now).adding(Self.timeForOtherJournal)
+        if !now.hasReached(until) { foreignSlots[attempt.slot] = (payment.key, until) }
+    }
+
+    /// Whether the active job must let another journal's transaction take the slot.
+    func isLeftToOtherJournal(_ slot: Slot) -> Bool {
+        foreignSlots[slot].map { $0.key != job.key && !now.hasReached($0.until) } ?? false
+    }
+
+    /// Takes a payment from the journal, and follows its unchecked attempts from now on.
+    mutating func lookUp(_ payment: Payment<Family>) {
+        book.adopt(payment)
+        guard book[payment.key]?.attempts.contains(where: { $0.status == .unchecked }) == true else { return }
+        book.update(payment.key) { $0.watchUncheckedAttempts() }
+        family.record(loggedSlots: [], in: book, at: now)
+        watch.noteActivity(at: now)
+        watch.hurry()
     }
 
     private mutating func newPayment(_ recovered: RecoveredPayment<Family>) -> Payment<Family> {
@@ -140,15 +123,6 @@ extension Engine {
 }
 
 extension Refusal {
-    fileprivate static func stopped(request: String?) -> Refusal {
-        Refusal(
-            reason: SignerError.Cause.needsConfirmation.rawValue,
-            explanation: """
-                The payment has stopped, because the journal was restored and may have lost its cancellation. To \
-                continue it, send it again with the same ID.
-                """, request: request)
-    }
-
     fileprivate static let onlyLogged = Refusal(
         explanation: "The audit log shows that this payment was signed, but it hasn't been mined.")
 }
@@ -157,14 +131,22 @@ extension Payment {
     /// A logged attempt in a later slot, or a logged cancellation, shows that the bytes of this journal are outdated.
     /// Without them, the payment is where a recovery from an empty journal would put it.
     fileprivate mutating func add(logged: [Attempt<Chain>]) {
+        // Those that this journal has requested itself show nothing.
+        let foreign = logged.filter { new in
+            !attempts.contains { $0.id == nil && $0.slot == new.slot && $0.isCancellation == new.isCancellation }
+        }
         attempts += logged
         guard case .sending = phase, let sent = attempts.last(where: \.isSent),
-            logged.contains(where: { $0.slot > sent.slot || $0.isCancellation && !sent.isCancellation })
+            foreign.contains(where: { $0.slot > sent.slot || $0.isCancellation && !sent.isCancellation })
         else { return }
         stopSending()
     }
 
-    fileprivate mutating func stopSending() {
+    fileprivate mutating func watchUncheckedAttempts() {
+        for place in attempts.indices where attempts[place].status == .unchecked { attempts[place].status = .open }
+    }
+
+    mutating func stopSending() {
         for place in attempts.indices {
             if case .sent(let id, _) = attempts[place].signature { attempts[place].signature = .logged(id) }
         }

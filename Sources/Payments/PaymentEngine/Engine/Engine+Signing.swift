@@ -10,7 +10,7 @@ import TextFormats
 extension Engine {
     /// The attempt reaches the journal in the same step, so before the request leaves.
     mutating func requestSignature(_ signing: Job<Family>.Signing, of payment: Payment<Family>) throws(SignerError) {
-        // A recovery can begin while a job waits for a node or for the gateway.
+        // A reading can find a loss while a job waits for a node or for the gateway.
         try requireCompleteJournal()
         var payment = payment
         let draft = signing.draft
@@ -20,8 +20,9 @@ extension Engine {
         guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "still has an unresolved transaction") }
         book.save(payment)
         job.stage = .signing(signing)
-        let order = payment.order(
+        var order = payment.order(
             for: draft.transaction, in: draft.slot, maxFee: draft.maxFee, isCancellation: draft.isCancellation)
+        if settings.namesPosition, payment.id != nil { order.positions = standing.positions }
         perform(.sign(order))
     }
 
@@ -29,6 +30,9 @@ extension Engine {
 
     mutating func signingEnded(_ result: Result<SignedBytes, SignerError>, _ news: Rejections) throws(SignerError) {
         guard case .signing(var signing) = job.stage else { return }
+        if case .failure(let error) = result, error.reason == Reason.logUnread.rawValue {
+            return try readLog(before: signing, offering: error.refusal?.position)
+        }
         try review(result, news, of: signing)
         if case .failure(let error) = result, error.isOfLimit, signing.phaseBefore == nil,
             let cheaper = signing.draft.fallbacks.popLast(),
@@ -139,7 +143,8 @@ extension Engine {
     mutating func fail(with error: SignerError) {
         if error.reason == Reason.frozen.rawValue { noteFreeze(true) }
         switch (job.task, job.stage) {
-        case (_, .signing(let signing)) where signing.phaseBefore == nil:
+        case (_, .signing(let signing)) where signing.phaseBefore == nil,
+            (_, .readingLog(let signing, _)) where signing.phaseBefore == nil:
             noteRefusal(ofReplacement: signing, error)
         case (.bump(_, let slot), _) where error.circumstance == .feeLimitReached:
             broadcaster.noteFeeLimit(error.sentence, in: slot)
@@ -190,7 +195,7 @@ extension Payment {
         return text
     }
 
-    fileprivate mutating func forgetSignature(_ id: TransactionID) {
+    mutating func forgetSignature(_ id: TransactionID) {
         for place in attempts.indices where attempts[place].id == id && attempts[place].status.isWatched {
             attempts[place].signature = .requested
         }

@@ -46,12 +46,11 @@ extension Engine {
         head = result.head ?? head
         for call in watch.listeners {
             let isUpToDate = result.findings.isEmpty && !result.isPartial && !result.hasUnfinishedProof
-            let outcome: Reply = isRestored && family.awaitsExpiry ? .awaitsExpiry : .surveyed(isUpToDate: isUpToDate)
-            reply(result.failure.map { .failure($0) } ?? .success(outcome), to: call)
+            reply(result.failure.map { .failure($0) } ?? .success(.surveyed(isUpToDate: isUpToDate)), to: call)
         }
         let unmined = book.unmined.sorted()
         for slot in unmined { describeDelay(in: slot) }
-        guard result.failure == nil, isStarted, !isRestored else { return }
+        guard result.failure == nil, isStarted, standing.obstacle == nil else { return }
         let sendable = unmined.filter(family.mayBroadcast)
         if broadcaster.isIdle {
             rebroadcast(broadcaster.due(among: sendable, hasNewBlock: hasNewBlock, at: now), onlyIfDropped: false)

@@ -20,6 +20,8 @@ package struct EngineSettings: Sendable {
     var mostUnmined = 128
     /// Whether a screening program must allow each payment.
     var screens = false
+    /// Whether its requests say how far it has read the audit log.
+    package var namesPosition = true
 
     package init(
         caller: String = "", requiresID: Bool = false, bumps: Bool = false, resendAfter: Duration = .seconds(10),
@@ -46,7 +48,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
     package var family: Family
     var book: Book<Family>
     package var head: Int64
-    package var isRestored: Bool
+    var standing: LogStanding
     /// The first is the active one.
     var jobs: [Job<Family>] = []
     /// Those that wait for the screening program, by their numbers.
@@ -61,6 +63,10 @@ package struct Engine<Family: ChainFamily>: Sendable {
     var deliveries: [CallID: PaymentKey] = [:]
     /// For each waiting payment, the last request that the gateway has seen.
     var lastRequests: [PaymentKey: LastRequest<Family>] = [:]
+    /// The slots in which another journal has just signed, and until when they are left to it.
+    var foreignSlots: [Slot: (key: PaymentKey, until: Moment)] = [:]
+    /// Counts the imports that have changed something.
+    var importCount = 0
     /// For explanations. Only the refusal that opens a request has this number, and the journal doesn't keep it.
     var approvalsNeeded: [PaymentKey: Int] = [:]
     package private(set) var isStarted = false
@@ -79,7 +85,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
         self.book = book
         self.now = now
         head = account.head
-        isRestored = account.isRestored
+        standing = LogStanding(isRestored: account.isRestored)
         saved = account
         watch = Watch(at: now)
         if settings.screens { markOpenPaymentsForScreening() }
@@ -87,6 +93,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
             schedule.resume(payment, at: now)
         }
     }
+
+    /// Whether the journal may have gone back, and no reading of the audit log has settled that.
+    package var isRestored: Bool { standing.isRestored }
 
     /// Whether the passing of time alone can lead to an action.
     package var needsTicks: Bool { !book.payments.isEmpty }
@@ -136,7 +145,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
             if case .quoting(let progress) = jobs[place].stage { jobs[place].stage = .ready(progress) }
         case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
         case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
-        case .signed(let result, let news):
+        case .logRead(let report): readingEnded(with: report)
+        case .signed(let result, let news, let position):
+            if let position { standing.advance(to: position) }
             continueJob { engine throws(SignerError) in try engine.signingEnded(result, news) }
         case .broadcastEnded(let reply): continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
         case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
@@ -157,18 +168,24 @@ package struct Engine<Family: ChainFamily>: Sendable {
         switch request {
         case .pay(let order, let earlier, let retry): submit(order, after: earlier, retry, from: call)
         case .cancel(let payment):
-            book.adopt(payment)
+            lookUp(payment)
             enqueue(.cancel(payment.key), from: call)
         case .compareWithChain: enqueue(.compareWithChain, from: call)
         case .check: enqueue(.check, from: call)
-        case .confirm(let confirmation): enqueue(.confirm(confirmation), from: call)
+        case .confirm(let lacking): enqueue(.confirm(lacking), from: call)
         case .recover(let payments, let slots):
             recover(payments, loggedSlots: slots)
             reply(.success(.recorded), to: call)
-        case .restartRecovery:
-            family.beginRecovery(at: now)
+        case .lookUp(let payments):
+            for payment in payments { lookUp(payment) }
             reply(.success(.recorded), to: call)
-        case .survey: watch.nextListeners.append(call)
+        case .take(let report):
+            take(report)
+            reply(.success(.recorded), to: call)
+        case .survey:
+            // Someone is waiting, so unexplained nonces are looked up without their pause.
+            if !Family.transactionsExpire { family.record(loggedSlots: [], in: book, at: now) }
+            watch.nextListeners.append(call)
         }
     }
 
@@ -176,12 +193,15 @@ package struct Engine<Family: ChainFamily>: Sendable {
 
     mutating func enqueue(_ task: Job<Family>.Task, from call: CallID?, hint: InboxHint? = nil) {
         lastJob += 1
+        standing.retry()
         jobs.append(Job(number: lastJob, task: task, call: call, hint: hint))
     }
 
     private mutating func runJobs() {
         while true {
-            if isStarted, !isRestored, !jobs.contains(where: { $0.call == nil }) { enqueueOwnJob() }
+            if !jobs.isEmpty || needsTicks, let demand = standing.beginReading() { perform(.readLog(demand)) }
+            guard !standing.isReading else { return }
+            if isStarted, standing.obstacle == nil, !jobs.contains(where: { $0.call == nil }) { enqueueOwnJob() }
             guard let job = jobs.first, case .ready(let progress) = job.stage else { return }
             continueJob { engine throws(SignerError) in
                 switch job.task {
@@ -190,18 +210,19 @@ package struct Engine<Family: ChainFamily>: Sendable {
                 case .cancel(let key): try engine.cancel(key)
                 case .compareWithChain: try engine.compareWithChain()
                 case .check: try engine.check()
-                case .confirm(let confirmation): try engine.confirm(confirmation)
+                case .confirm(let lacking): try engine.confirm(lacking: lacking)
                 }
             }
         }
     }
 
     /// Does the active job's next piece of work, which either ends the job or makes it wait for an event.
-    private mutating func continueJob(_ work: (inout Self) throws(SignerError) -> Void) {
+    mutating func continueJob(_ work: (inout Self) throws(SignerError) -> Void) {
         guard !jobs.isEmpty else { return }
         do {
             try work(&self)
         } catch {
+            if error.circumstance == .unexplainedNonce, beginReading() { return }
             fail(with: error)
         }
     }

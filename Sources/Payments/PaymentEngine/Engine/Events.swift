@@ -18,8 +18,9 @@ package enum Event<Family: ChainFamily>: Sendable {
     case quoted(job: Int, Result<Family.Quote, SignerError>)
     case screened(job: Int, ScreeningVerdict)
     case dryRunEnded(Result<DryRun, SignerError>)
-    /// - Parameter rejections: those that the gateway has reported with the signature.
-    case signed(Result<SignedBytes, SignerError>, rejections: Rejections = Rejections())
+    case logRead(LogReport)
+    /// The rejections and the position are those that the gateway has reported with the signature.
+    case signed(Result<SignedBytes, SignerError>, rejections: Rejections = Rejections(), position: String? = nil)
     case broadcastEnded(BroadcastReply)
     case rebroadcastEnded(BroadcastReply)
     case surveyed(Family.Survey)
@@ -42,12 +43,15 @@ package enum EngineRequest<Family: ChainFamily>: Sendable {
     case cancel(Payment<Family>)
     /// Fails with the error that a new id would get.
     case check
-    /// Fails with the error that a confirmation by the audit log would get.
+    /// Fails if the chain has a transaction that neither the journal nor the audit log explains.
     case compareWithChain
-    case confirm(Confirmation)
+    /// An operator vouches for the transactions that nothing explains.
+    case confirm(LackingTransactions?)
     case recover([RecoveredPayment<Family>], loggedSlots: Set<Slot>)
-    /// Another signer may have been sending until now, so the wait for the expiry begins again.
-    case restartRecovery
+    /// Follows imported attempts that were left unchecked.
+    case lookUp([Payment<Family>])
+    /// The end of a reading that the engine hasn't asked for.
+    case take(LogReport)
     /// Replies after the next survey.
     case survey
 
@@ -76,6 +80,7 @@ package enum EngineAction<Family: ChainFamily>: Sendable {
     case screen(job: Int, Order<Family>)
     case dryRun(SignatureOrder<Family>)
     case sign(SignatureOrder<Family>)
+    case readLog(LogDemand)
     case broadcast(Broadcast<Family>)
     case rebroadcast(Broadcast<Family>)
     case survey(Family.SurveyRequest)
@@ -97,8 +102,6 @@ package enum Reply: Equatable, Sendable {
     case confirmed(ended: String?)
     /// - Parameter isUpToDate: whether another survey would find nothing new.
     case surveyed(isUpToDate: Bool)
-    /// A survey has ended, and transactions from before a restore can still be mined.
-    case awaitsExpiry
 }
 
 /// What operators should read in the log, apart from changes of state.
@@ -127,6 +130,8 @@ package struct SignatureOrder<Chain: ChainTypes>: Sendable {
     package var opensRequest = false
     /// Set only if the request can enter the inbox as a row of that list.
     package var list: String?
+    /// How far the journal has read the audit log; nil if the gateway isn't told.
+    package var positions: [String]?
 }
 
 /// What the enclave would do with a transaction, by the gateway's word.
@@ -199,7 +204,7 @@ package struct Broadcast<Chain: ChainTypes>: Sendable {
 package struct AccountState<Stored: Equatable & Sendable>: Equatable, Sendable {
     /// The newest block at the last survey.
     package var head: Int64 = 0
-    /// Whether the journal is a backup or is being rebuilt, so that it may lack payments.
+    /// Whether the journal may have gone back, and no reading of the audit log has settled that.
     package var isRestored = false
     package var family: Stored
 

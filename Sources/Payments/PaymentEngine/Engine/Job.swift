@@ -13,7 +13,7 @@ struct Job<Family: ChainFamily>: Sendable {
         case cancel(PaymentKey)
         case check
         case compareWithChain
-        case confirm(Confirmation)
+        case confirm(LackingTransactions?)
     }
 
     /// What the job waits for.
@@ -25,6 +25,8 @@ struct Job<Family: ChainFamily>: Sendable {
         case quoting(then: Progress)
         case dryRun(Question)
         case signing(Signing)
+        /// The gateway has refused the request until the audit log is read.
+        case readingLog(Signing, since: Moment)
         case broadcasting(Signing, SignedBytes)
     }
 
@@ -106,6 +108,9 @@ struct Job<Family: ChainFamily>: Sendable {
     /// The earlier or new payment of an order.
     var key: PaymentKey?
     var hasClientLeft = false
+    var readingCount = 0
+    /// The engine's count of imports when the job's last reading began.
+    var importCount: Int?
     var screening: (verdict: ScreeningVerdict, time: Moment)?
 
     var order: Order<Family>? { if case .pay(let order, _) = task { order } else { nil } }
@@ -117,7 +122,7 @@ struct Job<Family: ChainFamily>: Sendable {
         switch stage {
         case .ready(.drafted(let draft)), .ready(.cleared(let draft, _)), .dryRun(.draft(let draft)): draft
         case .dryRun(.opening(let signing)), .dryRun(.replacement(let signing)), .signing(let signing),
-            .broadcasting(let signing, _):
+            .readingLog(let signing, _), .broadcasting(let signing, _):
             signing.draft
         case .ready, .detectingDrops, .quoting, .dryRun(.outage), .dryRun(.lastRequest): nil
         }

@@ -137,7 +137,7 @@ extension Engine {
 
     /// The client may have missed its transaction at the node before the signer has.
     private func dropDetection(among equal: [Payment<Family>]) -> NextStep<Family>? {
-        guard !isRestored, (try? family.requireMatchingChain(forID: false)) != nil else { return nil }
+        guard standing.obstacle == nil, (try? family.requireMatchingChain(forID: false)) != nil else { return nil }
         let slots = equal.filter(\.warnsOfDrop).compactMap(\.attempts.last?.slot).filter(book.unmined.contains)
         guard let oldest = slots.min(), let newest = slots.max() else { return nil }
         return .detectDrops(Set([oldest, newest]).sorted())

@@ -80,6 +80,8 @@ extension Payment {
     var milestone: Milestone? {
         let state = state
         if case .waiting(nil, _) = state { return nil }
+        // A new journal must not repeat years of events.
+        if attempts.contains(where: { $0.status == .unchecked }) { return nil }
         let isOpen = StateName.open.contains(state.name)
         var isStopped = false
         if case .waiting(let cause?, continues: false) = state {
@@ -138,7 +140,13 @@ extension Payment {
     }
 
     /// An unsigned attempt with a nonce doesn't count, because it stays open until some other payment is made.
-    private var canStillBeMined: Bool { attempts.contains { ($0.id != nil || $0.expires) && $0.status.isWatched } }
+    /// Nor does the audit log's entry for it, whose response was lost or withheld.
+    private var canStillBeMined: Bool {
+        let requested = attempts.filter { $0.id == nil && $0.transaction != nil }.map { $0.slot }
+        return attempts.contains {
+            $0.status.isWatched && ($0.isSent || $0.expires || $0.id != nil && !requested.contains($0.slot))
+        }
+    }
 
     private var stateWhileCancelling: PaymentState {
         guard attempts.contains(where: \.expires) else {
@@ -169,6 +177,9 @@ extension Payment {
         if attempts.contains(where: { $0.status == .abandoned }) {
             return
                 "The signer is no longer tracking this payment's transaction, for example because the chain was reset."
+        }
+        if attempts.contains(where: { $0.status == .unchecked }) {
+            return "The audit log shows that it was signed. To look up its outcome, run renclave payments recover."
         }
         guard attempts.contains(where: { $0.status == .unexplained }) else { return nil }
         return """

@@ -46,6 +46,8 @@ package enum Setback: Equatable, Sendable {
 
 extension SignerError {
     package var setback: Setback {
+        // Such a journal accepts nothing, because a first payment would hide that it's new.
+        if circumstance == .restoredJournal { return .obstacle }
         if isOf(.screeningDenied) { return .rejected }
         if isOf(.screeningPending) || isOf(.screeningRequired) { return .unscreened }
         let delays: [Circumstance?] = [.slowSimulation, .outdatedGateway, .passingCondition]
@@ -136,11 +138,6 @@ extension SignerError {
         --max-fee.
         """
     ).marked(as: .feeLimitReached)
-
-    package static let awaitsExpiry = SignerError(
-        .needsConfirmation, "Transactions from before the restore can still be mined, so they must expire first.",
-        hint: "try again in a few minutes", field: SignerRefusal.expiryField, mayPass: true
-    ).marked(as: .awaitsExpiry)
 
     /// For a request whose payment another call has changed in the meantime.
     package static let tooLate = SignerError(.failed, .busy, "The payment changed during this call.", hint: "try again")

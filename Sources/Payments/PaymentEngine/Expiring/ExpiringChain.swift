@@ -137,7 +137,7 @@ package struct ExpiringSurveyRequest<Chain: ExpiringChain>: Sendable {
     let wantsTime: Bool
     /// If the chain still ends here, there is nothing new to find.
     let unchangedHead: Int64?
-    /// Set during a recovery, which waits for finality even without a lookup.
+    /// Set if an attempt from the audit log needs it.
     let needsFinality: Bool
     /// The newest block of the last survey.
     let previousHead: Int64?

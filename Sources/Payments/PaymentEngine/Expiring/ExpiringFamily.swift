@@ -33,7 +33,7 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     let chain: Chain
     package private(set) var stored: ExpiryLedger
-    /// When the signer started, or the last recovery.
+    /// When the signer started, or last imported an attempt.
     private var started: Moment
     /// No transaction that was requested before `started` can be mined after this mark.
     private var earlierExpiry: Int64?
@@ -41,7 +41,6 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     /// Of the last survey, if that has left nothing to do.
     private var lastHead: Int64?
     private var previousHead: Int64?
-    private var isRecovering = false
     private var lastLookups: [Slot: Moment] = [:]
     private var searchedBlocks: [Slot: Int64] = [:]
     private var failedProofs: [Slot: (since: Moment, due: Moment)] = [:]
@@ -149,7 +148,7 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         let mined = book.mined.filter { isDue($0.key) }.sorted { ($0.value.block, $0.key) < ($1.value.block, $1.key) }
         let slots = Array(open.prefix(Self.mostLookups)) + mined.prefix(Self.mostLookups).map(\.key)
         let lookups = slots.compactMap { lookup(of: $0, in: book) }
-        let needsFinality = isRecovering && awaitsExpiry || lookups.contains { $0.transaction == nil }
+        let needsFinality = lookups.contains { $0.transaction == nil }
         return ExpiringSurveyRequest(
             lookups: lookups, wantsTime: needsFinality && earlierExpiry == nil,
             unchangedHead: failedProofs.keys.contains(where: isDue) ? nil : lastHead, needsFinality: needsFinality,
@@ -232,31 +231,24 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
         interruptions[slot] = nil
     }
 
-    // MARK: After a restore
+    // MARK: Attempts from the audit log
 
-    /// The clock only delays here: it shows that the node doesn't lag behind the moment when the journal was lost.
+    /// The clock only delays here: it shows that the node doesn't lag behind the moment of the import.
     private mutating func note(_ finality: Finality) {
         finalMark = max(finalMark, finality.mark)
         guard earlierExpiry == nil, finality.time?.hasReached(started) == true else { return }
         earlierExpiry = finality.mark + Chain.longestLifetime
     }
 
-    package mutating func beginRecovery(at now: Moment) {
+    private var awaitsExpiry: Bool { earlierExpiry.map { finalMark <= $0 } ?? true }
+
+    package mutating func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot { nextSlot(at: now) }
+
+    /// `earlierExpiry` stands in for a logged attempt's expiry, so it must cover all that was signed until now.
+    package mutating func record(loggedSlots: Set<Slot>, in book: Book<Self>, at now: Moment) {
         started = now
         earlierExpiry = nil
-    }
-
-    package var awaitsExpiry: Bool { earlierExpiry.map { finalMark <= $0 } ?? true }
-
-    /// `earlierExpiry` stands in for a logged attempt's expiry, so it must also cover what another signer sent later.
-    package mutating func slot(forLogged attempt: Attempt<Self>, at now: Moment) -> Slot {
-        if case .expires(let signed) = attempt.lifetime, !started.hasReached(signed) { beginRecovery(at: now) }
-        return nextSlot(at: now)
-    }
-
-    package mutating func record(loggedSlots: Set<Slot>) {
         lastHead = nil
-        isRecovering = true
     }
 
     // Without a nonce, the chain shows nothing that the journal could contradict.
@@ -266,7 +258,7 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
     package func requireUnused(_ slot: Slot, by quote: ExpiringQuote<Chain>, in book: Book<Self>) {}
 
     package func confirm(
-        _ confirmation: Confirmation, by quote: ExpiringQuote<Chain>, in book: Book<Self>
+        lacking: LackingTransactions?, by quote: ExpiringQuote<Chain>, in book: Book<Self>
     ) -> ConfirmationResult {
         ConfirmationResult()
     }

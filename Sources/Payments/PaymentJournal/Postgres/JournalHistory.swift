@@ -15,13 +15,6 @@ struct JournalHistory {
         var commits: Int64
     }
 
-    /// Identifies a database and its line of history.
-    struct Origin {
-        let name: String
-        /// If the server hides it, the name has the server's start time instead.
-        let hasTimeline: Bool
-    }
-
     /// It equals the `xmin` of a row that this transaction writes. No dump keeps that.
     private static let writer = "pg_current_xact_id()::xid::text"
 
@@ -32,21 +25,22 @@ struct JournalHistory {
 
     let database: PostgresDatabase
 
-    /// Runs outside a transaction, because a managed server can refuse any of these functions.
-    func origin() throws(JournalFault) -> Origin {
+    /// Identifies the database and its line of history. It runs outside a transaction, because a managed server can
+    /// refuse any of these functions.
+    func origin() throws(JournalFault) -> String {
         let system = try database.value(of: "SELECT system_identifier FROM pg_control_system()")
         let number = try database.value(of: "SELECT oid FROM pg_database WHERE datname = current_database()")
         // The name of a file of the write-ahead log begins with its timeline.
         let timeline = try database.value(of: "substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8)")
         let name = [system, number, timeline].map { $0 ?? "" }.joined(separator: "/")
-        if system != nil, number != nil, timeline != nil { return Origin(name: name, hasTimeline: true) }
+        if system != nil, number != nil, timeline != nil { return name }
         // A server that can't be recognized counts as another one in each term.
         let start = try database.value(of: "extract(epoch FROM pg_postmaster_start_time())")
-        return Origin(name: "\(name)/\(start ?? String(UInt64.random(in: 0...UInt64.max)))", hasTimeline: false)
+        return "\(name)/\(start ?? String(UInt64.random(in: 0...UInt64.max)))"
     }
 
-    func begin(at origin: Origin) throws(JournalFault) {
-        try database.run("INSERT INTO journal VALUES (\(JournalSchema.version), ?, \(Self.writer))", [origin.name])
+    func begin(at origin: String) throws(JournalFault) {
+        try database.run("INSERT INTO journal VALUES (\(JournalSchema.version), ?, \(Self.writer))", [origin])
     }
 
     /// Whether a signer wrote the row of `journal`, rather than a restore or a subscription.
@@ -77,32 +71,26 @@ struct JournalHistory {
         _ = try database.transaction(writes: true) { try database.run("UPDATE journal SET origin = NULL, term = NULL") }
     }
 
-    /// The session must have the lock. A journal that may have gone back in time is marked as failed over.
-    func beginTerm() throws -> (mark: Mark, finding: Takeover.Finding) {
+    /// The session must have the lock. A journal that may have gone back in time gets its mark.
+    func beginTerm() throws -> Mark {
         let origin = try origin()
         return try database.transaction(writes: true) {
-            let finding = try examine(at: origin)
-            if case .otherHistory = finding { try Records(database: database).markAsFailedOver() }
+            if try !continuesHistory(at: origin) { try Records(database: database).markAsGoneBack() }
             // Random, so that two histories never share a term.
             let term = Term.random(in: 1..<1 << 61)
             try database.run("INSERT INTO terms VALUES (?, pg_backend_pid(), 0)", [term])
             let merged = "DELETE FROM journal WHERE id <> (SELECT id FROM journal ORDER BY version DESC LIMIT 1)"
             // The position of the journal that a dump was loaded into says nothing about the dump's payments.
             if try !database.run("\(merged) RETURNING 1").isEmpty { try database.run("DELETE FROM log_positions") }
-            try database.run("UPDATE journal SET origin = ?, writer = \(Self.writer), term = ?", [origin.name, term])
-            return (Mark(term: term, commits: 0), finding)
+            try database.run("UPDATE journal SET origin = ?, writer = \(Self.writer), term = ?", [origin, term])
+            return Mark(term: term, commits: 0)
         }
     }
 
-    private func examine(at origin: Origin) throws -> Takeover.Finding {
+    private func continuesHistory(at origin: String) throws -> Bool {
         let rows = try database.run("SELECT origin FROM journal FOR UPDATE")
         // A dump that is restored into a new journal adds a second row.
-        let isSingle = rows.count == 1
-        if isSingle, rows.first?.column("origin") == .text(origin.name), try isOriginal() {
-            return origin.hasTimeline ? .sameTimeline : .sameProcess
-        }
-        let wasRestored = try Records(database: database).accountsWithOpenPayments().contains(where: \.isRestored)
-        return try .otherHistory(newest: isSingle ? newestMark() : nil, wasRestored: wasRestored)
+        return try rows.count == 1 && rows.first?.column("origin") == .text(origin) && isOriginal()
     }
 
     /// Begins each transaction that writes. It fails unless the journal is exactly as this session has left it.

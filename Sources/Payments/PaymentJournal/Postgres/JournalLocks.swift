@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// A random number by which signers recognize each other after they reconnect.
-typealias SignerKey = Int64
-
 /// The advisory locks of one session. They elect the sender, and show the signers to each other without a write.
 final class JournalLocks {
     /// What the locks of the other sessions show.
     struct Peers {
-        var keys: Set<SignerKey> = []
+        /// Those of the sender's first addresses.
+        var senderKeys: Set<Int64> = []
         var hasSender = false
         /// Whether one of them reaches its gateway, and could send.
         var hasCandidate = false
@@ -20,8 +18,10 @@ final class JournalLocks {
         case sender, schema, candidate
     }
 
-    /// A lock's second number is a ``Purpose``, or one of these.
-    static let keys: Range<SignerKey> = 256..<2_147_483_648
+    /// A lock's second number is a ``Purpose``, or the key of an address.
+    private static let keys: Range<Int64> = 256..<2_147_483_648
+    /// Locks use the server's shared memory.
+    private static let mostKeys = 32
     /// The first number of each lock: "rncl".
     private static let space = 0x726E_636C
     private static let survey = """
@@ -50,9 +50,14 @@ final class JournalLocks {
         try database.run("SELECT pg_advisory_unlock(\(Self.space), \(Purpose.sender.rawValue))")
     }
 
+    static func key(of address: [UInt8]) -> Int64 {
+        let number = address.suffix(7).reduce(0) { $0 << 8 | Int64($1) }
+        return keys.lowerBound + number % Int64(keys.count)
+    }
+
     /// Replaces what this session shows to its peers.
-    func announce(_ key: SignerKey, isCandidate: Bool) throws(JournalFault) {
-        let wanted: Set<Int64> = isCandidate ? [key, Purpose.candidate.rawValue] : [key]
+    func announce(_ keys: [Int64], isCandidate: Bool) throws(JournalFault) {
+        let wanted = Set(keys.prefix(Self.mostKeys) + (isCandidate ? [Purpose.candidate.rawValue] : []))
         for each in shared.subtracting(wanted) {
             try database.run("SELECT pg_advisory_unlock_shared(\(Self.space), ?)", [each])
         }
@@ -64,17 +69,20 @@ final class JournalLocks {
 
     func peers() throws(JournalFault) -> Peers {
         var peers = Peers()
+        var (keys, sender) = ([Int64: Set<Int64>](), Int64?.none)
         for row in try database.run(Self.survey) {
-            let key: Int64 = try row["key"]
+            let (key, process): (Int64, Int64) = try (row["key"], row["pid"])
             switch Purpose(rawValue: key) {
             case .sender:
+                sender = process
                 peers.hasSender = true
                 peers.blockage = try Self.blockage(by: row)
             case .candidate: peers.hasCandidate = true
             case .schema: break
-            case nil: peers.keys.insert(key)
+            case nil: keys[process, default: []].insert(key)
             }
         }
+        peers.senderKeys = sender.flatMap { keys[$0] } ?? []
         return peers
     }
 

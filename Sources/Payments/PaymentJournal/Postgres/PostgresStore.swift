@@ -14,28 +14,27 @@ final class PostgresStore: JournalStore {
     private enum Role {
         case disconnected(JournalFault)
         case standby(JournalLocks, until: ContinuousClock.Instant)
-        case sender(JournalLocks, JournalHistory.Mark, Takeover)
+        case sender(JournalLocks, JournalHistory.Mark)
     }
 
-    private(set) var continuity = Continuity.intact
     var reachesGateway = true
     private let url: PostgresURL
+    /// Of the signer's addresses.
+    private let keys: [Int64]
     private let logger: Logger
     private var role = Role.disconnected(.disconnected("there is no connection yet"))
     /// The newest commit that this process has made or seen.
     private var witnessed: JournalHistory.Mark?
-    /// This process's term, until it learns of a later one.
-    private var tenure: Takeover.Tenure?
-    private var key = SignerKey.random(in: JournalLocks.keys)
     private var wasStandby = false
 
-    init(_ url: PostgresURL, logger: Logger) {
+    init(_ url: PostgresURL, for addresses: [[UInt8]] = [], logger: Logger) {
         self.url = url
+        keys = addresses.map(JournalLocks.key)
         self.logger = logger
     }
 
     var term: Term? {
-        if case .sender(_, let mark, _) = role { mark.term } else { nil }
+        if case .sender(_, let mark) = role { mark.term } else { nil }
     }
 
     /// Fails at once without a connection. Only ``check(afterFault:)`` waits for a new one.
@@ -43,18 +42,17 @@ final class PostgresStore: JournalStore {
         try disconnectingAfterFaults {
             switch role {
             case .disconnected(let fault): throw fault
-            case .sender(let locks, var mark, let takeover) where writes:
+            case .sender(let locks, var mark) where writes:
                 let database = locks.database
                 let value = try database.transaction(writes: true) {
                     try JournalHistory(database: database).countCommit(after: mark)
                     return try work(Records(database: database))
                 }
                 mark.commits += 1
-                role = .sender(locks, mark, takeover)
+                role = .sender(locks, mark)
                 witnessed = mark
-                tenure?.mark = mark
                 return value
-            case .sender(let locks, _, _), .standby(let locks, _):
+            case .sender(let locks, _), .standby(let locks, _):
                 return try locks.database.transaction(writes: false) { try work(Records(database: locks.database)) }
             }
         }
@@ -72,32 +70,22 @@ final class PostgresStore: JournalStore {
             case .disconnected(let fault): return fault
             case .standby(let locks, let end):
                 return try standBy(with: locks, mayTakeOver: end <= .now, afterFault: afterFault)
-            case .sender(let locks, let mark, let takeover):
-                try continueTerm(with: locks, at: mark, after: takeover)
+            case .sender(let locks, let mark):
+                try continueTerm(with: locks, at: mark)
                 return nil
             }
         }
         if let obstacle { throw obstacle }
     }
 
-    private func continueTerm(
-        with locks: JournalLocks, at mark: JournalHistory.Mark, after takeover: Takeover
-    )
-        throws
-    {
+    private func continueTerm(with locks: JournalLocks, at mark: JournalHistory.Mark) throws {
         let database = locks.database
         guard try database.run("SELECT 1 WHERE current_setting('transaction_read_only')::boolean").isEmpty else {
             throw JournalFault.disconnected("the database is read-only")
         }
         guard try JournalHistory(database: database).newestMark() == mark else { throw JournalFault.changedByOthers }
-        let peers = try locks.peers()
-        tenure?.standbys = peers.keys.subtracting([key])
-        if continuity == .failedOver(.awaitsStandbys) {
-            continuity = takeover.continuity(withStandbys: peers.keys)
-        }
-        guard yields(to: peers) else { return }
-        tenure = nil
-        try locks.announce(key, isCandidate: false)
+        guard !reachesGateway, try yields(to: locks.peers()) else { return }
+        try locks.announce(keys, isCandidate: false)
         try locks.releaseSenderLock()
         role = .standby(locks, until: .now)
         logger.warning("this signer cannot reach its gateway, so it has left the journal lock to a standby that can")
@@ -110,14 +98,16 @@ final class PostgresStore: JournalStore {
         try witness(JournalHistory(database: locks.database))
         let peers = try locks.peers()
         let wantsLock = mayTakeOver && !peers.hasSender && !yields(to: peers)
-        var obstacle = peers.blockage
+        // As a standby, it would take the lock at the sender's next restart, and leave that one's wallets unserved.
+        let isForeign = !keys.isEmpty && !peers.senderKeys.isEmpty && peers.senderKeys.isDisjoint(with: keys)
+        var obstacle = isForeign ? .otherWallets : peers.blockage
         if obstacle == nil, afterFault || wantsLock, try !locks.database.hasRoom(for: PostgresSchema.testOfRoom) {
             obstacle = .full
         }
-        try locks.announce(key, isCandidate: reachesGateway && obstacle == nil)
+        try locks.announce(keys, isCandidate: reachesGateway && obstacle == nil)
         if let obstacle { return obstacle }
         if wantsLock, try locks.takeSenderLock() {
-            try beginTerm(with: locks, standbys: peers.keys.subtracting([key]))
+            try beginTerm(with: locks)
         } else if !exchange(&wasStandby, with: true) {
             logger.info("this signer is a standby; it takes over automatically if the active signer stops")
         }
@@ -127,24 +117,17 @@ final class PostgresStore: JournalStore {
     /// Compares the journal with what this process remembers.
     private func witness(_ history: JournalHistory) throws {
         if let mark = witnessed, try !history.includes(mark) {
-            // The old key would tell the sender that this process misses nothing.
-            key = SignerKey.random(in: JournalLocks.keys)
-            tenure = nil
             try history.markAsOutdated()
             witnessed = nil
         }
         witnessed = try history.newestMark() ?? witnessed
-        if witnessed?.term != tenure?.mark.term { tenure = nil }
     }
 
-    private func beginTerm(with locks: JournalLocks, standbys: Set<SignerKey>) throws {
+    private func beginTerm(with locks: JournalLocks) throws {
         // A newer release may have migrated the journal since this session began.
         try PostgresSchema.requireOwn(locks.database)
-        let (mark, finding) = try JournalHistory(database: locks.database).beginTerm()
-        let takeover = Takeover(finding: finding, previous: tenure)
-        role = .sender(locks, mark, takeover)
-        continuity = takeover.continuity(withStandbys: standbys)
-        tenure = Takeover.Tenure(mark: mark, standbys: standbys)
+        let mark = try JournalHistory(database: locks.database).beginTerm()
+        role = .sender(locks, mark)
         witnessed = mark
         wasStandby = false
         logger.info("this signer has acquired the journal lock and is now the sender")

@@ -57,15 +57,23 @@ extension NonceLedger: StoredLedger {
             finalCount: count(fields.required("final_count")),
             suspects: Set(fields.required("suspects").elements(atMost: .max).map(count)),
             discrepancy: choice("discrepancy"), missing: choice("missing"))
+        aheadCount = try fields["ahead_count"].map(count)
+        for range in try fields["logged"]?.elements(atMost: .max) ?? [] {
+            let bounds = try range.elements(atMost: 2).map(count)
+            guard bounds.count == 2, bounds[0] < bounds[1] else { throw range.refusal(.outOfRange, "is no range") }
+            logged.insert(contentsOf: bounds[0]..<bounds[1])
+        }
     }
 
     var column: Column {
+        let ranges = logged.ranges.map { JSONValue.array([.number($0.lowerBound), .number($0.upperBound)]) }
         let json = JSONValue.fields([
             "genesis": genesis.map { .string(Hex.encode($0)) }, "nodes": .array(nodes.map(JSONValue.string)),
             "has_finalized_tag": .bool(hasFinalizedTag), "explained_count": .number(explainedCount),
             "confirmed_count": .number(confirmedCount), "mined_count": .number(minedCount),
             "final_count": .number(finalCount), "suspects": .array(suspects.sorted().map { .number($0) }),
             "discrepancy": discrepancy.map { .string($0.rawValue) }, "missing": missing.map { .string($0.rawValue) },
+            "ahead_count": aheadCount.map { .number($0) }, "logged": ranges.isEmpty ? nil : .array(ranges),
         ])
         return .text(String(decoding: json.compact(), as: UTF8.self))
     }

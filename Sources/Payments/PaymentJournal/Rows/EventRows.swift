@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import ChainNaming
 import Contract
+package import Intent
 package import PaymentEngine
 package import SignerAPI
 package import TextFormats
@@ -48,7 +50,7 @@ extension Records {
 
     private func paymentsLastReportedAsUnpaidButNotFinal() throws -> Set<Int64> {
         var payments: Set<Int64> = []
-        try forEachEvent(in: [.failed, .replaced, .cancelled], after: lastEventBeforeFailover() ?? 0) {
+        try forEachEvent(in: [.failed, .replaced, .cancelled], after: lastEventBeforeMark() ?? 0) {
             payment, report in
             if report.member("final") == .bool(true) { payments.remove(payment) } else { payments.insert(payment) }
         }
@@ -80,11 +82,29 @@ extension Records {
         }
     }
 
+    /// Tells clients that the journal has gone back. Released clients read every event's data as a payment.
+    package func addEventOfRestore(for sender: Address, on chain: ChainName, at now: Moment) throws {
+        let placeholder = ReportedPayment {
+            $0.state = .waiting
+            $0.chainWord = chain.word
+            $0.chainID = chain.id
+            $0.from = sender.description
+            $0.created = now.rfc3339
+            $0.explanation = "The journal has gone back in time. Send all unfinished payments again with the same IDs."
+        }
+        try addEvent(of: 0, state: ReportedEvent.restored, body: placeholder.written.bytes, at: now)
+    }
+
     private func addEvent(_ report: PaymentReport, at now: Moment) throws {
+        let state = report.payment.state.name.rawValue
+        try addEvent(of: report.number, state: state, body: report.reported.written.bytes, at: now)
+    }
+
+    private func addEvent(of payment: Int64, state: String, body: [UInt8], at now: Moment) throws {
         let tag = (0..<8).map { _ in UInt8.random(in: 0...255) }
         try database.run(
             "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (?, ?, ?, ?, ?)",
-            [tag, report.number, now, report.payment.state.name, report.reported.written.bytes])
+            [tag, payment, now, state, body])
     }
 
     /// The oldest first.
@@ -96,7 +116,8 @@ extension Records {
             }
             let event = try ReportedEvent {
                 $0.id = "\(number)-\(Hex.encode(try row["tag"] as [UInt8]))"
-                $0.type = ReportedEvent.type(for: try row["state"])
+                $0.type =
+                    try row["payment"] as Int64 == 0 ? ReportedEvent.restored : ReportedEvent.type(for: row["state"])
                 $0.timestamp = (try row["time_ms"] as Moment).rfc3339
                 $0.data = WrittenJSON(valid: body)
             }

@@ -238,6 +238,7 @@ extension SlotStatus {
         case "expired": self = .expired
         case "unprovable": self = .unprovable(reason: try row["result"])
         case "abandoned": self = .abandoned
+        case "unchecked": self = .unchecked
         default: throw JournalFault.damaged("the column status has an invalid value")
         }
     }
@@ -251,6 +252,7 @@ extension SlotStatus {
         case .expired: "expired"
         case .unprovable: "unprovable"
         case .abandoned: "abandoned"
+        case .unchecked: "unchecked"
         }
     }
 }

@@ -59,15 +59,6 @@ extension Records {
         return try database.run("SELECT * FROM accounts WHERE number IN (\(open)) ORDER BY number").map(AccountRow.init)
     }
 
-    /// Those with an unmined transaction whose bytes the journal doesn't have.
-    package func accountsWithOnlyLoggedAttempts() throws -> [AccountRow] {
-        let logged = """
-            SELECT attempts.account FROM payments INDEXED BY open_payments JOIN attempts ON payment = number
-            WHERE is_open AND status = 'open' AND hash IS NOT NULL AND NOT is_sent
-            """
-        return try database.run("SELECT * FROM accounts WHERE number IN (\(logged))").map(AccountRow.init)
-    }
-
     /// A missing row means that the journal is damaged.
     package func account(numbered number: Int64) throws -> AccountRow {
         guard let row = try database.run("SELECT * FROM accounts WHERE number = ?", [number]).first else {
@@ -106,53 +97,5 @@ extension Records {
         }
         for change in step.payments { try save(change.payment, of: account) }
         for list in step.rejectedLists { try add(list) }
-    }
-
-    /// Makes every signer that opens this journal wait for a recovery or a confirmation.
-    func markAsRestored() throws {
-        try database.run("UPDATE accounts SET is_restored = true")
-        // A backup can be of an earlier version.
-        if try database.hasTable("failovers") { try database.run("DELETE FROM failovers") }
-        try stopNewAccounts()
-    }
-
-    /// Like ``markAsRestored()``, but a signer then catches up with the audit log by itself.
-    package func markAsFailedOver() throws {
-        let wasRestored = try accounts().contains(where: \.isRestored)
-        let event = try wasRestored ? lastEventBeforeFailover() ?? 0 : lastEvent()
-        try markAsRestored()
-        try database.run("INSERT INTO failovers VALUES (?)", [event])
-    }
-
-    /// nil unless a failover is the last thing that has stopped the accounts.
-    package func lastEventBeforeFailover() throws -> Int64? {
-        try database.run("SELECT number FROM failovers ORDER BY number LIMIT 1").first.map { try $0["number"] }
-    }
-
-    /// The journal may also lack payments on chains that the recovering signer has no node for. Without a nonce,
-    /// nothing would show that later. Only the first recovery stops those, or two signers could never finish.
-    package func markAsRecovered() throws {
-        try database.run("DELETE FROM failovers")
-        guard try !stopsNewAccounts() else { return }
-        for account in try accounts() where account.chain.evmID == nil {
-            try database.run("UPDATE accounts SET is_restored = true WHERE number = ?", [account.number])
-        }
-        try stopNewAccounts()
-    }
-
-    /// They can have made payments that the journal doesn't have. In PostgreSQL, a row is the mark, because logical
-    /// replication doesn't carry a new table. In a file, and before version 8, an empty table is the mark.
-    func stopNewAccounts() throws {
-        if try database.hasTable("restorations") {
-            try database.run("INSERT INTO restorations VALUES (1) ON CONFLICT DO NOTHING")
-        } else {
-            try database.execute(script: "CREATE TABLE IF NOT EXISTS is_backup (unused INTEGER PRIMARY KEY)")
-        }
-    }
-
-    /// Whether the journal was restored, so that even an account that it doesn't know may have paid.
-    package func stopsNewAccounts() throws -> Bool {
-        if try database.hasTable("is_backup") { return true }
-        return try database.hasTable("restorations") && !database.run("SELECT 1 FROM restorations").isEmpty
     }
 }

@@ -43,6 +43,8 @@ package enum JournalFault: Error, Equatable {
     case moved
     /// `payments move` began, so PostgreSQL may or may not have the journal.
     case moving
+    /// The signer with its lock shares no address with this one.
+    case otherWallets
     case full
     /// A write would have given two rows one key.
     case constraint
@@ -55,7 +57,7 @@ package enum JournalFault: Error, Equatable {
     var lasts: Bool {
         switch self {
         case .damaged, .newer, .moved, .moving: true
-        case .full, .constraint, .unreachable, .disconnected: false
+        case .otherWallets, .full, .constraint, .unreachable, .disconnected: false
         }
     }
 
@@ -66,6 +68,7 @@ package enum JournalFault: Error, Equatable {
         case .newer(let version): "has format version \(version), which requires a newer release of renclave"
         case .moved: "has been moved to PostgreSQL"
         case .moving: "has an unfinished move to PostgreSQL"
+        case .otherWallets: "is in use by a signer for other wallets"
         case .full: "cannot be written because its disk is full"
         case .constraint: "rejected a duplicate row"
         case .unreachable(let why), .disconnected(let why): "cannot be read or written (\(why))"
@@ -75,10 +78,11 @@ package enum JournalFault: Error, Equatable {
     var hint: String {
         switch self {
         case .damaged:
-            "stop the signer, and see docs/operating/journal-recovery.md"
+            "stop the signer, and see docs/operating/journal.md"
         case .newer: "use the release that wrote the journal"
         case .moved: "set RENCLAVE_SIGNER to the signer's URL, or RENCLAVE_SIGNER_STATE to the database's URL"
         case .moving: "run renclave payments move again with the same database, before you start a signer on it"
+        case .otherWallets: "give this signer a database of its own, or add its wallets to the other signer"
         case .full: "free up space on that disk, then try again"
         case .constraint, .unreachable: "check the journal's disk and file permissions, then try again"
         case .disconnected: "check the database and its URL, then try again; a running signer reconnects automatically"

@@ -17,26 +17,6 @@ package final class Journal: Sendable {
         var term: Term?
         var isChecking = false
         var reachesGateway = true
-        var continuity = Continuity.intact
-        var releasedTerm: Term?
-        /// Why the last attempt to release the journal has failed.
-        var obstacle: String?
-        var isCatchingUp = false
-
-        var isHeld: Bool { continuity != .intact && term != releasedTerm }
-
-        /// It names the obstacle, because a signer inside a command has no log.
-        var refusalWhileHeld: SignerError {
-            let fact = "The signer hasn't been able to compare its journal with the audit log yet."
-            guard let obstacle else {
-                return SignerError(
-                    .journalUnavailable, fact,
-                    hint: "try again with the same ID; if this continues, the signer's log has the cause")
-            }
-            return SignerError(
-                .journalUnavailable, "\(fact) \(obstacle)",
-                hint: "try again with the same ID; if an instance sends no log, start it or remove it from PEERS")
-        }
     }
 
     private static let standby = SignerError(
@@ -55,13 +35,15 @@ package final class Journal: Sendable {
 
     /// A fault does not keep the signer from starting, because signatures need no journal.
     ///
-    /// - Parameter location: nil if there is no place for it.
-    package init(at location: JournalLocation?, logger: Logger) async {
+    /// - Parameters:
+    ///   - location: nil if there is no place for it.
+    ///   - addresses: the signer's, by which signers that share a database recognize each other.
+    package init(at location: JournalLocation?, for addresses: [Address] = [], logger: Logger) async {
         self.logger = logger
         switch location {
         case .postgres(let url):
             (folder, name, isDurable) = (nil, "\(url)", true)
-            store = Mutex(PostgresStore(url, logger: logger))
+            store = Mutex(PostgresStore(url, for: addresses.map(\.bytes), logger: logger))
         case .folder(let path):
             let folder = Self.usableFolder(at: path, logger: logger)
             (self.folder, name, isDurable) = (folder, folder?.file ?? "in memory", folder != nil)
@@ -98,38 +80,16 @@ package final class Journal: Sendable {
     /// nil on a standby.
     package var term: Term? { status.withLock { $0.term } }
 
-    package var continuity: Continuity { status.withLock { $0.continuity } }
-    /// Whether the sender waits for ``release(_:)``.
-    package var isHeld: Bool { status.withLock { $0.term != nil && $0.isHeld } }
-    package var isDatabase: Bool { isDurable && folder == nil }
-
-    /// Lets engines load a journal whose store can't vouch for it.
-    package func release(_ term: Term) {
-        status.withLock {
-            $0.releasedTerm = term
-            $0.obstacle = nil
-        }
-    }
-
-    /// Records why the signer can't resume by itself.
-    package func record(obstacleToRelease obstacle: String) { status.withLock { $0.obstacle = obstacle } }
-
-    /// While it's true, ``requireCaughtUp()`` fails.
-    package func record(isCatchingUp: Bool) { status.withLock { $0.isCatchingUp = isCatchingUp } }
-
-    /// Fails while the journal may lack an ID that the audit log has.
-    package func requireCaughtUp() throws(SignerError) {
-        let status = status.withLock { $0 }
-        if status.term != nil, status.isHeld || status.isCatchingUp { throw status.refusalWhileHeld }
+    /// Fails if the database belongs to a signer for other wallets.
+    package func requireOwnDatabase() throws(SignerError) {
+        if status.withLock({ $0.fault }) == .otherWallets { throw refusalToSend }
     }
 
     /// The present term, in which this signer may send.
     ///
     /// - Parameter expected: the term in which a recovery began. A later one can have lost its imports.
     package func requireTerm(_ expected: Term? = nil) throws(SignerError) -> Term {
-        let status = status.withLock { $0 }
-        guard let term = status.term else { throw refusalToSend }
-        guard !status.isHeld else { throw status.refusalWhileHeld }
+        guard let term else { throw refusalToSend }
         guard expected ?? term == term else {
             throw SignerError(
                 .journalUnavailable, "The signer lost its connection to the journal during the recovery.",
@@ -230,12 +190,7 @@ package final class Journal: Sendable {
 
     private func useNow<Value: Sendable>(_ work: @Sendable (any JournalStore) throws -> Value) throws -> Value {
         try store.withLock { store in
-            defer {
-                status.withLock { [term = store.term, continuity = store.continuity] in
-                    $0.term = term
-                    $0.continuity = continuity
-                }
-            }
+            defer { status.withLock { [term = store.term] in $0.term = term } }
             do {
                 if let fault = status.withLock({ $0.fault }), fault.lasts { throw fault }
                 return try work(store)

@@ -5,30 +5,10 @@
 /// remembers is valid for one term.
 package typealias Term = Int64
 
-/// What a store knows about the time before its present term.
-package enum Continuity: Equatable {
-    /// What a failover has lost.
-    package enum Loss {
-        /// The signers have found all of their commits.
-        case nothing
-        /// The same, except that a standby hasn't reconnected yet.
-        case awaitsStandbys
-        case unknown
-    }
-
-    /// Nothing shows that the journal has gone back in time.
-    case intact
-    /// The server hides its write-ahead log, but it's the same server process as in the last term.
-    case unverified
-    /// This term began on another server or timeline.
-    case failedOver(Loss)
-}
-
 /// Where a ``Journal`` keeps its tables. All calls block, and come from one thread at a time.
 protocol JournalStore: AnyObject {
     /// nil while this process must not write.
     var term: Term? { get }
-    var continuity: Continuity { get }
     /// While this is false, the store leaves its lock to any standby for which it's true.
     var reachesGateway: Bool { get set }
 
@@ -41,7 +21,6 @@ protocol JournalStore: AnyObject {
 /// there is only one term.
 final class SQLiteStore: JournalStore {
     let term: Term? = 0
-    let continuity = Continuity.intact
     var reachesGateway = true
     private let folder: JournalFolder?
     private var database: SQLiteDatabase?

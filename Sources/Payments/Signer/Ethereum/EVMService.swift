@@ -222,6 +222,9 @@ extension EVMService {
     }
 
     /// Logs a new discrepancy between the journal and the chain.
+    /// No transaction expires here.
+    func isID(_ id: TransactionID, of transaction: EVMTransaction, by payer: Payer) -> Bool { false }
+
     func log(_ family: EVMFamily, after before: NonceLedger) {
         let ledger = family.stored
         if let missing = ledger.missing, missing != before.missing {
@@ -232,11 +235,8 @@ extension EVMService {
         let isNew = ledger.discrepancy != before.discrepancy || ledger.suspects.isEmpty != before.suspects.isEmpty
         if isNew, context.journal.isDurable, let cause = family.discrepancySentence {
             logger.warning(
-                "refusing payments with an ID until you run renclave payments confirm",
-                metadata: [
-                    "cause": "\(cause)",
-                    "hint": "run renclave payments recover to find the missing transactions in the audit log",
-                ])
+                "refusing payments with an ID until the audit log explains this, or you run renclave payments confirm",
+                metadata: ["cause": "\(cause)"])
         }
     }
 

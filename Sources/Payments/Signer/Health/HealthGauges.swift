@@ -48,7 +48,10 @@ struct HealthGauges {
             help: "The age of the oldest event that the webhook hasn't acknowledged, or 0.")
         set(
             "renclave_signer_can_catch_up", if: health.canCatchUp,
-            help: "0 while the audit log is unreadable or has a gap, so a database failover would need a person.")
+            help: "0 while the signer can't read the whole audit log, or the gateway that signs is too old.")
+        set(
+            "renclave_signer_second_journal", if: health.sharesAddresses,
+            help: "1 for an hour after another journal has paid from one of this signer's addresses.")
         if let bytes = health.freeBytes {
             set("renclave_signer_journal_free_bytes", to: Double(bytes), help: "The free space on the journal's disk.")
         }

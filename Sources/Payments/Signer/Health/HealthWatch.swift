@@ -18,7 +18,6 @@ import TextFormats
 /// Collects the facts for ``SignerHealth``. Probes have their own loops, so a scrape calls no node or gateway.
 actor HealthWatch {
     private let payments: Payments
-    private let follower: LogFollower?
     private let webhook: [UInt8]?
     private let certificateExpiry: @Sendable () -> Moment?
     private var gateway = GatewayPulse()
@@ -29,11 +28,10 @@ actor HealthWatch {
     private var lasting = LastingProblems()
 
     init(
-        _ payments: Payments, follower: LogFollower?, webhook: WebhookTarget?,
+        _ payments: Payments, webhook: WebhookTarget?,
         certificateExpiry: @escaping @Sendable () -> Moment?
     ) {
         self.payments = payments
-        self.follower = follower
         self.webhook = webhook?.digest
         self.certificateExpiry = certificateExpiry
         nodes = payments.chains.map { NodePulse(expectsBlocks: $0.context.options.confirmations != 1) }
@@ -61,29 +59,29 @@ actor HealthWatch {
 
     private func measure() async -> SignerHealth {
         let (journal, chains, webhook) = (payments.journal, payments.chains, webhook)
+        let isStopped = payments.obstacleOfLog?.isOf(.needsConfirmation) == true
         if journal.isUsable,
-            let read = try? await journal.read({ try JournalFigures($0, of: chains, webhook: webhook) })
+            let read = try? await journal.read({
+                try JournalFigures($0, of: chains, isStopped: isStopped, webhook: webhook)
+            })
         {
             figures = read
             waits.record(read.waiting, at: .now)
         }
         let now = Moment.now
         var health = SignerHealth(
-            role: role, gateway: gateway.trouble, chains: chains.indices.map { chain(at: $0, now) })
+            role: payments.role, gateway: gateway.trouble, chains: chains.indices.map { chain(at: $0, now) })
         if let since = figures?.undelivered?.since {
             health.oldestEvent = .milliseconds(max(0, now.milliseconds - since.milliseconds))
         }
-        if journal.isDatabase, journal.term != nil { health.canCatchUp = await follower?.trouble == nil }
+        if journal.term != nil { health.canCatchUp = payments.readings.trouble == nil }
+        health.lastForeignPayment = payments.readings.status.lastForeignPayment.map {
+            now.milliseconds - $0.milliseconds
+        }.map { .milliseconds($0) }
         health.freeBytes = journal.freeBytes
         health.certificateLife = certificateExpiry().map { .milliseconds($0.milliseconds - now.milliseconds) }
         lasting.record(health.problems, at: now)
         return health
-    }
-
-    private var role: SignerHealth.Role {
-        guard payments.journal.isUsable else { return .withoutJournal }
-        guard payments.journal.term != nil else { return .standby }
-        return payments.journal.isHeld ? .comparing : .sender
     }
 
     private func chain(at place: Int, _ now: Moment) -> SignerHealth.Chain {

@@ -24,18 +24,21 @@ struct JournalFigures: Sendable {
     /// nil without a webhook.
     let undelivered: (count: Int64, since: Moment?)?
 
-    /// - Parameter webhook: the digest of its URL.
-    init(_ records: Records, of served: [any PayingChain], webhook: [UInt8]?) throws {
-        let (accounts, stopsNewAccounts) = try (records.accounts(), records.stopsNewAccounts())
+    /// - Parameters:
+    ///   - isStopped: whether a missing part of the audit log stops every address.
+    ///   - webhook: the digest of its URL.
+    init(_ records: Records, of served: [any PayingChain], isStopped: Bool, webhook: [UInt8]?) throws {
+        let accounts = try records.accounts()
         let states = Self.countedStates.map { "'\($0.rawValue)'" }.joined(separator: ", ")
         let table = "payments INDEXED BY payments_in_state"
         let counts = try records.database.run(
             "SELECT account, state, count(*) AS count FROM \(table) WHERE state IN (\(states)) GROUP BY account, state")
         chains = try served.map { each in
             let (own, first) = (accounts.filter { each.owns($0) }, each.context.payers[0].address)
-            let blocked = Set(try own.filter { try each.blocksPayments($0) }.map(\.sender))
+            let stopped = isStopped ? each.context.payers.map(\.address) : []
+            let blocked = Set(try own.filter { try each.blocksPayments($0) }.map(\.sender) + stopped)
             var chain = Chain(accounts: Set(own.map(\.number)), blocked: blocked)
-            chain.isFirstBlocked = own.contains { $0.sender == first } ? blocked.contains(first) : stopsNewAccounts
+            chain.isFirstBlocked = blocked.contains(first)
             for row in counts {
                 let (account, state, count): (Int64, StateName, Int64) = try (
                     row["account"], row["state"], row["count"]

@@ -29,8 +29,10 @@ struct SignerHealth: Sendable {
     private static let shortestCertificateLife = Duration.seconds(14 * 86400)
 
     var role = Role.sender
-    /// Whether the audit log would let it resume after a database failover.
+    /// Whether the audit log protects beside the journal.
     var canCatchUp = true
+    /// How long ago it imported a payment that another journal had just made.
+    var lastForeignPayment: Duration?
     var gateway: Trouble?
     var chains: [Chain] = []
     var oldestEvent = Duration.zero
@@ -41,6 +43,8 @@ struct SignerHealth: Sendable {
 
     var reachesGateway: Bool { gateway != .gatewayUnreachable && gateway != .tokenRefused }
 
+    var sharesAddresses: Bool { lastForeignPayment.map { $0 < .seconds(3600) } ?? false }
+
     func canPay(on chain: Chain) -> Bool {
         role == .sender && gateway == nil && chain.node == nil && chain.firstAddress.isEmpty
     }
@@ -50,6 +54,7 @@ struct SignerHealth: Sendable {
         if role == .withoutJournal { general.append(.journalUnusable) }
         if role == .comparing { general.append(.journalUncompared) }
         if role == .sender, !canCatchUp { general.append(.cannotCatchUp) }
+        if sharesAddresses { general.append(.secondJournal) }
         if oldestEvent > Self.longestWait { general.append(.eventsLate) }
         if let freeBytes, freeBytes < Self.leastFreeBytes { general.append(.diskLow) }
         if let certificateLife, certificateLife < Self.shortestCertificateLife { general.append(.certificateExpires) }
@@ -74,6 +79,7 @@ enum Trouble: String, Sendable {
     case journalUnusable = "journal_unusable"
     case journalUncompared = "journal_uncompared"
     case cannotCatchUp = "cannot_catch_up"
+    case secondJournal = "second_journal"
     case needsConfirmation = "needs_confirmation"
     case nodeUnavailable = "node_unavailable"
     case nodeStalled = "node_stalled"
@@ -103,7 +109,8 @@ struct HealthProblem: Hashable, Sendable {
         case .journalUncompared:
             "Payments have stopped until the signer has compared its journal with the audit log. Check its log."
         case .cannotCatchUp:
-            "A database failover would stop payments: the audit log is unreadable or has a gap. Check the signer's log."
+            "The signer can't use the audit log, so only its journal keeps IDs from paying twice. Check its log."
+        case .secondJournal: "Another journal pays from this signer's addresses. Send all payments through one signer."
         case .needsConfirmation:
             "Payments on \(chain) have stopped, because the journal may be incomplete. Check the signer's log."
         case .nodeUnavailable: "No node for \(chain) is serving the signer. Check the provider and its quota."

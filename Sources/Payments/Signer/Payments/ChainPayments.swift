@@ -31,19 +31,19 @@ protocol PayingChain: Sendable {
     func check(_ payer: Payer) async throws
     func cancel(_ name: String, of payer: Payer) async throws
     /// - Returns: the discrepancy that has ended.
-    func confirm(_ payer: Payer, _ confirmation: Confirmation, in term: Term?) async throws -> String?
-    /// Throws if the chain has a transaction that neither the journal nor the imported log explains.
-    func requireExplained(_ payer: Payer) async throws
-    /// Waits out the expiry again, because another signer may have been sending until now.
-    func restartRecovery(of payer: Payer) async throws
-    /// Replaces the error of a restored journal; nil ends that.
-    func explainStop(with error: SignerError?)
-    /// Also without signatures, this stops the account until it is confirmed.
-    ///
-    /// - Parameter mayStop: if false, an account that is sending stays as it is.
+    func confirm(_ payer: Payer, lacking: LackingTransactions?) async throws -> String?
+    /// Throws if the chain has a transaction that neither the journal nor the audit log explains.
+    func compareWithChain(_ payer: Payer) async throws
+    /// - Parameter lastOld: until when signatures are left unchecked.
     /// - Returns: the ids that the journal gives to other payments.
-    func recover(_ signatures: [ImportedSignature], of payer: Payer, mayStop: Bool) async throws -> [String]
-    func survey(_ payer: Payer) async throws -> Reply
+    func recover(
+        _ signatures: [ImportedSignature], of payer: Payer, oldUntil lastOld: Moment?, in term: Term
+    ) async throws -> [String]
+    func take(_ report: LogReport, for payer: Payer, in term: Term) async throws
+    /// Surveys the chain, and then turns to the next unchecked payments.
+    ///
+    /// - Returns: whether every outcome is as the node shows it.
+    func lookUpMore(for payer: Payer) async throws -> Bool
 
     /// Whether the row is one of this chain's payers.
     func owns(_ row: AccountRow) -> Bool
@@ -74,7 +74,6 @@ final class ChainPayments<Service: ChainService>: PayingChain {
 
     let service: Service
     private let runners: [Address: AccountRunner<Service>]
-    private let stop = Mutex<SignerError?>(nil)
 
     init(_ service: Service) {
         self.service = service
@@ -132,10 +131,8 @@ final class ChainPayments<Service: ChainService>: PayingChain {
                     try records.requireUnsigned(id)
                     return .pay(order, earlier: nil, retry)
                 }
-                // A recovery can have imported it, and what `sign` signs can outlive the signer's own transactions.
-                if Family.transactionsExpire, earlier.payment.attempts.allSatisfy({ $0.transaction == nil }) {
-                    try records.requireUnsigned(id)
-                }
+                // Another transaction with its ID can have been signed since, by `sign` or for another journal.
+                if earlier.payment.firstTransaction == nil { try records.requireUnsigned(id) }
                 order.id = earlier.payment.id
                 return .pay(order, earlier: earlier.payment, retry)
             }
@@ -172,11 +169,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         guard let runner = runners[payer.address] else {
             throw SignerError(.unknownAccount, "The signer has no such address.")
         }
-        do {
-            return try await runner.ask(on: chain, for: client, make)
-        } catch {
-            throw error.circumstance == .restoredJournal ? stop.withLock { $0 } ?? error : error
-        }
+        return try await runner.ask(on: chain, for: client, make)
     }
 
     func check(_ payer: Payer) async throws {
@@ -208,42 +201,55 @@ final class ChainPayments<Service: ChainService>: PayingChain {
 
     // MARK: Recovery
 
-    func requireExplained(_ payer: Payer) async throws { _ = try await ask(payer) { _, _, _ in .compareWithChain } }
+    func compareWithChain(_ payer: Payer) async throws { _ = try await ask(payer) { _, _, _ in .compareWithChain } }
 
-    func explainStop(with error: SignerError?) { stop.withLock { $0 = error } }
-
-    func restartRecovery(of payer: Payer) async throws { _ = try await ask(payer) { _, _, _ in .restartRecovery } }
-
-    func confirm(_ payer: Payer, _ confirmation: Confirmation, in term: Term?) async throws -> String? {
-        let reply = try await ask(payer) { [journal = context.journal] _, _, _ in
-            _ = try journal.requireTerm(term)
-            return .confirm(confirmation)
-        }
+    func confirm(_ payer: Payer, lacking: LackingTransactions?) async throws -> String? {
+        let reply = try await ask(payer) { _, _, _ in .confirm(lacking) }
         guard case .confirmed(let ended?) = reply else { return nil }
-        context.monitor.log(confirmation, ending: ended)
+        context.monitor.logConfirmation(lacking: lacking, ending: ended)
         return ended
     }
 
-    func recover(_ imported: [ImportedSignature], of payer: Payer, mayStop: Bool) async throws -> [String] {
+    func take(_ report: LogReport, for payer: Payer, in term: Term) async throws {
+        _ = try await ask(payer) { [journal = context.journal] _, _, _ in
+            _ = try journal.requireTerm(term)
+            return .take(report)
+        }
+    }
+
+    func recover(
+        _ imported: [ImportedSignature], of payer: Payer, oldUntil lastOld: Moment?, in term: Term
+    ) async throws -> [String] {
         let chain = try await context.nodes.name()
         let signatures = try imported.map { each in
             let terms = try each.transfer.map { try Service.recovered($0, on: chain) }
-            return LoggedSignature<Family>(
+            var signature = LoggedSignature<Family>(
                 id: each.id, note: each.note, time: each.time, slot: each.nonce, transaction: each.transaction,
                 isCancellation: each.isCancellation, effect: terms?.effect, transfer: terms?.transfer,
                 summary: each.summary)
+            signature.isOld = lastOld?.hasReached(each.time) == true
+            return signature
         }
         let conflicts = Conflicts()
-        _ = try await ask(payer) { records, row, ledger in
-            guard try mayStop || records.account(numbered: row.number).isRestored else { return .survey }
-            let plan = try records.plan(recovering: signatures, into: row.number, finalCount: ledger.finalCount)
+        _ = try await ask(payer) { [service] records, row, ledger in
+            _ = try service.context.journal.requireTerm(term)
+            let plan = try records.plan(recovering: signatures, into: row.number, finalCount: ledger.finalCount) {
+                service.isID($0, of: $1, by: payer)
+            }
             conflicts.ids.withLock { $0 = plan.conflicts }
             return .recover(plan.payments, loggedSlots: Set(signatures.compactMap(\.slot)))
         }
         return conflicts.ids.withLock { $0 }
     }
 
-    func survey(_ payer: Payer) async throws -> Reply { try await ask(payer) { _, _, _ in .survey } }
+    func lookUpMore(for payer: Payer) async throws -> Bool {
+        guard try await ask(payer, { _, _, _ in .survey }) == .surveyed(isUpToDate: true) else { return false }
+        let reply = try await ask(payer) { records, row, _ in
+            let next: [Payment<Family>] = try records.uncheckedPayments(of: row.number, limit: 1000)
+            return next.isEmpty ? .survey : .lookUp(next)
+        }
+        return reply == .surveyed(isUpToDate: true)
+    }
 
     // MARK: In the background
 

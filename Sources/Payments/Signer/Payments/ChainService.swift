@@ -3,8 +3,10 @@
 
 import ChainNaming
 import Contract
+import GatewayAPI
 import GatewayAccess
 import Intent
+import Logging
 import NodeAccess
 import PaymentEngine
 import PaymentJournal
@@ -19,6 +21,7 @@ struct ChainContext: Sendable {
     let payers: [Payer]
     let client: WalletClient
     let journal: Journal
+    let readings: LogReadings
     let rules: VerifiedRules
     let monitor: PaymentMonitor
     let options: SendingOptions
@@ -49,6 +52,8 @@ protocol ChainService: Sendable {
     func content(of transaction: Family.Transaction) -> WrittenJSON
     /// nil unless the payer has made the signature for this very transaction.
     func signed(_ transaction: Family.Transaction, with signature: [UInt8], by payer: Payer) -> SignedBytes?
+    /// Whether a transaction that expires has this ID once the payer has signed it.
+    func isID(_ id: TransactionID, of transaction: Family.Transaction, by payer: Payer) -> Bool
     func send(_ broadcast: Broadcast<Family>, from payer: Payer) async -> BroadcastReply
     func head(of node: Node) async throws(SignerError) -> Int64
 
@@ -162,6 +167,7 @@ extension ChainService {
             do { return try await sign(order, by: payer, on: chain) } catch {
                 return .signed(.failure(SignerError(error)))
             }
+        case .readLog(let demand): return .logRead(await context.report(demand, for: payer, on: chain))
         case .broadcast(let broadcast): return .broadcastEnded(await send(broadcast, from: payer))
         case .rebroadcast(let broadcast): return .rebroadcastEnded(await send(broadcast, from: payer))
         case .survey(let request):
@@ -206,16 +212,21 @@ extension ChainService {
         }
     }
 
-    /// Only the signature and the rejections are taken from the response.
+    /// Only the signature, the rejections and the position are taken from the response.
     private func sign(
         _ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName
     ) async throws -> Event<Family> {
-        let (signature, rejections) = try await request(order) {
-            try await context.client.signature(of: $0, by: payer, labels: $1)
+        let claim = order.positions.map { LogClaim(chain: chain.id, address: "\(payer.address)", positions: $0) }
+        let (signature, rejections, position) = try await request(order) {
+            try await context.client.signature(of: $0, by: payer, labels: $1, claim: claim)
         }
         guard let signed = signed(order.transaction, with: signature, by: payer) else { throw SignerError.forged }
         context.monitor.log(signed: signed.id, in: order.slot, by: payer, on: chain)
-        return .signed(.success(signed), rejections: rejections)
+        if claim != nil, context.readings.record(isUnfenced: position == nil), let cause = context.readings.trouble {
+            context.monitor.logger.warning(
+                "only the journal keeps IDs from paying twice", metadata: ["cause": "\(cause)"])
+        }
+        return .signed(.success(signed), rejections: rejections, position: position)
     }
 
     /// The signer writes every field of these requests, so only an earlier release can refuse one as unknown.

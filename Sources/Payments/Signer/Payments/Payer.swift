@@ -84,18 +84,19 @@ extension SignatureOrder {
 extension WalletClient {
     /// The caller must verify it.
     func signature(
-        of transaction: JSONNode, by payer: Payer, labels: SignatureLabels
-    ) async throws -> (bytes: [UInt8], rejections: Rejections) {
+        of transaction: JSONNode, by payer: Payer, labels: SignatureLabels, claim: LogClaim?
+    ) async throws -> (bytes: [UInt8], rejections: Rejections, position: String?) {
         let request = payer.body {
             $0.write(WalletCalls.request.content(.transaction), transaction)
             labels.write(to: &$0)
         }
-        let answer = try await granted(.sign, request)
+        let answer = try await granted(.sign, request, claim: claim)
         guard let signature = try answer[WalletCalls.answer.signature].flatMap(Hex.decode) else {
             throw SignerError.forged
         }
         let requests = try answer[PaymentRequest.list]?.map(PaymentRequest.init) ?? []
-        return (signature, Rejections(among: requests, ofList: try answer[ListRejection.field].map(ListRejection.init)))
+        let rejections = Rejections(among: requests, ofList: try answer[ListRejection.field].map(ListRejection.init))
+        return (signature, rejections, try answer[WalletCalls.answer.position])
     }
 
     /// Its result is only the gateway's word.

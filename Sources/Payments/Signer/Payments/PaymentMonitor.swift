@@ -67,16 +67,9 @@ struct PaymentMonitor: Sendable {
         }
     }
 
-    func log(_ confirmation: Confirmation, ending cause: String) {
-        switch confirmation {
-        case .byOperator(let lacking):
-            logger.warning(
-                "an operator has confirmed the journal, which resolves an earlier problem",
-                metadata: ["reset": "\(lacking == .reset)", "resolved_problem": "\(cause)"])
-        case .byAuditLog:
-            logger.warning(
-                "the journal has been recovered from the audit log, which resolves an earlier problem",
-                metadata: ["resolved_problem": "\(cause)"])
-        }
+    func logConfirmation(lacking: LackingTransactions?, ending cause: String) {
+        logger.warning(
+            "an operator has confirmed the journal, which resolves an earlier problem",
+            metadata: ["reset": "\(lacking == .reset)", "resolved_problem": "\(cause)"])
     }
 }

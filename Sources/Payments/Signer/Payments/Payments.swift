@@ -23,6 +23,7 @@ struct Payments: Sendable {
     /// In the order of the command line.
     let chains: [any PayingChain]
     let journal: Journal
+    let readings: LogReadings
     let monitor: PaymentMonitor
     /// The name under which the signer calls the enclave; empty without a caller.
     let caller: String

@@ -27,10 +27,8 @@ package struct SendingOptions: Sendable {
     package var screening: ScreeningProgram?
     /// Opens the audit log at the signer's gateway.
     package var log: (@Sendable (GatewayClient) -> PaymentLog)?
-    /// Whether the signer keeps its place in that log, and catches up after a failover.
+    /// Whether the signer also reads that log while nothing requires it.
     package var followsLog = false
-    /// Whether the database service shuts off its old primary before it promotes a replica.
-    package var isDatabaseFenced = false
     /// Whether the wallets without a name are deposits, which offer no higher price than they can pay.
     var sweepsUnnamedWallets = false
     /// The journal of ``state``, if an earlier signer of this process has opened it, and so holds its locks.
@@ -43,10 +41,12 @@ package struct SendingOptions: Sendable {
 
     /// - Parameter transactionsExpire: then there is only a minute to deliver one, and no way to bump it.
     func engineSettings(caller: String, transactionsExpire: Bool) -> EngineSettings {
-        EngineSettings(
+        var settings = EngineSettings(
             caller: caller, requiresID: requiresID, bumps: bumps && !transactionsExpire,
             resendAfter: transactionsExpire ? min(resendAfter, .seconds(2)) : resendAfter, bumpAfter: bumpAfter,
             stuckAfter: stuckAfter, screens: screening != nil)
+        settings.namesPosition = !sweepsUnnamedWallets
+        return settings
     }
 }
 

@@ -14,7 +14,6 @@ import TextFormats
 struct PaymentCalls: PaymentService {
     let payments: Payments
     let terms: PaymentTerms
-    let follower: LogFollower?
 
     func pay(_ order: PaymentOrder) async throws -> ReportedPayment { try await terms.submit(order).reported }
 
@@ -26,7 +25,11 @@ struct PaymentCalls: PaymentService {
 
     func cancel(_ name: String) async throws -> ReportedPayment { try await payments.cancel(name).reported }
 
-    func check(_ list: ListToCheck) async throws -> CheckedList { try await terms.check(list) }
+    /// A preview must not call a row new before the audit log is read.
+    func check(_ list: ListToCheck) async throws -> CheckedList {
+        _ = await payments.readings.firstReport(in: payments.journal.term)
+        return try await terms.check(list)
+    }
 
     func announce(_ list: AnnouncedList) async throws -> StoredAnnouncement {
         try await payments.journal.write { try $0.announce(list, caller: payments.caller) }
@@ -39,38 +42,44 @@ struct PaymentCalls: PaymentService {
 
     func balances() async throws -> BalanceList { BalanceList(try await terms.balances()) }
 
-    /// Other signers may send for some of the addresses.
+    /// It reads the audit log first. Other signers may send for some of the addresses.
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {
-        let lacking = order.lacking
-        let term = try payments.journal.requireTerm()
+        let doubt = try await payments.confirmLog(accepting: order.accept)
         var confirmed: [ConfirmedAddress] = []
-        for address in try await follower?.confirm(lacking: lacking, accepting: order.accept, in: term) ?? [] {
-            let doubt = "The database was restored or has failed over."
-            confirmed.append(ConfirmedAddress(address, doubt: doubt))
-        }
         var inUse: SignerError?
-        // These must be waited out, and the other addresses needn't wait with them.
-        var awaitsExpiry = false
         for (chain, payer) in payments.accounts {
             do {
-                guard let doubt = try await chain.confirm(payer, .byOperator(lacking: lacking), in: term) else {
-                    continue
+                let doubts = [doubt, try await chain.confirm(payer, lacking: order.lacking)].compactMap(\.self)
+                if !doubts.isEmpty {
+                    confirmed.append(ConfirmedAddress(payer.address, doubt: doubts.joined(separator: " ")))
                 }
-                confirmed.append(ConfirmedAddress(payer.address, doubt: doubt))
             } catch let error as SignerError where error.isOf(.addressInUse) {
                 inUse = error
-            } catch let error as SignerError where error.circumstance == .awaitsExpiry {
-                awaitsExpiry = true
             }
         }
-        if awaitsExpiry { throw SignerError.awaitsExpiry }
         if let inUse, confirmed.isEmpty { throw inUse }
-        let key = try await payments.bookmarkKey()
-        // An operator who had nothing to confirm hasn't been shown any gap.
-        if inUse == nil, !confirmed.isEmpty {
-            try await payments.journal.write(in: term) { try $0.acknowledgeGaps(key) }
-        }
         return ConfirmedAddresses { $0.confirmed = confirmed }
+    }
+}
+
+extension Payments {
+    /// - Parameter accepted: the error that has named the missing parts of the log.
+    /// - Returns: the doubt that the confirmation has ended.
+    @discardableResult
+    func confirmLog(accepting accepted: String?) async throws -> String? {
+        _ = try journal.requireTerm()
+        for chain in chains { _ = try await chain.context.nodes.name() }
+        let before = await readings.ask(.read(after: .now, .nothing))
+        let isRestored = try await journal.read { [chains] records in
+            try records.accounts().contains { row in row.isRestored && chains.contains { $0.owns(row) } }
+        }
+        // Even an intact journal can't tell whether the log explains a nonce.
+        guard let doubt = before.obstacle(isRestored: isRestored || before.failure != nil) else { return nil }
+        guard before.failure == nil else { throw doubt }
+        let after = await readings.ask(.read(after: .now, .named(accepted)))
+        if let obstacle = after.obstacle(isRestored: isRestored) { throw obstacle }
+        monitor.logConfirmation(lacking: nil, ending: doubt.sentence)
+        return doubt.sentence
     }
 }
 

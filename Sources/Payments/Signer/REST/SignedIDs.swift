@@ -5,6 +5,7 @@ import Chains
 import Contract
 import Intent
 import Networks
+import PaymentEngine
 import PaymentJournal
 import Primitives
 import SignerAPI
@@ -46,6 +47,8 @@ struct SignedIDs: Sendable {
 
     /// A signer without a node opens its journal only for these.
     let journal: @Sendable () async -> Journal
+    /// nil without a node.
+    let readings: LogReadings?
     /// `--require-id`.
     let refusesRepeats: Bool
 
@@ -54,7 +57,9 @@ struct SignedIDs: Sendable {
         guard refusesRepeats else { return }
         let journal = await journal()
         try journal.requireDurable()
-        try journal.requireCaughtUp()
+        if let term = journal.term, let obstacle = await readings?.firstReport(in: term).obstacle(isRestored: false) {
+            throw obstacle
+        }
         if try await journal.read({ try $0.hasRival(of: entry) }) { throw Self.refusal }
     }
 
@@ -66,8 +71,7 @@ struct SignedIDs: Sendable {
             return try await journal().write { [refusesRepeats] records in
                 let isRepeat = try records.hasRival(of: entry)
                 guard !(isRepeat && refusesRepeats) else { throw Self.refusal }
-                try records.database.run(
-                    "INSERT INTO signed_ids VALUES (?, ?) ON CONFLICT DO NOTHING", [entry.id.text, entry.claim])
+                try records.recordSignature(of: entry.id, claim: entry.claim)
                 return isRepeat ? Self.sentence : nil
             }
         } catch {
@@ -90,7 +94,12 @@ extension Records {
         return try payment != nil || !database.run(sql, [entry.id.text, entry.claim]).isEmpty
     }
 
-    /// Whether the `sign` call has signed the ID.
+    /// For a signature that is no attempt of a payment in the journal.
+    func recordSignature(of id: PaymentID, claim: [UInt8]) throws {
+        try database.run("INSERT INTO signed_ids VALUES (?, ?) ON CONFLICT DO NOTHING", [id.text, claim])
+    }
+
+    /// Whether such a signature has the ID.
     func hasSigned(_ id: PaymentID) throws -> Bool {
         try !database.run("SELECT 1 FROM signed_ids WHERE id = ? LIMIT 1", [id.text]).isEmpty
     }
@@ -101,8 +110,8 @@ extension Records {
         throw SignerError(
             .idConflict,
             """
-            A transaction with this ID has already been signed through the signer's sign call, so it may have been \
-            paid.
+            A transaction with this ID has already been signed through the signer's sign call, or for another \
+            payment, so it may have been paid.
             """,
             hint: "look up that transaction; if it can never be mined, pay with a new ID")
     }

@@ -151,6 +151,7 @@ struct WalletProxy: Sendable {
         let source = members.filter { names.contains($0.name) }.sorted { $0.name < $1.name }
         guard let entry = try SignedIDs.Entry(fields, wallet: WrittenJSON.object(source).bytes) else { return nil }
         if !inBatch { try await signedIDs.check(entry) }
+        signedIDs.readings?.noteSigning(of: entry.id)
         return entry
     }
 

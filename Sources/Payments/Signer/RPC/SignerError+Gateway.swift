@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import GatewayAccess
 import Protocol
 import Session
@@ -25,7 +26,7 @@ extension SignerError {
         let decision = GatewayDecision(
             lacksApprovals: refusal.lacksApprovals, isOfMaxFee: refusal.isOfMaxFee, inboxRequest: refusal.inboxRequest,
             cause: refusal.cause, briefCause: refusal.briefCause, passingCondition: refusal.passingCondition,
-            approvalsNeeded: refusal.approvalsNeeded)
+            approvalsNeeded: refusal.approvalsNeeded, position: refusal.position)
         self.init(
             decision, status: answer.status, reason: refusal.reason, refusal.sentenceWithWayOut, body: WrittenJSON(node)
         )
@@ -44,8 +45,8 @@ extension WalletClient {
     /// Makes a call with this body.
     ///
     /// - Throws: ``SignerError`` if it is refused.
-    func granted(_ call: WalletRequest.Call, _ body: [UInt8]) async throws -> Exchange {
-        let exchange = try await send(call, body)
+    func granted(_ call: WalletRequest.Call, _ body: [UInt8], claim: LogClaim? = nil) async throws -> Exchange {
+        let exchange = try await send(call, body, claim: claim)
         guard exchange.answer.status == 200 else { throw SignerError(refused: exchange.answer, by: gateway.address) }
         return exchange
     }

@@ -7,7 +7,7 @@ import Session
 import SignerAPI
 import TextFormats
 
-/// The journal's place in the audit log. Each earlier entry about its payments is in the journal, or in `unmatched`.
+/// The journal's place in the audit log. Each earlier entry about its payments is in the journal.
 ///
 /// It advances only by comparing entries, never by the passing of time. So it stays true in a journal that was lost or
 /// restored unnoticed.
@@ -16,11 +16,15 @@ struct Bookmark: Equatable, Sendable {
     var position: JSONValue?
     /// Of the signer's addresses, up to the position.
     var signatureCount: Int64 = 0
+    /// The times of the first and the last entry that were read; nil from an earlier release.
+    var period: ClosedRange<Int64>?
+    /// Earlier releases left entries here that the journal didn't have.
     var unmatched = LogExtract()
 
     var json: JSONValue {
         .fields([
             "position": position, "count": .number(signatureCount),
+            "first_ms": period.map { .number($0.lowerBound) }, "last_ms": period.map { .number($0.upperBound) },
             "signatures": .array(unmatched.signatures.map(\.json)),
             "requests": .array(unmatched.requests.map(\.json)),
         ])
@@ -37,6 +41,24 @@ extension Bookmark {
                 requests: requests.map { try RecoveredRequest(response: $0.compact()) })
         else { return nil }
         self.init(position: json.member("position"), signatureCount: Int64(count), unmatched: unmatched)
+        if case .integer(let first) = json.member("first_ms"), case .integer(let last) = json.member("last_ms") {
+            let times = [first, last].map { Int64(clamping: $0.magnitude) }
+            period = times.min().flatMap { start in times.max().map { start...$0 } }
+        }
+    }
+
+    /// For a reading that imports the unmatched entries.
+    init(after earlier: Bookmark) {
+        self = earlier
+        unmatched = LogExtract()
+    }
+
+    mutating func advance(over reading: LogReading) {
+        let periods = [period, reading.period].compactMap(\.self)
+        // Where an earlier release began to read is unknown.
+        let start = period == nil && position != nil ? 0 : periods.map(\.lowerBound).min()
+        period = start.flatMap { start in periods.map(\.upperBound).max().map { start...$0 } }
+        position = reading.position
     }
 
     /// As `POST payments/recover` has it.
@@ -46,62 +68,34 @@ extension Bookmark {
     }
 }
 
-/// The bookmarks for one caller and one set of addresses.
-struct Bookmarks: Equatable, Sendable {
-    /// A recovery starts here.
-    var complete = Bookmark()
-    /// Set while a gap follows `complete`. It takes that one's place once a person has acknowledged the gap.
-    var beyondGap: Bookmark?
-
-    /// Identifies their row. Another set of addresses starts at the beginning of the log.
+extension Bookmark {
+    /// Identifies its row. Another set of addresses starts at the beginning of the log.
     static func key(caller: String, accounts: [RecoveredAccount]) -> Int64 {
         let text = ([caller] + accounts.map(\.json.line).sorted()).joined(separator: "\n")
         return SHA256.digest(Array(text.utf8)).prefix(7).reduce(0) { $0 << 8 | Int64($1) }
     }
-
-    mutating func advance(to bookmark: Bookmark, isBeyondGap: Bool) {
-        if isBeyondGap { beyondGap = bookmark } else { self = Bookmarks(complete: bookmark) }
-    }
 }
 
-extension Bookmarks: ColumnValue {
+/// Earlier releases also stored `beyond_gap`, a later place that no person had confirmed.
+extension Bookmark: ColumnValue {
     init?(column: Column) {
-        guard let bytes = column.bytes, let json = try? JSONValue(parsing: bytes),
-            let complete = json.member("complete").flatMap({ Bookmark($0) })
-        else { return nil }
-        self.init(complete: complete)
-        guard let later = json.member("beyond_gap") else { return }
-        guard let read = Bookmark(later) else { return nil }
-        beyondGap = read
+        guard let bytes = column.bytes, let json = (try? JSONValue(parsing: bytes))?.member("complete") else {
+            return nil
+        }
+        self.init(json)
     }
 
-    var column: Column { .text(JSONValue.fields(["complete": complete.json, "beyond_gap": beyondGap?.json]).line) }
+    var column: Column { .text(JSONValue.fields(["complete": json]).line) }
 }
 
 extension Records {
-    func bookmarks(_ key: Int64) throws -> Bookmarks {
-        guard let row = try database.run("SELECT body FROM log_positions WHERE number = ?", [key]).first else {
-            return Bookmarks()
-        }
-        return try row["body"]
+    func bookmark(_ key: Int64) throws -> Bookmark {
+        let rows = try database.run("SELECT body FROM log_positions WHERE number = ?", [key])
+        return try rows.first.map { try $0["body"] } ?? Bookmark()
     }
 
-    func updateBookmarks(_ key: Int64, _ change: (inout Bookmarks) throws -> Void) throws {
-        let old = try bookmarks(key)
-        var new = old
-        try change(&new)
-        guard new != old else { return }
+    func save(_ bookmark: Bookmark, as key: Int64) throws {
         let sql = "INSERT INTO log_positions VALUES (?, ?2) ON CONFLICT (number) DO UPDATE SET body = ?2"
-        try database.run(sql, [key, new])
-    }
-
-    /// An operator has vouched for the journal, so no later recovery reports the same gaps and conflicts.
-    func acknowledgeGaps(_ key: Int64) throws {
-        try updateBookmarks(key) { bookmarks in
-            var newest = bookmarks.beyondGap ?? bookmarks.complete
-            let known = try KnownPayments(of: newest.unmatched, in: self)
-            newest.unmatched.signatures.removeAll { $0.id.map(known.isPaid) == true }
-            bookmarks = Bookmarks(complete: newest)
-        }
+        try database.run(sql, [key, bookmark])
     }
 }

@@ -1,177 +1,205 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
-import Intent
 import Logging
+import PaymentEngine
 import PaymentJournal
-import Session
 import SignerAPI
 import TextFormats
 
-/// Compares the journal with the audit log as both grow, and moves the ``Bookmark``. It also releases the journal for
-/// each new term, after whatever comparison that term requires.
-actor LogFollower {
-    /// Beyond this, the bookmark stays until a recovery has imported the entries.
-    private static let mostUnmatched = 1000
-    private static let tick = Duration.milliseconds(100)
+/// Reads the audit log from the journal's ``Bookmark``, imports what the journal lacks, and tells the engines. It does
+/// so at each start and takeover, whenever an engine asks, and in between to keep those readings short.
+struct LogFollower {
+    private static let tick = Duration.milliseconds(250)
     private static let busyPause = Duration.seconds(5)
     private static let idlePause = Duration.seconds(120)
-    private static let pauseWhenOverfull = Duration.seconds(86_400)
 
-    /// nil inside a command, which leaves recoveries to a person.
-    private let catchUp: CatchUp?
-    /// Why a failover would need a person; nil if the log is complete and readable.
-    private(set) var trouble: String?
+    /// What the journal shows at the start of a reading.
+    private struct Start: Sendable {
+        let bookmark: Bookmark
+        let isNew: Bool
+        let hasMark: Bool
+        /// Those of this signer.
+        let rows: [AccountRow]
+
+        /// Earlier releases kept the journal's own mark for good, so it counts only beside those of the accounts.
+        var hasGoneBack: Bool { hasMark && (rows.isEmpty || rows.contains(where: \.isRestored)) }
+    }
+
     private let payments: Payments
-    private let log: PaymentLog
-    private var releasedTerm: Term?
-    /// In which it has compared a journal that was sending. That journal has lost nothing since.
-    private var comparedTerm: Term?
-    private var isOverfull = false
+    /// nil if nothing is verified, or the journal takes no IDs.
+    private let log: PaymentLog?
+    private let options: SendingOptions
+    private var term: (number: Term, start: Moment, hasRead: Bool)?
+    private var last: (start: ContinuousClock.Instant, key: Int64, event: Int64?)?
+    private var nextLook = ContinuousClock.now
 
-    init(_ payments: Payments, log: PaymentLog, options: SendingOptions) {
+    init(_ payments: Payments, log: PaymentLog?, options: SendingOptions) {
         self.payments = payments
         self.log = log
-        catchUp = options.followsLog ? CatchUp(payments, log: log, isFenced: options.isDatabaseFenced) : nil
+        self.options = options
     }
 
-    /// Tries to release the journal for its present term.
-    func prepare() async {
-        let journal = payments.journal
-        guard let term = journal.term, term != releasedTerm else { return }
-        do {
-            if journal.continuity == .unverified { try await compare(in: term, mustMatch: true) }
-            try await catchUp?.begin()
-            journal.release(term)
-            releasedTerm = term
-        } catch {
-            let obstacle = SignerError(error).sentence
-            journal.record(obstacleToRelease: obstacle)
-            record(obstacle)
-        }
-    }
+    private var readings: LogReadings { payments.readings }
 
     /// Runs until its task is cancelled.
-    func run() async throws {
-        while true {
-            await prepare()
-            guard let term = payments.journal.term, term == releasedTerm else {
-                try await Task.sleep(for: payments.journal.term == nil ? Self.tick : .seconds(2))
-                continue
-            }
-            try await withThrowingDiscardingTaskGroup { group in
-                if let catchUp {
-                    group.addTask { await catchUp.run(in: term) }
-                    group.addTask { try? await self.follow(in: term) }
+    consuming func run() async {
+        let (requests, follows) = (readings.requests, options.followsLog)
+        var follower = self
+        await withDiscardingTaskGroup { group in
+            group.addTask {
+                while follows, (try? await Task.sleep(for: Self.tick)) != nil {
+                    requests.continuation.yield((.tick, nil))
                 }
-                defer { group.cancelAll() }
-                while payments.journal.term == term { try await Task.sleep(for: Self.tick) }
+            }
+            for await (request, waiter) in requests.stream {
+                let report = Task.isCancelled ? .stopping : await follower.serve(request)
+                waiter?.resume(returning: report)
             }
         }
     }
 
-    /// Answers an operator's confirmation after a failover, which never skips the audit log.
-    ///
-    /// - Returns: the addresses that have resumed.
-    func confirm(lacking: LackingTransactions?, accepting accepted: String?, in term: Term) async throws -> [Address] {
-        let resumed = try await catchUp?.confirm(lacking: lacking, accepting: accepted) ?? []
-        for chain in payments.chains where try await !chain.payersStoppedByFailover().isEmpty {
-            throw SignerError(
-                .needsConfirmation,
-                "The database was restored or has failed over, and the audit log must be read first.",
-                hint: "run renclave payments recover")
-        }
-        // This moves the bookmark beyond the gaps that the operator has seen.
-        if !resumed.isEmpty { try? await compare(in: term, mustMatch: false) }
-        return resumed
-    }
-
-    private func follow(in term: Term) async throws {
-        var (due, seen) = (ContinuousClock.now, Int64?.none)
-        while true {
-            try await Task.sleep(for: Self.busyPause)
-            let newest = try? await payments.journal.read { try $0.lastEvent() }
-            guard .now >= due || !isOverfull && (newest != seen || trouble != nil) else { continue }
-            seen = newest
-            let start = ContinuousClock.now
-            do {
-                try await compare(in: term, mustMatch: false)
-            } catch {
-                try Task.checkCancellation()
-                record(SignerError(error).sentence)
+    private mutating func serve(_ request: LogReadings.Request) async -> LogReport {
+        do {
+            let term = try beginTermIfNew()
+            switch request {
+            case .read(let time, let acceptance):
+                let isCurrent =
+                    acceptance == .nothing && last?.start ?? time > time && last?.key == payments.bookmarkKey
+                if isCurrent, let report = readings.status.report { return report }
+                return try await read(in: term, accepting: acceptance)
+            case .add(let extract):
+                let importer = importer(in: term)
+                let hasFoundLoss = try await importer.add(importer.unknown(in: extract), checksAll: true).hasFoundLoss
+                return hasFoundLoss ? try await read(in: term, accepting: .nothing) : LogReport()
+            case .tick: return await isDue() ? try await read(in: term, accepting: .nothing) : LogReport()
             }
-            due = .now + (isOverfull ? Self.pauseWhenOverfull : Self.idlePause)
-            // During an outage, each reading starts at the same place, and takes longer than the last.
-            if trouble != nil { try await Task.sleep(for: start.duration(to: .now) * 10) }
+        } catch {
+            let report = LogReport(failure: SignerError(error).sentence)
+            if payments.journal.term != nil, !Task.isCancelled { record(trouble: report.failure) }
+            return report
         }
     }
 
-    /// - Parameter mustMatch: whether an unknown ID counts as a failover, and a missing log as an error. No engine may
-    ///   have been loaded yet.
-    private func compare(in term: Term, mustMatch: Bool) async throws {
-        let (journal, key) = (payments.journal, try await payments.bookmarkKey())
-        let (old, rows) = try await journal.read { (try $0.bookmarks(key), try $0.accounts()) }
-        let (bookmark, reading, isWhole) = try await read(after: old.beyondGap ?? old.complete, in: term, mustMatch)
-        let outage = reading.outages.joined(separator: " ")
-        guard reading.position != nil, reading.outages.isEmpty || !mustMatch else {
-            throw CommandFailure.failed(outage)
-        }
-        isOverfull = !isWhole
-        guard reading.outages.isEmpty else { return record(outage) }
-        let isSending = !rows.contains { row in row.isRestored && payments.chains.contains { $0.owns(row) } }
-        // A bookmark that stays behind a gap would meet it again in a failover.
-        let isHarmless = reading.gaps.isEmpty || comparedTerm == term && isSending && isWhole
-        let isBeyondGap = old.beyondGap != nil || !isHarmless
-        let gap = "The audit log has a gap that no one has acknowledged. Run renclave payments recover to see it."
-        record(isBeyondGap ? gap : nil)
-        guard isWhole else { return }
-        var isSaved = bookmark == old.beyondGap ?? old.complete
-        if !isSaved {
-            isSaved = try await journal.write(in: term) { records in
-                guard try records.bookmarks(key) == old else { return false }
-                try records.updateBookmarks(key) { $0.advance(to: bookmark, isBeyondGap: isBeyondGap) }
-                return true
-            }
-        }
-        comparedTerm = isSaved && isSending ? term : nil
+    private mutating func beginTermIfNew() throws -> Term {
+        let present = try payments.journal.requireTerm()
+        guard term?.number != present else { return present }
+        term = (present, .now, false)
+        last = nil
+        nextLook = .now
+        readings.update { $0 = LogReadings.Status(lastForeignPayment: $0.lastForeignPayment) }
+        return present
     }
 
-    /// - Returns: also whether the bookmark has all unmatched entries.
-    private nonisolated func read(
-        after start: Bookmark, in term: Term, _ mustMatch: Bool
-    ) async throws -> (Bookmark, LogReading, isWhole: Bool) {
-        var bookmark = start
-        bookmark.unmatched = try await unmatched(in: start.unmatched, in: term, mustMatch: false)
-        let reading = try await log.read(after: start.position, of: Payments.named(payments.accounts)) { page in
-            bookmark.signatureCount += Int64(page.signatures.count)
-            let rest = try await unmatched(in: page, in: term, mustMatch: mustMatch)
-            if bookmark.unmatched.count <= Self.mostUnmatched { bookmark.unmatched.append(rest) }
-        }
-        bookmark.position = reading.position
-        return (bookmark, reading, bookmark.unmatched.count <= Self.mostUnmatched)
+    private mutating func isDue() async -> Bool {
+        if let last, last.key != payments.bookmarkKey { return true }
+        guard .now >= nextLook else { return false }
+        nextLook = .now + Self.busyPause
+        guard let last, readings.status.trouble == nil, .now < last.start + Self.idlePause else { return true }
+        return (try? await payments.journal.read { try $0.lastEvent() }) != last.event
     }
 
-    /// Rejections are imported at once, because they can only prevent a payment.
-    private nonisolated func unmatched(in page: LogExtract, in term: Term, mustMatch: Bool) async throws -> LogExtract {
-        guard page.count > 0 else { return page }
-        let known = try await payments.journal.read { try KnownPayments(of: page, in: $0) }
-        let rejections = try page.rejections.map(ImportedRequest.init)
-        let unknown = mustMatch ? known.unknownIDs(in: page) : []
-        if !rejections.isEmpty || !unknown.isEmpty {
-            try await payments.journal.write(in: term) { records in
-                for each in rejections { try records.addRecovered(each.review, of: each.id, caller: each.caller) }
-                if try !unknown.allSatisfy({ try records.hasSigned(PaymentID($0)) }) { try records.markAsFailedOver() }
+    private func importer(in term: Term) -> LogImporter {
+        // Only a signer whose journal has stayed open knows that it has lost nothing.
+        let start = self.term.flatMap { $0.hasRead ? $0.start : nil }
+        return LogImporter(payments: payments, term: term, intactSince: start)
+    }
+
+    // MARK: One reading
+
+    private mutating func read(in term: Term, accepting acceptance: LogReadings.Acceptance) async throws -> LogReport {
+        let (began, accounts, key) = (ContinuousClock.now, payments.knownAccounts, payments.bookmarkKey)
+        let (start, event) = try await payments.journal.read { [chains = payments.chains] records in
+            let rows = try records.accounts().filter { row in chains.contains { $0.owns(row) } }
+            let start = try Start(
+                bookmark: records.bookmark(key), isNew: records.isNew(), hasMark: records.stopsNewAccounts(), rows: rows
+            )
+            return (start, try records.lastEvent())
+        }
+        let importer = importer(in: term)
+        var (report, extract) = (LogReport(), try await importer.unknown(in: start.bookmark.unmatched))
+        var bookmark = Bookmark(after: start.bookmark)
+        var reading = LogReading(hasNoLog: true)
+        if let log, !accounts.isEmpty {
+            reading = try await log.read(after: bookmark.position, of: accounts.map(\.name)) { page in
+                bookmark.signatureCount += Int64(page.signatures.count)
+                extract.append(try await importer.unknown(in: page))
             }
         }
-        return known.unmatched(in: page, caller: payments.caller, at: .now)
+        let outcome = try await importer.add(extract, checksAll: false)
+        report.take(reading)
+        report.hasGoneBack = start.hasGoneBack || outcome.hasFoundLoss
+        report.isNew = start.isNew
+        report.accept(acceptance)
+
+        let covered = accounts.filter { !outcome.skipped.contains($0.name) }
+        try await importer.tell(covered, report)
+        let obstacle = report.obstacle(isRestored: start.rows.contains(where: \.isRestored))
+        if obstacle == nil, let first = accounts.first?.name {
+            let isPassed = reading.outages.isEmpty && reading.position != nil && outcome.skipped.isEmpty
+            bookmark.advance(over: reading)
+            try await settle(report, after: start, at: isPassed ? bookmark : start.bookmark, key, first, in: term)
+            (report.hasGoneBack, report.isNew) = (false, false)
+        }
+        if reading.failure == nil, !accounts.isEmpty { self.term?.hasRead = true }
+        last = (began, key, event)
+        // During an outage, each reading starts at the same place, and takes longer than the last.
+        nextLook = .now + max(obstacle == nil ? Self.busyPause : .seconds(1), began.duration(to: .now) * 10)
+        publish(report, covering: covered, obstacle)
+        return report
     }
 
-    /// Only a database fails over, so a signer with a file doesn't warn.
-    private func record(_ found: String?) {
-        guard exchange(&trouble, with: found) != found, let found else { return }
-        payments.monitor.logger.log(
-            level: payments.journal.isDatabase ? .warning : .debug, "cannot compare the journal with the audit log",
-            metadata: ["cause": "\(found)"])
+    /// The engines have stopped their waiting payments by now, so clients can repeat them after the event.
+    private func settle(
+        _ report: LogReport, after start: Start, at bookmark: Bookmark, _ key: Int64, _ account: AccountName,
+        in term: Term
+    ) async throws {
+        guard report.hasGoneBack || start.hasMark || start.isNew || bookmark != start.bookmark else { return }
+        try await payments.journal.write(in: term) { records in
+            try records.save(bookmark, as: key)
+            guard try records.stopsNewAccounts() else { return }
+            try records.admitNewAccounts()
+            if report.hasGoneBack { try records.addEventOfRestore(for: account.address, on: account.chain, at: .now) }
+        }
+        guard report.hasGoneBack else { return }
+        payments.monitor.logger.warning(
+            "the journal went back in time, and has been recovered from the audit log",
+            metadata: ["hint": "send all unfinished payments again with the same IDs"])
+    }
+
+    private func publish(_ report: LogReport, covering accounts: [KnownAccount], _ obstacle: SignerError?) {
+        readings.update { [term] status in
+            status.term = term?.number
+            status.report = report
+            status.accounts = Set(accounts.map(\.name))
+        }
+        let causes = log == nil || accounts.isEmpty ? [] : [report.failure].compactMap(\.self) + report.missing
+        record(trouble: obstacle?.sentence ?? (causes.isEmpty ? nil : causes.joined(separator: " ")))
+    }
+
+    private func record(trouble: String?) {
+        guard readings.status.trouble != trouble else { return }
+        readings.update { $0.trouble = trouble }
+        guard let trouble else { return }
+        payments.monitor.logger.warning(
+            "cannot compare the journal with the audit log", metadata: ["cause": "\(trouble)"])
+    }
+}
+
+extension LogReport {
+    fileprivate mutating func take(_ reading: LogReading) {
+        hasNoLog = reading.hasNoLog
+        failure = reading.failure
+        missing = hasNoLog ? ["There is no audit log that the signer can verify."] : reading.outages + reading.gaps
+    }
+
+    fileprivate mutating func accept(_ acceptance: LogReadings.Acceptance) {
+        switch acceptance {
+        case .nothing: break
+        case .named(let sentence):
+            let hasSeenAll = hasNoLog || missing.allSatisfy { sentence?.contains($0) == true }
+            isAccepted = failure == nil && hasSeenAll
+        case .everything: isAccepted = true
+        }
     }
 }

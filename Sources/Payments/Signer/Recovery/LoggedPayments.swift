@@ -3,6 +3,8 @@
 
 import AuditLog
 import AuditReader
+import Contract
+import GatewayAPI
 import Intent
 import Networks
 import Protocol
@@ -33,10 +35,8 @@ struct LoggedPayments: Sendable {
     }
 
     let accounts: [Account]
-    /// Of the newest entry, in milliseconds since 1970.
-    private(set) var lastTime: Int64?
-    /// Whether it has left out ids on Solana or Tron, because their address is not one of `accounts`.
-    private(set) var hasOtherPayers = false
+    /// The times of its oldest and its newest entry, in milliseconds since 1970.
+    private(set) var period: ClosedRange<Int64>?
     private var extract = LogExtract()
     private var reader = SignatureReader()
 
@@ -47,11 +47,17 @@ struct LoggedPayments: Sendable {
     /// Removes what it has collected so far.
     mutating func take() -> LogExtract { exchange(&extract, with: LogExtract()) }
 
+    /// Whether it is about a transaction of one of the accounts.
+    func concerns(_ entry: AuditEntry) -> Bool {
+        LoggedEntry(entry).payer.map { payer in accounts.contains { $0.matches(payer) } } ?? false
+    }
+
     /// Takes the next verified entry.
     mutating func add(_ entry: AuditEntry) {
         let event = entry.event
-        lastTime = max(lastTime ?? 0, event.time)
-        if event.kind == .rejection || event.kind == .wait { addRequest(event) }
+        period = min(period?.lowerBound ?? .max, event.time)...max(period?.upperBound ?? .min, event.time)
+        // A rejection names no address.
+        if event.kind == .rejection || event.kind == .wait && concerns(entry) { addRequest(event) }
         if let signature = reader.add(LoggedEntry(entry)) { add(signature) }
     }
 
@@ -59,11 +65,7 @@ struct LoggedPayments: Sendable {
     private mutating func add(_ signature: SignedOperation) {
         let entry = signature.entry
         guard let payer = entry.payer, let hash = entry.transactionID else { return }
-        guard let account = accounts.first(where: { $0.matches(payer) }) else {
-            let expires = ["solana", "tron"].contains(payer.chain)
-            hasOtherPayers = hasOtherPayers || expires && entry.paymentID != nil
-            return
-        }
+        guard let account = accounts.first(where: { $0.matches(payer) }) else { return }
         let nonce = account.network == .ethereum ? entry.nonce : nil
         // Without a nonce, a transaction matters only for its id.
         guard account.network == .ethereum ? nonce != nil : entry.paymentID != nil else { return }
@@ -93,6 +95,9 @@ struct LoggedPayments: Sendable {
     private mutating func addRequest(_ event: AuditEvent) {
         let facts = event.facts
         guard let id = facts.paymentID else { return }
+        // A high fee or a missing grant is no hold.
+        let cause = facts.because.flatMap { try? WaitingCause(JSONNode(parsing: $0.compact()).object()) }
+        guard event.kind == .rejection || cause?.isPassing != true else { return }
         extract.requests.append(
             RecoveredRequest {
                 $0.id = id

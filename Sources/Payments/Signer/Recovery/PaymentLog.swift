@@ -4,7 +4,9 @@
 import AuditLog
 import AuditReader
 import ChainNaming
+import Contract
 package import GatewayAccess
+import Intent
 import Protocol
 import Quorum
 import Session
@@ -31,13 +33,11 @@ package struct PaymentLog: Sendable {
     ///
     /// - Parameter position: from an earlier reading; nil for the whole log.
     func read(
-        after position: JSONValue?, of accounts: [RecoveredAccount], _ take: (LogExtract) async throws -> Void
+        after position: JSONValue?, of accounts: [AccountName], _ take: (LogExtract) async throws -> Void
     ) async throws -> LogReading {
         var log = LoggedPayments(
-            accounts: try accounts.map { account in
-                guard let chain = ChainName(account.chainID)
-                else { throw CommandFailure.failed("The signer serves an unknown chain. Upgrade this tool.") }
-                return LoggedPayments.Account(network: chain.network, chainID: chain.id, address: account.address)
+            accounts: accounts.map {
+                LoggedPayments.Account(network: $0.chain.network, chainID: $0.chain.id, address: $0.address.description)
             })
         var reading = LogReading()
         // Whatever was signed before this moment is in a log that has the head.
@@ -45,10 +45,10 @@ package struct PaymentLog: Sendable {
         do {
             head = try await gateway.auditHead()
         } catch let failure as CommandFailure {
-            reading.outages = ["The enclave didn't report its latest audit log entry. \(failure.sentence)"]
+            reading.record(failure, as: "The enclave didn't report its latest audit log entry. ")
         }
         if files.isEmpty {
-            try await readFleet(after: position, upTo: head, into: &reading) { entries in
+            try await readFleet(after: position, upTo: head, for: log, into: &reading) { entries in
                 for entry in entries { log.add(entry) }
                 try await take(log.take())
             }
@@ -56,25 +56,28 @@ package struct PaymentLog: Sendable {
             reading.outages += try await readFiles(upTo: head, into: &log)
             try await take(log.take())
         }
-        reading.hasOtherPayers = log.hasOtherPayers
+        reading.period = log.period
         return reading
     }
 
     private func readFleet(
-        after position: JSONValue?, upTo head: Receipt?, into reading: inout LogReading, _ take: LogTail.Consumer
+        after position: JSONValue?, upTo head: Receipt?, for log: LoggedPayments, into reading: inout LogReading,
+        _ take: LogTail.Consumer
     ) async throws {
-        guard let start = position.map({ LogPosition($0) }) ?? LogPosition() else {
-            throw CommandFailure.failed(
-                "The journal's place in the audit log is damaged. Run renclave payments recover --whole-log.")
+        // Without its place, the whole log is compared again.
+        var tail = LogTail(after: position.flatMap { LogPosition($0) } ?? LogPosition()) {
+            try await trust.liveKey(in: $0, at: gateway)
         }
-        var tail = LogTail(after: start) { try await trust.liveKey(in: $0, at: gateway) }
         try await tail.read(archives: archives, take)
         do {
             // A list of files is valid only at the instance that made it.
-            try await tail.read(from: gateway.withOwnConnection(), take)
+            let client = gateway.withOwnConnection()
+            if position == nil { try await tail.passArchivedPeriods(at: client, unless: log.concerns) }
+            try await tail.read(from: client, take)
         } catch let failure as CommandFailure {
-            return reading.outages.append(failure.sentence)
+            return reading.record(failure)
         }
+        reading.hasNoLog = tail.hasNoLog
         reading.gaps = tail.gaps
         reading.outages += tail.missing
         guard let head else { return }
@@ -101,7 +104,7 @@ package struct PaymentLog: Sendable {
                     + "their directory to --archive.")
         }
         if !reader.check.missing.isEmpty {
-            let end = log.lastTime.map { "end at \(Moment(milliseconds: $0).text)" } ?? "are empty"
+            let end = log.period.map { "end at \(Moment(milliseconds: $0.upperBound).text)" } ?? "are empty"
             gaps.append("The logs \(end), but the enclave has later entries.")
         }
         return gaps
@@ -114,8 +117,20 @@ struct LogReading: Sendable {
     var position: JSONValue?
     /// Where entries are missing for good, or may be. Each is a sentence.
     var gaps: [String] = []
-    /// Why this reading is incomplete, although a later one may not be.
+    /// The logs that can't be read until someone repairs something.
     var outages: [String] = []
-    /// Whether it has left out IDs on Solana or Tron, because other addresses have paid them.
-    var hasOtherPayers = false
+    /// Why the gateway hasn't responded as it should. That can pass by itself.
+    var failure: String?
+    var hasNoLog = false
+    /// The times of the first and the last new entry.
+    var period: ClosedRange<Int64>?
+
+    fileprivate mutating func record(_ error: CommandFailure, as start: String = "") {
+        let lasting: [Reason] = [.tokenRequired, .badToken, .wrongRole, .notFound]
+        if lasting.contains(where: { error.cause == .gatewayRefusal($0) }) {
+            outages.append(start + error.sentence)
+        } else {
+            failure = failure ?? start + error.sentence
+        }
+    }
 }

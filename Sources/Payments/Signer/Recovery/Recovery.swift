@@ -82,123 +82,89 @@ struct ImportedRequest: Sendable {
     }
 }
 
-/// Answers `POST payments/recover`. `renclave payments recover` verifies the audit log, and sends its signatures here
-/// in pages. A client of the signer can already confirm the journal, so this trusts it with nothing new.
+/// Answers `POST payments/recover`. `renclave payments recover` can read files and archives that the signer can't, and
+/// sends their entries here in pages. A client that may repair can already confirm the journal, so this trusts it with
+/// nothing new.
 struct Recovery: Sendable {
     let payments: Payments
-    /// Set while the signer catches up by itself. It then leaves the other addresses alone.
-    var only: (chain: any PayingChain, payers: [Payer], term: Term)?
-
-    private var accounts: [(chain: any PayingChain, payer: Payer)] {
-        guard let only else { return payments.accounts }
-        return only.payers.map { (only.chain, $0) }
-    }
 
     func answer(_ step: RecoveryStep) async throws -> RecoveryProgress {
         try payments.journal.requireDurable()
-        let requests = try (step.requests ?? []).map(ImportedRequest.init)
-        let signatures = try await signatures(in: step)
-        let isComplete = step.isComplete
-        let bookmark = try step.bookmark.map { written in
-            guard let read = Bookmark(written) else {
-                throw RequestError(.outOfRange, "bookmark", "is not a valid bookmark")
-            }
-            return read
+        let extract = try await entries(in: step)
+        let term = try payments.journal.requireTerm(step.term.map { Term($0) ?? -1 })
+        for chain in payments.chains { _ = try await chain.context.nodes.chain() }
+        _ = await payments.readings.firstReport(in: term)
+        if extract.count > 0, let failure = await payments.readings.ask(.add(extract)).failure {
+            throw SignerError(.journalUnavailable, failure, hint: "run renclave payments recover again")
         }
-        var (claimed, obstacles) = try await claim()
-        let term = try payments.journal.requireTerm(only?.term ?? step.term.map { Term($0) ?? -1 })
-        let (key, hasAll, isManual) = (try await payments.bookmarkKey(), obstacles.isEmpty, only == nil)
-        let start = try await payments.journal.write(in: term) { records in
-            if isManual { try records.markAsRecovered() }
-            for each in requests { try records.addRecovered(each.review, of: each.id, caller: each.caller) }
-            if let bookmark, hasAll {
-                try records.updateBookmarks(key) { $0.advance(to: bookmark, isBeyondGap: !isComplete) }
-            }
-            return try records.bookmarks(key).complete
-        }
-        var (conflicts, surveys) = ([String](), [Reply]())
-        for (chain, payer) in exchange(&claimed, with: []) {
-            let name = try await chain.context.nodes.chain()
+        var (isUpToDate, obstacles) = (true, [SignerError]())
+        for (chain, payer) in payments.accounts {
             do {
-                let own = signatures.filter { $0.chain == name && $0.sender == payer.address }
-                conflicts += try await chain.recover(own, of: payer, mayStop: isManual)
-                surveys.append(try await chain.survey(payer))
-                claimed.append((chain, payer))
-            } catch let error as SignerError where error.isOf(.needsConfirmation) && isComplete {
+                if try await !chain.lookUpMore(for: payer) { isUpToDate = false }
+                if step.isComplete { try await chain.compareWithChain(payer) }
+            } catch let error as SignerError
+                where error.isOf(.addressInUse) || error.isOf(.needsConfirmation) && step.isComplete
+            {
                 obstacles.append(error)
             }
         }
-        // All accounts or none, because the next call would make a confirmed one wait again.
-        if isComplete {
-            obstacles += surveys.contains(.awaitsExpiry) ? [.awaitsExpiry] : try await confirm(claimed, in: term)
-        }
-        let named = try await Payments.named(accounts)
+        // An unexplained nonce shows that the tool's logs are incomplete, also for the chains without nonces.
+        if step.isComplete, obstacles.isEmpty { _ = await payments.readings.ask(.read(after: .now, .everything)) }
+        let key = payments.bookmarkKey
+        let bookmark = try await payments.journal.read { try $0.bookmark(key) }
         return RecoveryProgress { progress in
-            progress.accounts = named
-            progress.awaitsExpiry = surveys.contains(.awaitsExpiry)
-            progress.isUpToDate = surveys.allSatisfy { $0 == .surveyed(isUpToDate: true) }
-            progress.conflicts = conflicts
+            progress.accounts = payments.knownAccounts.map(\.name.reported)
+            progress.isUpToDate = isUpToDate
+            progress.conflicts = payments.readings.status.conflicts.sorted()
             progress.obstacles = obstacles.map(SignerRefusal.init)
             progress.term = "\(term)"
-            progress.bookmark = WrittenJSON(start.json)
+            progress.bookmark = WrittenJSON(bookmark.json)
         }
     }
 
-    private func signatures(in step: RecoveryStep) async throws -> [ImportedSignature] {
-        let signatures = try (step.signatures ?? []).map(ImportedSignature.init)
-        for signature in signatures {
+    /// With each chain and sender in its usual spelling.
+    private func entries(in step: RecoveryStep) async throws -> LogExtract {
+        var extract = LogExtract(requests: step.requests ?? [])
+        _ = try extract.requests.map(ImportedRequest.init)
+        for var given in step.signatures ?? [] {
+            let signature = try ImportedSignature(given)
             guard let chain = try await payments.chain(named: signature.chain) else {
                 throw RequestError(
                     .outOfRange, "signatures", "contains a signature for a chain that the signer has no node for")
             }
-            _ = try chain.context.payer(signature.sender)
+            given.chainID = signature.chain.id
+            given.from = try chain.context.payer(signature.sender).address.description
+            extract.signatures.append(given)
         }
-        return signatures
+        return extract
     }
+}
 
-    /// Takes every lock before the first address is stopped. Other signers may send for some of them.
-    private func claim() async throws -> (claimed: [(any PayingChain, Payer)], obstacles: [SignerError]) {
-        var (claimed, obstacles) = ([(any PayingChain, Payer)](), [SignerError]())
-        for (chain, payer) in accounts {
-            do throws(SignerError) {
-                try payments.journal.claim(payer.address, on: await chain.context.nodes.chain())
-                claimed.append((chain, payer))
-            } catch {
-                guard error.isOf(.addressInUse) else { throw error }
-                obstacles.append(error)
-            }
-        }
-        return (claimed, obstacles)
-    }
+/// One of the signer's addresses, on a chain whose name is known.
+struct KnownAccount: Sendable {
+    let chain: any PayingChain
+    let payer: Payer
+    let name: AccountName
+}
 
-    /// - Returns: the obstacles.
-    private func confirm(_ accounts: [(any PayingChain, Payer)], in term: Term) async throws -> [SignerError] {
-        var obstacles: [SignerError] = []
-        for (chain, payer) in accounts {
-            do {
-                _ = try await chain.confirm(payer, .byAuditLog(), in: term)
-            } catch let error as SignerError where error.isOf(.needsConfirmation) {
-                obstacles.append(error)
-            }
+extension AccountName {
+    var reported: RecoveredAccount {
+        RecoveredAccount {
+            $0.chainID = chain.id
+            $0.address = address.description
         }
-        return obstacles
     }
 }
 
 extension Payments {
-    /// As a ``PaymentLog`` names them.
-    static func named(_ accounts: [(chain: any PayingChain, payer: Payer)]) async throws -> [RecoveredAccount] {
-        var named: [RecoveredAccount] = []
-        for (chain, payer) in accounts {
-            let name = try await chain.context.nodes.name()
-            named.append(
-                RecoveredAccount {
-                    $0.chainID = name.id
-                    $0.address = payer.address.description
-                })
+    /// Without a chain whose node has never responded, so that it holds up no other.
+    var knownAccounts: [KnownAccount] {
+        accounts.compactMap { chain, payer in
+            chain.context.nodes.expectedChain.map {
+                KnownAccount(chain: chain, payer: payer, name: AccountName(chain: $0, address: payer.address))
+            }
         }
-        return named
     }
 
-    func bookmarkKey() async throws -> Int64 { Bookmarks.key(caller: caller, accounts: try await Self.named(accounts)) }
+    var bookmarkKey: Int64 { Bookmark.key(caller: caller, accounts: knownAccounts.map(\.name.reported)) }
 }

@@ -9,8 +9,8 @@ import Session
 package import SignerAPI
 import TextFormats
 
-/// The steps of a recovery, as calls of `POST payments/recover`. `renclave payments recover` and a signer that catches
-/// up after a failover both take them, so both require the same evidence.
+/// The steps of `renclave payments recover`, as calls of `POST payments/recover`. A signer of an earlier release needs
+/// them all: it stops at the first one, waits for earlier transactions to expire, and takes the bookmark from the last.
 package struct RecoveryRun: Sendable {
     /// What the audit log has shown.
     package struct Outcome: Sendable {
@@ -20,8 +20,8 @@ package struct RecoveryRun: Sendable {
         package let conflicts: [String]
         /// Why the journal may still be incomplete.
         package let obstacles: [String]
-        package let hasOtherPayers: Bool
-        let hasReachedHead: Bool
+        /// The times of the first and the last entry that the journal has been compared with; 0 if unknown.
+        package let period: ClosedRange<Int64>?
         fileprivate let term: String
         fileprivate let bookmark: Bookmark?
     }
@@ -48,21 +48,19 @@ package struct RecoveryRun: Sendable {
         self.remark = remark
     }
 
-    /// Stops the signer, and imports what its journal may have lost. A gateway can have a lost request signed late, so
-    /// the log is read only after the expiry.
+    /// Imports what the journal lacks, and waits for its outcomes.
     package func importEntries(of log: PaymentLog, fromBookmark: Bool = true) async throws -> Outcome {
         let first = try await call(RecoveryStep())
-        remark("The signer won't make any payments until this recovery is complete.")
         let start = try await awaitExpiry(after: first)
-        let accounts = start.accounts
-        let known = (fromBookmark ? Bookmark(start.bookmark) : nil) ?? Bookmark()
+        let accounts = try start.accounts.map(AccountName.init)
+        var known = (fromBookmark ? Bookmark(start.bookmark) : nil) ?? Bookmark()
         var extract = known.unmatched
         let reading = try await log.read(after: known.position, of: accounts) { extract.append($0) }
         for page in (extract.rejections + extract.waits(at: .now)).pages(of: RecoveryStep.pageSize) {
             _ = try await call(RecoveryStep { $0.requests = page })
         }
-        let outages = reading.outages
-        let provesAbsence = accounts.contains { ChainName($0.chainID)?.evmID == nil }
+        let outages = [reading.failure].compactMap(\.self) + reading.outages
+        let provesAbsence = accounts.contains { $0.chain.evmID == nil }
         var conflicts: Set<String> = []
         for page in extract.signaturePages(of: RecoveryStep.pageSize) + [[]] {
             let answer = try await call(RecoveryStep { $0.signatures = page })
@@ -70,14 +68,15 @@ package struct RecoveryRun: Sendable {
             try await awaitOutcomes(after: answer, provesAbsence: provesAbsence)
         }
         let count = known.signatureCount + Int64(extract.signatures.count - known.unmatched.signatures.count)
+        known.advance(over: reading)
         return Outcome(
-            addresses: accounts.map(\.address), signatureCount: count, conflicts: conflicts.sorted(),
+            addresses: start.accounts.map(\.address), signatureCount: count, conflicts: conflicts.sorted(),
             obstacles: outages + reading.gaps + conflicts.sorted().map(Self.sentence(ofConflict:)),
-            hasOtherPayers: reading.hasOtherPayers, hasReachedHead: reading.position != nil, term: start.term,
+            period: known.period, term: start.term,
             bookmark: outages.isEmpty ? reading.position.map { Bookmark(position: $0, signatureCount: count) } : nil)
     }
 
-    /// Moves the bookmark, and lets the signer pay again if the log was complete.
+    /// Tells the signer whether the logs were complete.
     ///
     /// - Returns: all obstacles.
     package func finish(_ outcome: Outcome) async throws -> [String] {
@@ -127,5 +126,15 @@ package struct RecoveryRun: Sendable {
             answer = try await awaitExpiry(after: call(RecoveryStep()))
             if provesAbsence, count >= Self.quickSurveys { try await Task.sleep(until: next) }
         }
+    }
+}
+
+extension AccountName {
+    fileprivate init(_ account: RecoveredAccount) throws {
+        guard let chain = ChainName(account.chainID) else {
+            throw CommandFailure.failed("The signer serves an unknown chain. Upgrade this tool.")
+        }
+        try self.init(
+            chain: chain, address: chain.network.address(in: JSONNode(text: account.address, named: "address")))
     }
 }

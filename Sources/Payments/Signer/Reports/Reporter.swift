@@ -207,7 +207,7 @@ extension Records {
     /// - Parameter event: nil for the newest payments and all open ones.
     fileprivate func paymentsToReport(afterEvent event: Int64?) throws -> Set<Int64> {
         if let event {
-            let rows = try database.run("SELECT payment FROM events WHERE number > ?", [event])
+            let rows = try database.run("SELECT payment FROM events WHERE number > ? AND payment > 0", [event])
             return Set(try rows.map { try $0["payment"] as Int64 })
         }
         let newest = "SELECT number FROM payments ORDER BY number DESC LIMIT \(ReportCalls.mostPayments)"

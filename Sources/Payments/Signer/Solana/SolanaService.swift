@@ -39,6 +39,10 @@ struct SolanaService: ExpiringService {
         return SignedBytes(id: signature, bytes: [1] + signature + transaction.message)
     }
 
+    func isID(_ id: TransactionID, of transaction: SolanaChain.Transaction, by payer: Payer) -> Bool {
+        signed(transaction, with: id, by: payer) != nil
+    }
+
     func send(_ signed: SignedBytes, to node: Node) async throws(SignerError) { try await node.send(toSolana: signed) }
 
     func head(of node: Node) async throws(SignerError) -> Int64 { try await node.position(at: "confirmed").slot }

@@ -192,9 +192,9 @@ struct DepositSweep: Sendable {
         var last = try await route.mover.show(moveID(known))
         // No signer has watched it since the last run.
         for _ in 0..<Self.mostSurveys where !last.isFinal {
-            let survey = try await route.chain.survey(payer)
+            let isUpToDate = try await route.chain.lookUpMore(for: payer)
             last = try await route.mover.show(moveID(known))
-            guard survey == .surveyed(isUpToDate: false) else { break }
+            if isUpToDate { break }
         }
         return Self.isOver(last) ? known + 1 : known
     }
@@ -301,7 +301,7 @@ struct DepositSweep: Sendable {
             guard plan.stepWithoutBalances == nil else { return nil }
         }
         guard plan.isWorthSweeping(deposit) else { return nil }
-        if route.order.confirmsJournal { _ = try await route.chain.confirm(payer, .byOperator(lacking: nil), in: nil) }
+        if route.order.confirmsJournal { try await route.confirm(payer) }
         // No coins go to a deposit from which this signer may not send.
         try await route.chain.check(payer)
         let coins = plan.isCoin ? deposit : try await readCoins()

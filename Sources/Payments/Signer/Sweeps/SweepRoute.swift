@@ -46,6 +46,7 @@ struct SweepRoute: Sendable {
     /// The signer with the deposit wallets, and the one that pays the top-ups.
     let mover: SignerClient
     let funder: SignerClient
+    private let payments: Payments
     private let recipient: Party
     private var gasSource: Party?
 
@@ -72,10 +73,21 @@ struct SweepRoute: Sendable {
         self.order = order
         self.chain = chain
         self.minimum = minimum
+        payments = terms.payments
         mover = client
         funder = order.gasSigner ?? client
         recipient = try await Self.party(order.destination, on: names.chain, chain.context.client)
         if let gas = order.gasSource { gasSource = try await Self.party(gas, on: names.chain, chain.context.client) }
+    }
+
+    /// For `--confirm`. It reads the audit log only if the deposit can't send without that.
+    func confirm(_ deposit: Payer) async throws {
+        do {
+            _ = try await chain.confirm(deposit, lacking: nil)
+        } catch let error as SignerError where error.circumstance == .restoredJournal {
+            try await payments.confirmLog(accepting: error.sentence)
+            _ = try await chain.confirm(deposit, lacking: nil)
+        }
     }
 
     var destination: Address { recipient.payer.address }

@@ -32,6 +32,8 @@ struct TronService: ExpiringService {
         return SignedBytes(id: transaction.id, bytes: transaction.rawData.asField(1) + signature.asField(2))
     }
 
+    func isID(_ id: TransactionID, of transaction: TronTransaction, by payer: Payer) -> Bool { transaction.id == id }
+
     func send(_ signed: SignedBytes, to node: Node) async throws(SignerError) { try await node.send(toTron: signed) }
 
     func head(of node: Node) async throws(SignerError) -> Int64 { try await node.newestBlock(solid: false).number }

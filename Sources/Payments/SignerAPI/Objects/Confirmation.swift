@@ -17,7 +17,7 @@ package struct ConfirmationOrder: APIObject {
             "What to do with transactions that the node doesn't have."),
         Member(
             \.accept, "accept", Text().optional,
-            "After a failover: the error that named the audit log's gaps, to accept them."),
+            "The error that named the missing parts of the audit log, to accept them."),
     ]
 
     package init() {}

@@ -15,13 +15,20 @@ package struct ReportedEvent: APIObject {
     package static let members: [Member<Self>] = [
         Member(\.id, "id", Text(), "The event ID. Also serves as the cursor for fetching later events."),
         Member(
-            \.type, "type", Forms.word(StateName.allCases.map(type), rule: "`payment.` and a state"),
-            "The payment's state."),
+            \.type, "type",
+            Forms.word(
+                StateName.allCases.map(type) + [restored], rule: "`payment.` and a state, or `journal.restored`"),
+            "The payment's state. After `journal.restored`, send all unfinished payments again with the same IDs."),
         Member(\.timestamp, "timestamp", Forms.time, "When the payment changed."),
-        Member(\.data, "data", Forms.written("Payment", ReportedPayment.schema), "The payment at that time."),
+        Member(
+            \.data, "data", Forms.written("Payment", ReportedPayment.schema),
+            "The payment at that time. With `journal.restored`, it has no `id`."),
     ]
 
     package init() {}
+
+    /// The `type` of the event that says that the journal has gone back, and may have lost accepted payments.
+    package static let restored = "journal.restored"
 
     /// The `type` of an event for a payment in this state.
     package static func type(for state: StateName) -> String { "payment.\(state.rawValue)" }

@@ -52,7 +52,8 @@ package struct RecoveryProgress: APIObject {
     package static let members: [Member<Self>] = [
         Member(\.accounts, "accounts", List(Nested<RecoveredAccount>()), "One entry for each address on each chain."),
         Member(
-            \.awaitsExpiry, "awaits_expiry", Truth(), "Whether transactions from before the restore can still be mined."
+            \.awaitsExpiry, "awaits_expiry", Truth(),
+            "Always false. Earlier releases waited for transactions to expire."
         ),
         Member(\.isUpToDate, "up_to_date", Truth(), "False while the signer is still looking up transactions."),
         Member(\.conflicts, "conflicts", List(Text()), "The IDs that the journal already uses for different payments."),

@@ -47,10 +47,8 @@ package struct ErrorFields: APIObject {
 
 /// A signer's error, as its client gets it.
 package struct SignerRefusal: Error, Sendable {
-    /// The `field` of an error that lasts until the transactions from before a restore have expired.
-    package static let expiryField = "expiry"
-    /// The `field` of an error that needs a person after a failover.
-    package static let failoverField = "failover"
+    /// The `field` of an error that asks a person about a missing part of the audit log. Released tools know this word.
+    package static let missingLogField = "failover"
 
     static var form: Custom<Self> {
         Custom("Error", ErrorFields.schema) { node throws(RequestError) in
@@ -91,10 +89,10 @@ package struct SignerRefusal: Error, Sendable {
         reason == SignerError.Cause.needsConfirmation.rawValue && fields.field != LackingTransactions.field
     }
 
-    /// Whether a confirmation must wait until the transactions from before a restore have expired.
-    package var awaitsExpiry: Bool { fields.field == Self.expiryField }
-    /// Whether the signer has already done what `payments recover` would do.
-    package var isOfFailover: Bool { fields.field == Self.failoverField }
+    /// Whether a signer of an earlier release waits for the transactions from before a restore to expire.
+    package var awaitsExpiry: Bool { fields.field == "expiry" }
+    /// Whether a confirmation must name this very error.
+    package var isOfMissingLog: Bool { fields.field == Self.missingLogField }
 
     /// Whether the other payments of a list can still pass.
     package var isOfOnePayment: Bool {

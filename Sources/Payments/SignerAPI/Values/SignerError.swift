@@ -62,7 +62,11 @@ package struct SignerError: Error, Sendable {
 
     /// Cases that the signer handles differently, although clients see them under a more general reason.
     package enum Circumstance {
-        case feeLimitReached, awaitsExpiry, restoredJournal
+        case feeLimitReached
+        /// The journal may have gone back, and a part of the audit log is missing.
+        case restoredJournal
+        /// The address has used a nonce that the audit log may explain.
+        case unexplainedNonce
         /// The node didn't finish a trial in time, which can be due to this one payment.
         case slowSimulation
         /// The gateway or the enclave doesn't know a field of the signer's request.
@@ -260,11 +264,14 @@ package struct GatewayDecision: Sendable {
     /// Set if it needs approvals only for now.
     package let passingCondition: PassingCondition?
     package let approvalsNeeded: Int?
+    /// With `log_unread`: it becomes valid once the audit log has been read.
+    package let position: String?
 
     package init(
         lacksApprovals: Bool, isOfMaxFee: Bool, inboxRequest: String?, cause: String?, briefCause: String?,
-        passingCondition: PassingCondition?, approvalsNeeded: Int?
+        passingCondition: PassingCondition?, approvalsNeeded: Int?, position: String?
     ) {
+        self.position = position
         self.lacksApprovals = lacksApprovals
         self.isOfMaxFee = isOfMaxFee
         self.inboxRequest = inboxRequest

@@ -74,7 +74,7 @@ package enum PresentMembers {
     package static let call = Call(
         .get, "/enclave/members", "Returns the manifest that lists the current members, whose approvals count.",
         answer: .object(Fields(ManifestKeys.answer)), reasons: [.wrongState],
-        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
+        roles: [.monitor, .mnemonic, .seed, .member, .peer], needsEntry: false)
 
     /// `POST /enclave/members`.
     package static let tell = Call(

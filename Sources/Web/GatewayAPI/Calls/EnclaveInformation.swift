@@ -12,7 +12,7 @@ package struct EnclaveInformation: FieldSet {
     package static let call = Call(
         .get, "/enclave/info", "Returns the enclave's self-reported status.", answer: .object(Fields(keys)),
         access: .enclave,
-        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
+        roles: [.monitor, .mnemonic, .seed, .member, .peer], needsEntry: false)
 
     package let isHealthy = Field("healthy", Truth(), "As in `/health`.")
     package let version = Field("version", Text(), "The version of the enclave.")

@@ -51,6 +51,8 @@ package struct ErrorAnswer: FieldSet {
     package let rejectedBy = Field("rejected_by", Text().optional, "For `rejected`: the approver's name.")
     package let rejectionReason = Field("rejection_reason", Text().optional, "The reason that the approver gave.")
     package let listRejected = ListRejection.time.optional
+    package let position = Field(
+        "position", Text(1...64).optional, "For `log_unread`: the position to send once the logs have been read.")
     package let budget = Field("budget", Text().optional, "For `over_budget`: the budget's name.")
     package let left = Field("left", Text().optional, "The amount left in that budget, such as `0.5 ETH`.")
     package let retryAfter = Field(

@@ -13,7 +13,7 @@ package enum GenerateAttestation {
         body: .optional(Fields(request)), sample: #"'{"nonce":"00ff"}'"#,
         answer: .wrapped("GenerateAttestationResponse", Fields(answer)),
         reasons: [.wrongState, .manifestMismatch, .measurementMismatch],
-        roles: [.seed, .member, .peer], needsEntry: false)
+        roles: [.mnemonic, .seed, .member, .peer], needsEntry: false)
 
     /// The request.
     static let request = Request()

@@ -96,7 +96,7 @@ package enum Service {
         package static let call = Call(
             .get, "/info", "Shows the service's capabilities, even when the enclave is not responding.",
             option: ("verbose", "Adds `installation`."), answer: .object(Fields(keys)), access: .gateway,
-            roles: [.monitor, .seed, .member, .peer], needsEntry: false)
+            roles: [.monitor, .mnemonic, .seed, .member, .peer], needsEntry: false)
 
         package let version = Service.version
         package let service = Field("service", Text(), "A constant that older clients use to recognize the service.")
@@ -128,5 +128,5 @@ package enum Service {
     package static let openAPI = Call(
         .get, "/openapi.json", "Returns this API as an OpenAPI 3.1 document.",
         answer: .document("application/json"), access: .gateway,
-        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
+        roles: [.monitor, .mnemonic, .seed, .member, .peer], needsEntry: false)
 }

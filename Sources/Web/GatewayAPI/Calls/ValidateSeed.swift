@@ -11,7 +11,7 @@ package enum ValidateSeed {
         .post, "/validate-seed",
         "Checks whether a phrase is valid. An invalid phrase returns a normal response, not an error.",
         body: .required(Fields(request)), sample: #"'{"seed_phrase":"…"}'"#, answer: .object(Fields(answer)),
-        roles: [.seed], needsEntry: false)
+        roles: [.mnemonic, .seed], needsEntry: false)
 
     /// The request.
     static let request = Request()

@@ -48,9 +48,10 @@ extension Script where World == SimulatedEVM {
     /// A reorg undoes a transaction that the signer never identified, and a refused payment then asks for its nonce.
     func freeNonceUnderNewerAttempt() async throws {
         let (unknown, later, refused) = (invoice(of: 1), invoice(of: 2), invoice(of: 4, continues: false))
+        gateway.logState = .hidden
         try await mineWithoutSigner(unknown)
         try await reach("nonce 0 is unexplained") { try payment(unknown).state.name == .outcomeUnknown }
-        try await ask(.confirm(.byOperator(lacking: nil)))
+        try await ask(.confirm(nil))
         try await pay(later)
 
         chain.reorganize(depth: 1, returnsToPool: false)

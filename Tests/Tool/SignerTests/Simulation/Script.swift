@@ -114,25 +114,23 @@ final class Script<World: SimulatedWorld> {
         try await reach("the operator has a reply") { !simulation.inFlight.contains("operator") }
     }
 
-    /// Starts a new signer from the last backup, or with an empty journal.
+    /// Starts a new signer from the last backup, or with an empty journal. It can't read the audit log yet.
     func replaceDisk(withBackup: Bool) throws {
+        gateway.logState = .unreachable
         try simulation.loseDisk(withBackup: withBackup)
         try simulation.startSigner()
     }
 
-    /// Stops the signer, waits until earlier transactions have expired, and imports the audit log.
+    /// The signer imports the audit log, but a gap keeps it from resuming.
     func beginRecovery() async throws {
-        try await ask(signer.recoveryRequest(for: []))
-        try await reach("earlier transactions have expired") {
-            try simulation.request(.survey, for: "expiry")
-            return signer.engine?.family.awaitsExpiry == false
-        }
-        try await ask(signer.recoveryRequest(for: gateway.log))
+        gateway.logState = .partial
+        _ = try simulation.readLog()
         try await ask(.survey)
     }
 
     func finishRecovery() async throws {
-        try await ask(.confirm(.byAuditLog()))
+        gateway.logState = .complete
+        _ = try simulation.readLog()
         try await reach("the recovery is complete", within: 0) { signer.engine?.isRestored == false }
     }
 }

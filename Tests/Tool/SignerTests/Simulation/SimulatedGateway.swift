@@ -2,14 +2,14 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import GatewayAccess
-import TextFormats
-
 @testable import NodeCache
 @testable import PaymentEngine
 @testable import PaymentJournal
 @testable import Signer
 @testable import SignerAPI
+import TextFormats
 
 /// An enclave with its audit log, behind a gateway that can fail, or keep a signature and claim a refusal.
 final class SimulatedGateway<World: SimulatedWorld> {
@@ -27,6 +27,20 @@ final class SimulatedGateway<World: SimulatedWorld> {
         case honest, unsupported, lies
     }
 
+    /// What a reading of its audit log gets.
+    enum LogState {
+        case complete
+        /// Every entry that matters, but also a gap.
+        case partial
+        /// A refusal that lasts.
+        case hidden
+        case unreachable
+    }
+
+    var logState = LogState.complete
+    var checksPositions = true
+    private var floors = LogFloors(gateway: "0")
+    private var startCount = 0
     var hints = Hints.honest
     /// The calls that count against the caller's rate.
     private(set) var callCount = 0
@@ -49,6 +63,19 @@ final class SimulatedGateway<World: SimulatedWorld> {
     init(_ chain: SimulatedChain, dice: Dice) {
         self.chain = chain
         self.dice = dice
+    }
+
+    func restart() {
+        startCount += 1
+        floors = LogFloors(gateway: "\(startCount)")
+    }
+
+    private func claim(in request: SignatureOrder<Family>) -> LogClaim? {
+        request.positions.map { LogClaim(chain: World.name, address: "payer", positions: $0) }
+    }
+
+    func admits(_ request: SignatureOrder<Family>) -> Bool {
+        !checksPositions || claim(in: request).map(floors.admits) ?? true
     }
 
     func hasSigned(_ id: String) -> Bool { log.contains { $0.id == id } }
@@ -139,7 +166,18 @@ final class SimulatedGateway<World: SimulatedWorld> {
     }
 
     /// - Parameter orders: by their ids, for the audit log.
-    func sign(
+    func answer(to request: SignatureOrder<Family>, orders: [String: Order<Family>], at now: Moment) -> Event<Family> {
+        guard admits(request) else {
+            return .signed(.failure(Refusals.refusal(409, "log_unread", #","position":"\#(floors.position)""#)))
+        }
+        let count = log.count
+        let result = sign(request, orders: orders, at: now)
+        if log.count > count, request.id != nil { _ = floors.release(by: "payer", under: claim(in: request)) }
+        return .signed(
+            result, rejections: rejections(for: request), position: (try? result.get()).map { _ in floors.position })
+    }
+
+    private func sign(
         _ request: SignatureOrder<Family>, orders: [String: Order<Family>], at now: Moment
     ) -> Result<SignedBytes, SignerError> {
         callCount += 1

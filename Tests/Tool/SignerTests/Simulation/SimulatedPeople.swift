@@ -36,7 +36,7 @@ final class SimulatedPeople {
     var rulesVersion = 1
     var isInboxFull = false
     /// The audit log's waits and rejections.
-    private(set) var log: [(id: String, note: String?, isRejection: Bool)] = []
+    private(set) var log: [(id: String, note: String?, isRejection: Bool, isPassing: Bool)] = []
     /// The IDs that a person has rejected, and nobody has approved since.
     private(set) var barred: Set<String> = []
     /// The IDs that were approved after a rejection.
@@ -103,7 +103,7 @@ final class SimulatedPeople {
         entries.append(
             Entry(request: request, note: note, rulesVersion: rulesVersion, isPassing: isPassing, list: list))
         if !isPassing || requiresApprovals { asked.insert(id) } else { passingCount += 1 }
-        log.append((id, note, false))
+        log.append((id, note, false, isPassing && !requiresApprovals))
         return .waits(request: Hex.encode(request))
     }
 
@@ -118,7 +118,7 @@ final class SimulatedPeople {
         if decided.state == .rejected {
             barred.insert(id)
             barredUnseen.remove(id)
-            log.append((id, entry.note, true))
+            log.append((id, entry.note, true, false))
         } else if barred.remove(id) != nil {
             reconsidered.insert(id)
         }
@@ -136,7 +136,7 @@ final class SimulatedPeople {
             for place in entries.indices where isOpen(entries[place]) {
                 inbox[id]?[place].state = .rejected
                 inbox[id]?[place].listTime = now
-                log.append((id, entries[place].note, true))
+                log.append((id, entries[place].note, true, false))
             }
             // A row that was singled out has a decision of its own.
             guard entries.allSatisfy({ $0.list != nil }) else { continue }

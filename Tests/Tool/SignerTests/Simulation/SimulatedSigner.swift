@@ -79,27 +79,24 @@ final class SimulatedSigner<World: SimulatedWorld> {
     }
 
     func recoveryRequest(for log: [LoggedSignature<Family>]) throws -> EngineRequest<Family> {
-        let plan = try records.plan(recovering: log, into: account, finalCount: engine?.family.stored.finalCount ?? 0)
+        let plan = try records.plan(recovering: log, into: account, finalCount: engine?.family.stored.finalCount ?? 0) {
+            World.sign($1).id == $0
+        }
         return .recover(plan.payments, loggedSlots: Set(log.compactMap(\.slot)))
     }
 
     /// Takes the journal of a primary as it is now.
     func replicate(_ primary: SimulatedSigner) throws { database = try primary.database.copied() }
 
-    func takeBackup() throws {
+    /// - Parameter isMarked: false for a snapshot of the disk.
+    func takeBackup(isMarked: Bool = true) throws {
         let copy = try database.copied()
-        try Records(database: copy).markAsRestored()
+        if isMarked { try Records(database: copy).markAsRestored() }
         backup = copy
     }
 
-    /// - Returns: whether a backup takes the journal's place.
-    func loseDisk(withBackup: Bool) throws -> Bool {
+    func loseDisk(withBackup: Bool) throws {
         crash()
-        guard withBackup, let backup else {
-            database = try Self.emptyJournal()
-            return false
-        }
-        database = try backup.copied()
-        return true
+        database = try (withBackup ? backup : nil)?.copied() ?? Self.emptyJournal()
     }
 }

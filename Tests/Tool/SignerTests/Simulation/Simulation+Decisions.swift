@@ -115,8 +115,6 @@ extension Simulation {
         if dice.chance(2) { try signer.takeBackup() }
         guard dice.chance(0.4) else { return }
         try loseDisk(withBackup: dice.chance(60))
-        // A new journal for an unused account can't know that it needs a recovery.
-        if chain.signed.isEmpty { people.asked = [] }
     }
 
     private func checkDecisions(of people: SimulatedPeople) throws {

@@ -129,8 +129,8 @@ extension Simulation {
             if tick % 16 == 0 { chain.finalize(chain.head.number - (isCalm ? 2 : 18)) }
         }
         try checkChain()
-        if tick % 20 == 10 { try recoverIfNeeded(isCalm: isCalm) }
-        if !awaitsRecovery { try requestPayments(count, repeats: repeatsList && tick % 20 == 0) }
+        if tick % 20 == 10, signer.engine != nil { _ = try readLog() }
+        try requestPayments(count, repeats: repeatsList && tick % 20 == 0)
         try await advance()
     }
 
@@ -192,33 +192,6 @@ extension Simulation {
         try request(.cancel(payment), for: id)
     }
 
-    /// Does what `renclave payments recover` does. It confirms at once, without waiting for the outcomes.
-    private func recoverIfNeeded(isCalm: Bool) throws {
-        guard let engine = signer.engine, !inFlight.contains(Self.operatorName) else { return }
-        let isBlocked = awaitsRecovery || engine.isRestored || engine.family.stored.blocksPayments(withIDs: true)
-        guard isBlocked || isCalm && invoices.reported.values.contains(.outcomeUnknown) else { return }
-        guard !engine.family.awaitsExpiry else {
-            try request(signer.recoveryRequest(for: []), for: Self.operatorName)
-            return try request(.survey, for: Self.operatorName)
-        }
-        seen["recovery", default: 0] += 1
-        let generation = signer.generation
-        try importRequests()
-        try request(signer.recoveryRequest(for: gateway.log), for: Self.operatorName)
-        guard generation == signer.generation else { return }
-        awaitsRecovery = false
-        try request(.confirm(.byAuditLog()), for: Self.operatorName)
-    }
-
-    private func importRequests() throws {
-        for entry in gateway.people?.log ?? [] {
-            let review =
-                entry.isRejection
-                ? Review(rejections: [Rejection(note: entry.note)]) : Review(exposure: .held)
-            try signer.records.addRecovered(review, of: PaymentID(entry.id), caller: "")
-        }
-    }
-
     /// Does what the guide says about a nonce that only cancelled or rejected payments have, and that holds up others.
     private func fillUnwantedNonce() throws {
         let nonce = chain.head.count
@@ -252,6 +225,8 @@ extension Simulation {
         }
         node.faults = faults
         gateway.keeps = dice.chance(30) ? 6 : 0
+        gateway.logState = dice.chance(70) ? .complete : dice.chance(70) ? .hidden : .unreachable
+        if dice.chance(10) { gateway.restart() }
         gateway.isLocked = dice.chance(5)
         gateway.isFrozen = dice.chance(8)
         frozenSince = gateway.isFrozen ? frozenSince ?? now : nil
@@ -280,13 +255,14 @@ extension Simulation {
         seen["lost disk", default: 0] += 1
         crash()
         hasLostJournal = true
-        if try !signer.loseDisk(withBackup: withBackup) { awaitsRecovery = true }
+        try signer.loseDisk(withBackup: withBackup)
         try invoices.forgetReports(restored: signer.payment(withID:))
     }
 
     private func endFaults() {
         node.faults = SimulatedNode.Faults()
         gateway.keeps = 0
+        gateway.logState = .complete
         gateway.isLocked = false
         gateway.isFrozen = false
         frozenSince = nil

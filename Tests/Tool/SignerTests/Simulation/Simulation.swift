@@ -73,8 +73,8 @@ final class Simulation<World: SimulatedWorld> {
     var screening: SimulatedScreening?
     /// Set once the disk was lost, because a recovery then repeats the past.
     var hasLostJournal = false
-    /// Set while the journal is empty after a loss. The operator then keeps the clients away.
-    var awaitsRecovery = false
+    /// When this process has first read the audit log.
+    var firstReading: Moment?
     /// How many invoices the client has requested so far.
     var requestedCount = 0
     /// The ids that the client no longer wants paid.
@@ -106,7 +106,9 @@ final class Simulation<World: SimulatedWorld> {
 
     func startSigner() throws {
         try signer.start(at: now)
+        firstReading = nil
         try deliver(.started)
+        if signer.engine != nil { _ = try readLog() }
     }
 
     func crash() {
@@ -164,10 +166,9 @@ final class Simulation<World: SimulatedWorld> {
             guard signer.engine?.isRestored != true else {
                 throw Violation(description: "a restored journal has signed")
             }
-            try checkScreening(of: order)
+            if gateway.admits(order) { try checkScreening(of: order) }
             // The request has left, so a crash no longer stops the signature.
-            let result = gateway.sign(order, orders: invoices.orders, at: now)
-            post(.event(.signed(result, rejections: gateway.rejections(for: order))))
+            post(.event(gateway.answer(to: order, orders: invoices.orders, at: now)))
         case .rebroadcast where frozenSince.map({ now.hasReached($0.adding(.seconds(4))) }) == true:
             throw Violation(description: "a transaction was broadcast during a freeze")
         default: post(.action(action))
@@ -185,7 +186,7 @@ final class Simulation<World: SimulatedWorld> {
         messages.insert((due, signer.generation, message), at: messages.firstIndex { $0.due > due } ?? messages.count)
     }
 
-    private func perform(_ action: EngineAction<Family>) async -> Event<Family>? {
+    private func perform(_ action: EngineAction<Family>, isCurrent: Bool) async throws -> Event<Family>? {
         switch action {
         case .quote(let job, let request, _, _):
             do throws(SignerError) {
@@ -199,6 +200,7 @@ final class Simulation<World: SimulatedWorld> {
         case .rebroadcast(let broadcast):
             return .rebroadcastEnded(await World.send(broadcast, to: node))
         case .survey(let request): return .surveyed(await World.survey(request, at: node))
+        case .readLog: return isCurrent ? .logRead(try readLog()) : nil
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.isFrozen)
         case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
         case .withdraw(let ids): return .withdrawalEnded(ids: gateway.withdraw(ids))
@@ -217,7 +219,8 @@ final class Simulation<World: SimulatedWorld> {
             case .action(let action):
                 let before = node.callCount
                 node.setClock(to: now)
-                if let event = await perform(action), next.generation == signer.generation {
+                let event = try await perform(action, isCurrent: next.generation == signer.generation)
+                if let event, next.generation == signer.generation {
                     post(.event(event), calls: node.callCount - before)
                 }
             case .event(let event): if next.generation == signer.generation { try deliver(event) }

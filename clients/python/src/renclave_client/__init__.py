@@ -24,11 +24,12 @@ from .errors import (
     UnknownCursor,
     UnknownPayment,
 )
-from .results import Balance, Budget, Event, EventPage, Forecast, Payment, Signed
+from .results import JOURNAL_RESTORED, Balance, Budget, Event, EventPage, Forecast, Payment, Signed
 from .signer import Signer
 from .webhook import InvalidWebhook, verify_webhook
 
 __all__ = [
+    "JOURNAL_RESTORED",
     "ApprovalRequired", "Balance", "Budget", "CannotCancel", "Event", "EventPage", "Forecast", "ForgedAnswer",
     "IdConflict", "InsufficientFunds", "InvalidRequest", "InvalidWebhook", "NodeRefused", "NotAuthorized",
     "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget", "Payment", "PaymentClosed", "Rejected",

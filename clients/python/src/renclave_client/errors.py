@@ -48,7 +48,7 @@ class InvalidRequest(RenclaveError):
         "bad_nonce", "not_a_setup_document", "debug_enclave", "bad_signature", "bad_ciphertext", "bad_rules",
         "unknown_request", "request_closed", "other_run", "grant_used", "grant_ended", "grant_in_force",
         "handover_used", "handover_late", "handover_for_other_run", "unlisted_machine", "other_level", "own_machine",
-        "unknown_proposal", "proposal_closed", "inbox_full",
+        "unknown_proposal", "proposal_closed", "inbox_full", "log_unread",
     )
 
 

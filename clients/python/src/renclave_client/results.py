@@ -80,17 +80,21 @@ class Payment(Result):
     """A caution about the recipient, such as an address that looks like a named one. Only `pay` returns it."""
 
 
+JOURNAL_RESTORED = "journal.restored"
+"""The `type` of the event after which you must send all unfinished payments again, with the same IDs."""
+
+
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Event(Result):
-    """A change of a payment's `state`, `final` or `request`."""
+    """A change of a payment's `state`, `final` or `request`, or the news that the journal has gone back in time."""
 
     id: str
     """The cursor to store once the event is handled."""
     type: str
-    """Names the new state, such as `payment.mined`."""
+    """Names the new state, such as `payment.mined`, or is `JOURNAL_RESTORED`."""
     timestamp: str
     data: Payment
-    """The payment at the time of the event."""
+    """The payment at the time of the event. With `JOURNAL_RESTORED`, it has no `id`."""
 
     @classmethod
     def read(cls, body: Mapping[str, Any]) -> Self:

@@ -84,9 +84,6 @@ spec:
             - --tls-cert=/signer-tls/tls.crt
             - --tls-key=/signer-tls/tls.key
             {{- end }}
-            {{- if $signer.database.fenced }}
-            - --database-fenced
-            {{- end }}
             {{- range $signer.arguments }}
             - {{ . | quote }}
             {{- end }}

@@ -143,7 +143,7 @@ struct PaymentsConfirmCommand: ToolCommand {
     @Flag(help: "Confirm without asking.")
     var yes = false
 
-    @Flag(help: "After a database failover, confirm even if the audit log is incomplete. --yes doesn't imply this.")
+    @Flag(help: "Confirm even if a part of the audit log is missing. --yes doesn't imply this.")
     var acceptGaps = false
 
     @Flag(help: "Print one JSON object: confirmed.")
@@ -153,17 +153,12 @@ struct PaymentsConfirmCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        if !yes {
-            session.output.remark(SignerAccessOptions.doubt)
-            session.output.remark(
-                "After a database failover, confirm only if the old primary is stopped for good. Otherwise, another "
-                    + "signer could pay the same IDs through it.")
-        }
+        if !yes { session.output.remark(SignerAccessOptions.doubt) }
         try Confirmation.ask("Have you checked this?", isGiven: yes, in: session)
         let answer = try await signer.withClient(in: session) { client in
             do {
                 return try await client.confirm(lacking: lacking, remarkingOn: session.output)
-            } catch let refusal as SignerRefusal where refusal.isOfFailover {
+            } catch let refusal as SignerRefusal where refusal.isOfMissingLog {
                 guard acceptGaps || !yes else {
                     throw CommandFailure.failed(
                         refusal.sentence,
@@ -205,7 +200,7 @@ extension LackingTransactions: EnumerableFlag {
 }
 
 extension SignerClient {
-    /// Waits out the expiry on Solana and Tron.
+    /// A signer of an earlier release first waits out the expiry on Solana and Tron.
     func confirm(
         lacking: LackingTransactions? = nil, accepting gaps: SignerRefusal? = nil, remarkingOn output: CommandOutput
     ) async throws -> ConfirmedAddresses {

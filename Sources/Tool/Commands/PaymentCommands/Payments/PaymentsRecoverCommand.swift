@@ -18,11 +18,11 @@ import VerifiedLog
 /// `renclave payments recover`
 struct PaymentsRecoverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recover", abstract: "Rebuild a lost or outdated journal from the audit log.",
+        commandName: "recover", abstract: "Compare the journal with the audit log, including archived files.",
         discussion: """
-            Verifies the audit log, looks up each signed transaction on the node, and lists the payments that it can't \
-            resolve. It doesn't send any transactions. If you pass no files, it fetches the logs from the gateway, \
-            starting at the journal's last known place in them.
+            A signer imports what the gateways' logs have by itself. This command also reads files and archives, looks \
+            up each imported transaction on the node, and lists the payments that it can't resolve. It doesn't send \
+            any transactions.
             """,
         examples: ["renclave payments recover", "renclave payments recover audit.jsonl.1 audit.jsonl"])
 
@@ -49,7 +49,7 @@ struct PaymentsRecoverCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        // The first call stops the signer, so mistakes in the command line must show before it.
+        // The first call stops a signer of an earlier release, so mistakes in the command line must show before it.
         let access = signer.access
         let manifests = try access.own.savedManifests(in: session)
         guard !manifests.isEmpty else { throw QuorumOptions.missing }
@@ -71,11 +71,6 @@ struct PaymentsRecoverCommand: ToolCommand {
     ) async throws -> CommandStatus {
         let run = RecoveryRun(call: client.recover) { session.output.remark($0) }
         let outcome = try await run.importEntries(of: log, fromBookmark: files.isEmpty && !wholeLog)
-        if outcome.hasOtherPayers {
-            session.output.remark(
-                "Warning: The audit log contains Solana or Tron payments from addresses that this signer doesn't "
-                    + "serve. If those addresses use this journal, also run the recovery with their wallets and nodes.")
-        }
         let obstacles = try await run.finish(outcome)
         let unsettled = try await unsettled(at: client, among: outcome.addresses)
         try report(outcome, unsettled: unsettled, obstacles: obstacles, in: session)
@@ -113,7 +108,11 @@ struct PaymentsRecoverCommand: ToolCommand {
             return try session.output.json(result.line)
         }
         let signed = "\(count) signed \(count == 1 ? "transaction" : "transactions")"
-        var lines = ["The audit log contains \(signed) from this signer's addresses. Nothing was sent."]
+        let period = outcome.period.map { times in
+            let start = times.lowerBound == 0 ? "" : " from \(Moment(milliseconds: times.lowerBound).text)"
+            return "\(start) to \(Moment(milliseconds: times.upperBound).text)"
+        }
+        var lines = ["The audit log\(period ?? "") has \(signed) from this signer's addresses. Nothing was sent."]
         if !unsettled.isEmpty {
             lines.append("Not settled:")
             lines += unsettled.map { "  \(($0.handle ?? "").quoted) \($0.words)" }
@@ -122,12 +121,14 @@ struct PaymentsRecoverCommand: ToolCommand {
             lines.append(
                 "The journal has every payment ID, but some outcomes are unknown. Those IDs won't be paid again.")
         } else if obstacles.isEmpty {
-            lines.append("The journal is complete. Send your lists again: only unpaid IDs will be paid.")
+            lines.append(
+                "The journal has every payment of that period. Send your lists again: those IDs won't be paid twice.")
         } else {
             lines += ["The journal may still be incomplete."] + obstacles.map { "  \($0)" }
             lines.append(
-                "Run this again with complete logs, adding --archive FOLDER for archived files. If you are sure that "
-                    + "no paid ID is missing from the journal, run: renclave payments confirm\(signer.repeated)")
+                "Run this again with complete logs, adding --archive FOLDER for archived files. If the signer has "
+                    + "stopped, and no paid ID is missing from the journal, run: "
+                    + "renclave payments confirm\(signer.repeated)")
         }
         try session.output.lines(lines)
     }

@@ -259,12 +259,10 @@ struct SendCommand: ToolCommand {
     /// Only a person may vouch for the journal: `--yes` would turn a lost journal into a second payment of the list.
     private func clear(_ obstacle: SignerRefusal, through client: SignerClient, in session: CommandSession) async throws
     {
-        guard obstacle.needsConfirmation, !obstacle.isOfFailover, session.input.isTerminal, !yes else { throw obstacle }
-        let risk =
-            "If its records were lost or restored, or another signer has paid from this wallet, an ID could be "
-            + "paid twice. Run renclave payments recover to find paid IDs in the audit log. Confirm only if this "
-            + "signer knows about every payment that you might send again."
-        for line in [obstacle.sentence, risk] { session.output.remark(line) }
+        guard obstacle.needsConfirmation, !obstacle.isOfMissingLog, session.input.isTerminal, !yes else {
+            throw obstacle
+        }
+        for line in [obstacle.sentence, SignerAccessOptions.doubt] { session.output.remark(line) }
         try Confirmation.ask("Have you checked this?", isGiven: false, in: session)
         _ = try await client.confirm(remarkingOn: session.output)
     }

@@ -19,9 +19,8 @@ import Wallets
 struct SignerAccessOptions: ParsableArguments {
     /// What a person vouches for with `payments confirm`.
     static let doubt =
-        "If the journal was lost, restored or replaced, IDs that were already paid could be paid again. "
-        + "renclave payments recover finds them in the audit log. Confirm only if the journal has every "
-        + "earlier payment that you might send again."
+        "The signer reads the audit log first. Confirm only if no transaction that is missing from both that log and "
+        + "the journal has paid an ID that you might send again."
 
     @OptionGroup var running: SignerURLOptions
 
@@ -72,6 +71,11 @@ struct SignerAccessOptions: ParsableArguments {
             if !isForOwnSigner, let client = try running.client(patience: patience, in: session) {
                 return try await body(client)
             }
+            if session.environment(SignerURLOptions.variable)?.isEmpty == false {
+                session.output.remark(
+                    "Note: With these options, this command has its own signer, and doesn't use "
+                        + "\(SignerURLOptions.variable).")
+            }
             var options = try await options(waiting: patience.waiting, in: session)
             let gate = SendingGate()
             options.sending.gate = gate
@@ -93,10 +97,10 @@ struct SignerAccessOptions: ParsableArguments {
     }
 
     func failure(_ refusal: SignerRefusal) -> CommandFailure {
-        guard refusal.needsConfirmation, !refusal.isOfFailover else { return refusal.failure }
+        guard refusal.needsConfirmation, !refusal.isOfMissingLog else { return refusal.failure }
         return .failed(
-            "\(refusal.sentence) \(Self.doubt)",
-            hint: "Run renclave payments recover\(repeated). Or, to confirm, run: renclave payments confirm\(repeated)")
+            refusal.sentence,
+            hint: "If none of them has paid an ID that you might send again, run: renclave payments confirm\(repeated)")
     }
 
     /// The options with which another command reaches the same signer. URLs hold secrets, so `URL` stands for them.

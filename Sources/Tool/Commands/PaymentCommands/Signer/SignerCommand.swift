@@ -90,10 +90,7 @@ struct SignerCommand: ToolCommand {
             valueName: "amount"))
     var lowBalance: [String] = []
 
-    @Flag(
-        help: ArgumentHelp(
-            "Resume payments after a database failover without a confirmation. Use it only if your database service "
-                + "shuts off the old primary before it promotes a replica."))
+    @Flag(help: "Has no effect. The signer always resumes after a database failover.")
     var databaseFenced = false
 
     @OptionGroup var journal: JournalOptions
@@ -142,13 +139,7 @@ struct SignerCommand: ToolCommand {
                 payment uses its nonce.
                 """)
         }
-        if databaseFenced {
-            guard case .postgres = options.sending.state else {
-                throw CommandFailure.misuse("--database-fenced requires a PostgreSQL URL in --state.")
-            }
-        }
         options.sending.followsLog = true
-        options.sending.isDatabaseFenced = databaseFenced
         options.sending.requiresID = requireId
         try addWebhookAndScreening(to: &options, with: &reloader, in: session)
         options.lowBalances = try lowBalance.map { try TypedAmount($0, in: "--low-balance") }

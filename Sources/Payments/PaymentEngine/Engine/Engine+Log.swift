@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import GatewayAPI
+import NodeCache
+import SignerAPI
+
+// What the readings of the audit log mean for the jobs and the payments. `LogStanding.swift` decides.
+
+extension Engine {
+    /// Each gateway of a fleet can refuse once, and another journal can come first several times.
+    private static var mostReadingsOfJob: Int { 2 * LogClaim.mostPositions }
+
+    func requireCompleteJournal() throws(SignerError) {
+        if let obstacle = standing.obstacle { throw obstacle }
+    }
+
+    // MARK: Readings
+
+    /// For a nonce that the journal doesn't know. The job then repeats its step.
+    ///
+    /// - Returns: false if its last reading has found nothing.
+    mutating func beginReading() -> Bool {
+        guard case .ready = job.stage, job.importCount != importCount, job.readingCount < Self.mostReadingsOfJob else {
+            return false
+        }
+        noteReading(offering: nil)
+        return true
+    }
+
+    mutating func readLog(before signing: Job<Family>.Signing, offering position: String?) throws(SignerError) {
+        guard job.readingCount < Self.mostReadingsOfJob else { throw .overtaken }
+        job.stage = .readingLog(signing, since: now)
+        noteReading(offering: position)
+    }
+
+    private mutating func noteReading(offering position: String?) {
+        job.readingCount += 1
+        job.importCount = importCount
+        standing.requireFreshReading(offering: position)
+    }
+
+    mutating func readingEnded(with report: LogReport) {
+        let hasPosition = standing.endReading(failed: report.failure != nil, at: now)
+        take(report)
+        guard !standing.wantsReading, let active = jobs.first else { return }
+        if case .ready(let progress) = active.stage { job.stage = .ready(progress.withoutDraft) }
+        guard case .readingLog(let signing, let start) = active.stage else { return }
+        // Later, its fee, its expiry and its screening may be out of date.
+        let isUnchanged = active.importCount == importCount && !now.hasReached(start.adding(.seconds(2)))
+        continueJob { engine throws(SignerError) in
+            if hasPosition, isUnchanged, let payment = engine.book[signing.key] {
+                return try engine.requestSignature(signing, of: payment)
+            }
+            if let start = signing.requested { engine.updateReview { $0.endRequest(begunAt: start, waitingAs: nil) } }
+            guard hasPosition else { throw .unreadableLog(report.failure ?? "") }
+            // The payment may be paid already, or its slot may be taken.
+            engine.job.quote = .missing
+            engine.job.stage = .ready(.new)
+        }
+    }
+
+    mutating func take(_ report: LogReport) {
+        guard standing.take(report) else { return }
+        importCount += 1
+        stopWaitingPayments(as: .stopped)
+        watch.noteActivity(at: now)
+        watch.hurry()
+    }
+
+    // MARK: Operators
+
+    mutating func check() throws(SignerError) {
+        try requireCompleteJournal()
+        try compareWithChain()
+    }
+
+    mutating func compareWithChain() throws(SignerError) {
+        guard try quote(for: nil) != nil else { return }
+        try family.requireMatchingChain(forID: true)
+        finish(.success(.recorded))
+    }
+
+    mutating func confirm(lacking: LackingTransactions?) throws(SignerError) {
+        try requireCompleteJournal()
+        guard let quote = try quote(for: nil) else { return }
+        // A person must vouch only for what the audit log doesn't explain.
+        if (try? family.requireMatchingChain(forID: true)) == nil, beginReading() { return }
+        let result = try family.confirm(lacking: lacking, by: quote, in: book)
+        apply(result.findings)
+        if result.stopsWaitingPayments { stopWaitingPayments(as: .rejected) }
+        watch.noteActivity(at: now)
+        watch.hurry()
+        finish(.success(.confirmed(ended: result.ended)))
+    }
+
+    private enum End {
+        case stopped, rejected
+    }
+
+    /// An old journal shows as waiting what may have been paid or cancelled since. Only a client may continue that.
+    private mutating func stopWaitingPayments(as end: End) {
+        for payment in book.payments.values {
+            // Once its transaction has expired, it must not be rebuilt by itself either.
+            if Family.transactionsExpire, case .sent = payment.state, case .sending = payment.phase {
+                book.update(payment.key) { $0.stopSending() }
+            }
+            guard case .waiting(let own, let continues) = payment.phase else { continue }
+            let isWaiting = payment.state.name == .waiting
+            if end == .rejected, isWaiting {
+                book.update(payment.key) { $0.phase = .rejected(.outOfSync) }
+            } else if continues {
+                let cause = isWaiting ? Refusal.stopped(request: own?.request) : own
+                book.update(payment.key) { $0.phase = .waiting(cause, continues: false) }
+            }
+        }
+    }
+}
+
+extension Refusal {
+    fileprivate static let outOfSync = Refusal(
+        reason: SignerError.Cause.needsConfirmation.rawValue,
+        explanation: """
+            The payment was waiting while the journal was out of sync with the chain. If it hasn't been paid, send it \
+            again.
+            """)
+
+    fileprivate static func stopped(request: String?) -> Refusal {
+        Refusal(
+            reason: SignerError.Cause.needsConfirmation.rawValue,
+            explanation: """
+                The payment has stopped, because the journal was restored and may have lost its cancellation. To \
+                continue it, send it again with the same ID.
+                """, request: request)
+    }
+}
+
+extension SignerError {
+    fileprivate static let overtaken = SignerError(
+        .failed, .busy, "Another signer keeps signing for this address.", hint: "send all payments through one signer")
+
+    fileprivate static func unreadableLog(_ cause: String) -> SignerError {
+        SignerError(.gatewayUnavailable, "The signer must read the audit log before it signs, but can't yet. \(cause)")
+    }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import GatewayAPI
+import NodeCache
+package import SignerAPI
+import TextFormats
+
+// Why an ID is mined at most once, whatever happens to its journal. `Models/journals.pml` is a model of this argument.
+//
+// 1. No signature leaves a gateway before its entry is in the audit log.
+// 2. A gateway releases a signature with an ID only for a position that covers the address's last one (`LogFloors`).
+// 3. An engine gets a position in two ways: with its own signature, or from a refusal. It uses the second kind only
+//    after a reading that began after that refusal, and whose entries it has imported as attempts.
+//
+// So whenever an engine gets a signature, its journal has every earlier attempt of the address, and `AtMostOnce.swift`
+// applies as if the journal had never been lost.
+
+/// The end of a reading of the audit log. Its entries have been imported.
+package struct LogReport: Equatable, Sendable {
+    /// The parts that are lost, or that the signer can't read. Each is a sentence.
+    package var missing: [String] = []
+    /// Why the reading has failed, although the next one may not.
+    package var failure: String?
+    /// Whether no log was ever kept, so that there is nothing to ask about a new journal.
+    package var hasNoLog = false
+    /// Whether a person has vouched for what is missing.
+    package var isAccepted = false
+    /// Whether the journal has no payment, and has never read the log.
+    package var isNew = false
+    /// Whether it is a backup, has another timeline, or lacked an ID at its start.
+    package var hasGoneBack = false
+
+    /// The report of a complete reading.
+    package init() {}
+
+    /// Why nothing may be signed. A journal without a sign of a loss protects on its own, so nothing stops it.
+    ///
+    /// - Parameter isRestored: whether an earlier sign for the address is still unsettled.
+    package func obstacle(isRestored: Bool) -> SignerError? {
+        guard isRestored || hasGoneBack || isNew && !hasNoLog, !isAccepted else { return nil }
+        let doubt = isRestored || hasGoneBack ? "The journal may have lost payments" : "The journal is new"
+        if let failure {
+            return SignerError(
+                .journalUnavailable, "\(doubt), and the signer can't read the audit log yet. \(failure)",
+                hint: "try again with the same ID; the signer keeps trying"
+            ).marked(as: .restoredJournal)
+        }
+        guard !missing.isEmpty else { return nil }
+        return SignerError(
+            .needsConfirmation,
+            "\(doubt), and a part of the audit log is missing. \(missing.joined(separator: " "))",
+            hint: "make that part readable, or pass archived files to renclave payments recover --archive; if it is "
+                + "lost, run renclave payments confirm", field: SignerRefusal.missingLogField
+        ).marked(as: .restoredJournal)
+    }
+}
+
+/// Which reading an engine needs.
+package enum LogDemand: Sendable {
+    /// Any since the signer's start or takeover.
+    case known
+    /// One that begins from now on.
+    case fresh
+}
+
+/// Whether an address may sign, as far as the audit log is concerned. A start, a takeover, a failover, a refusal,
+/// `payments recover` and `payments confirm` all end in ``take(_:)``.
+struct LogStanding: Sendable {
+    /// For so long, a log must be unreadable at a gateway that responds, until the journal is trusted on its own.
+    private static let patience = Duration.seconds(30)
+
+    /// Whether the journal may have gone back, and no reading has settled that. The journal stores it.
+    private(set) var isRestored: Bool
+    /// nil while it may sign.
+    private(set) var obstacle: SignerError? = .logNotRead
+    /// The newest is last.
+    private(set) var positions: [String] = []
+    private(set) var isReading = false
+    private var demand: LogDemand? = .known
+    /// From a refusal, until the reading that follows it has ended.
+    private var offered: String?
+    private var failingSince: Moment?
+
+    init(isRestored: Bool) { self.isRestored = isRestored }
+
+    var wantsReading: Bool { demand != nil }
+
+    /// A client's call looks again at what has stopped the address.
+    mutating func retry() {
+        if obstacle != nil, !isReading { demand = demand ?? .known }
+    }
+
+    /// - Parameter position: from the gateway's refusal.
+    mutating func requireFreshReading(offering position: String? = nil) {
+        demand = .fresh
+        offered = position
+    }
+
+    /// - Returns: nil if no reading begins now.
+    mutating func beginReading() -> LogDemand? {
+        guard !isReading, let demand = demand.take() else { return nil }
+        isReading = true
+        return demand
+    }
+
+    /// - Returns: false if the gateway's refusal stands, because the log couldn't be read.
+    mutating func endReading(failed hasFailed: Bool, at now: Moment) -> Bool {
+        isReading = false
+        // A reading that began before the refusal doesn't count for it.
+        guard demand == nil, let position = offered.take() else { return true }
+        failingSince = hasFailed ? failingSince ?? now : nil
+        guard failingSince.map({ now.hasReached($0.adding(Self.patience)) }) ?? true else { return false }
+        advance(to: position)
+        return true
+    }
+
+    /// - Returns: whether the address resumes after its journal went back.
+    mutating func take(_ report: LogReport) -> Bool {
+        let wasRestored = isRestored || report.hasGoneBack
+        obstacle = report.obstacle(isRestored: isRestored)
+        isRestored = wasRestored && obstacle != nil
+        return wasRestored && obstacle == nil
+    }
+
+    /// Takes the position that has come with a signature.
+    mutating func advance(to position: String) {
+        guard let gateway = LogClaim.gateway(of: position) else { return }
+        positions.removeAll { LogClaim.gateway(of: $0) == gateway }
+        positions = positions.suffix(LogClaim.mostPositions - 1) + [position]
+    }
+}
+
+extension SignerError {
+    fileprivate static let logNotRead = SignerError(
+        .journalUnavailable, "The signer hasn't compared its journal with the audit log yet.",
+        hint: "try again with the same ID"
+    ).marked(as: .restoredJournal)
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ChainNaming
+import Intent
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
+import Synchronization
+import TextFormats
+
+/// Where engines and calls ask for readings of the audit log. The ``LogFollower`` serves them one at a time.
+final class LogReadings: Sendable {
+    /// What a person vouches for.
+    enum Acceptance: Equatable, Sendable {
+        case nothing
+        /// The missing parts that this error has named. Without one, only that the gateway keeps no log.
+        case named(String?)
+        /// The tool has read complete logs by itself, such as from an archive.
+        case everything
+    }
+
+    /// One piece of work for the follower.
+    enum Request: Sendable {
+        case read(after: ContinuousClock.Instant, Acceptance)
+        /// Entries that the tool has read.
+        case add(LogExtract)
+        case tick
+    }
+
+    /// What the last reading has shown.
+    struct Status: Sendable {
+        var term: Term?
+        /// nil while a loss is being settled.
+        var report: LogReport?
+        /// The accounts that it has covered.
+        var accounts: Set<AccountName> = []
+        /// Why only the journal protects at the moment.
+        var trouble: String?
+        /// The IDs that the log and the journal give to different payments.
+        var conflicts: Set<String> = []
+        /// When it last imported a payment of another journal that is alive.
+        var lastForeignPayment: Moment?
+    }
+
+    typealias Waiter = CheckedContinuation<LogReport, Never>
+
+    private static let mostOwnIDs = 10_000
+
+    let requests = AsyncStream.makeStream(of: (Request, Waiter?).self)
+    private let state = Mutex(Status())
+    private let isUnfenced = Atomic(false)
+    private let ownIDs = Mutex<(newer: Set<String>, older: Set<String>)>(([], []))
+
+    var status: Status { state.withLock { $0 } }
+
+    func update(_ change: (inout Status) -> Void) { state.withLock { change(&$0) } }
+
+    /// Why only the journal protects at the moment.
+    var trouble: String? {
+        let old = "The gateway that signs doesn't compare positions in its audit log. Upgrade it."
+        return status.trouble ?? (isUnfenced.load(ordering: .relaxed) && status.report?.hasNoLog == false ? old : nil)
+    }
+
+    /// - Returns: whether that is news.
+    func record(isUnfenced new: Bool) -> Bool { isUnfenced.exchange(new, ordering: .relaxed) != new }
+
+    // MARK: Readings
+
+    func report(_ demand: LogDemand, for account: AccountName, in term: Term?) async -> LogReport {
+        let known = status
+        if demand == .known, known.term == term, known.accounts.contains(account), let report = known.report {
+            return report
+        }
+        var report = await ask(.read(after: .now, .nothing))
+        if report.failure == nil, !status.accounts.contains(account) {
+            report.failure = "No node has told its chain yet."
+        }
+        return report
+    }
+
+    /// The journal has the audit log's IDs once this returns, as far as that can be read.
+    func firstReport(in term: Term?) async -> LogReport {
+        let known = status
+        if known.term == term, let report = known.report { return report }
+        return await ask(.read(after: .now - .seconds(3600), .nothing))
+    }
+
+    func ask(_ request: Request) async -> LogReport {
+        await withCheckedContinuation { waiter in
+            if case .terminated = requests.continuation.yield((request, waiter)) { waiter.resume(returning: .stopping) }
+        }
+    }
+
+    // MARK: The `sign` call
+
+    /// Call it before the request leaves. The log can show its signature before the journal has recorded the ID.
+    func noteSigning(of id: PaymentID) {
+        ownIDs.withLock { ids in
+            if ids.newer.count >= Self.mostOwnIDs { ids = ([], ids.newer) }
+            ids.newer.insert(id.text)
+        }
+    }
+
+    func isSigning(_ id: PaymentID) -> Bool {
+        ownIDs.withLock { $0.newer.contains(id.text) || $0.older.contains(id.text) }
+    }
+}
+
+/// One address on one chain.
+struct AccountName: Hashable, Sendable {
+    let chain: ChainName
+    let address: Address
+}
+
+extension LogReport {
+    static var stopping: LogReport { LogReport(failure: "The signer is shutting down.") }
+
+    init(failure: String) {
+        self.init()
+        self.failure = failure
+    }
+}
+
+extension ChainContext {
+    /// Each deposit address is a new sender, and a repeated sweep only moves money between the quorum's own wallets. So
+    /// a sweep reads the log only if its journal is restored, or it meets an unknown nonce.
+    func report(_ demand: LogDemand, for payer: Payer, on chain: ChainName) async -> LogReport {
+        let account = AccountName(chain: chain, address: payer.address)
+        if options.sweepsUnnamedWallets, demand == .known,
+            (try? await journal.read { try $0.isRestored(payer.address.bytes, on: chain.id) }) == false
+        {
+            return LogReport()
+        }
+        return await readings.report(demand, for: account, in: journal.term)
+    }
+}
+
+extension Payments {
+    /// What stops every address; nil before the first reading.
+    var obstacleOfLog: SignerError? { readings.status.report?.obstacle(isRestored: false) }
+
+    var role: SignerHealth.Role {
+        guard journal.isUsable else { return .withoutJournal }
+        guard let term = journal.term else { return .standby }
+        // A signer that needs a person must stay reachable for the confirmation.
+        return readings.status.term == term && obstacleOfLog?.isOf(.journalUnavailable) != true ? .sender : .comparing
+    }
+
+    /// A new journal can take minutes, and probes must get their responses meanwhile.
+    func awaitFirstReading(atMost limit: Duration) async {
+        let end = ContinuousClock.now + limit
+        readings.requests.continuation.yield((.tick, nil))
+        while role == .comparing, readings.status.term == nil, .now < end {
+            guard (try? await Task.sleep(for: .milliseconds(2))) != nil else { return }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Whatever an operator does to the journal, each ID is mined once. The chains alone are the judge."""
+
+import concurrent.futures
+import contextlib
+import random
+import shutil
+import sqlite3
+
+import pytest
+from evm import ETHER
+from run_length import run_length
+from solana_cluster import SOL
+from solders.keypair import Keypair
+from tronpy.keys import to_base58check_address
+
+SEEDS = range(run_length(short=1, long=20, variable="RENCLAVE_SLIP_SEEDS"))
+ROWS = 10
+
+
+class Invoices:
+    """Each pays one hundredth of a coin to a recipient of its own."""
+
+    def __init__(self, payer):
+        self.payer = payer
+        payer.solana.fund()
+        payer.tron.fund()
+
+    def order(self, chain, number):
+        to, coin = {"evm": (f"0x{number + 1000:040}", "ETH"),
+                    "solana": (str(Keypair.from_seed(number.to_bytes(32)).pubkey()), "SOL"),
+                    "tron": (to_base58check_address(b"\x41" + (number + 1000).to_bytes(20)), "TRX")}[chain]
+        return {"id": f"{chain} {number} of {self.payer.wallet['seed_data']}", "to": to, "amount": f"0.01 {coin}"}
+
+    def times_paid(self, chain, number):
+        payer, to = self.payer, self.order(chain, number)["to"]
+        if chain == "evm":
+            with payer.node.lock:
+                return payer.node.chain.balance(to) / (ETHER // 100)
+        return payer.solana.coins(to) / (SOL // 100) if chain == "solana" else payer.tron.coins(to) / 10**4
+
+    @contextlib.contextmanager
+    def mining(self):
+        with self.payer.node.mining(0.05), self.payer.solana.mining(), self.payer.tron.mining():
+            yield
+
+    def settle(self, signer, rows):
+        """The backend repeats every ID until it is final."""
+        def is_final(row):
+            return (signer.ask("payments", self.order(*row))[1] or {}).get("final")
+
+        for row in rows:
+            self.payer.until(f"{row} is final", lambda row=row: is_final(row))
+
+
+def copy_journal(source, target):
+    """As a snapshot of the disk would have it, without a backup's mark."""
+    shutil.rmtree(target, ignore_errors=True)
+    target.mkdir()
+    with contextlib.closing(sqlite3.connect(source / "payments.sqlite")) as journal, contextlib.closing(
+            sqlite3.connect(target / "payments.sqlite")) as copy:
+        journal.backup(copy)
+
+
+class Machine:
+    """A signer with a journal of its own."""
+
+    def __init__(self, payer, folder):
+        self.payer, self.state, self.snapshot = payer, folder, folder.with_suffix(".snapshot")
+        self.start()
+        copy_journal(self.state, self.snapshot)
+
+    def start(self):
+        self.signer = self.payer.another_signer(RENCLAVE_SIGNER_STATE=str(self.state))
+
+    def kill(self):
+        self.signer.process.kill()
+        self.signer.process.wait()
+
+    def slip(self, kind, other):
+        if kind == "snapshot":
+            copy_journal(self.state, self.snapshot)
+            return
+        self.kill()
+        if kind == "empty":
+            shutil.rmtree(self.state)
+        elif kind != "kill":
+            copy_journal(self.snapshot if kind == "restore" else other.state, self.state)
+        self.start()
+
+
+def storm(payer, folder, seed):
+    """Two signers get every ID at once, and suffer slips meanwhile. Return how often each ID was mined."""
+    payer.start().stop()
+    dice, invoices = random.Random(seed), Invoices(payer)
+    machines = [Machine(payer, folder / name) for name in ("one", "two")]
+    rows = [(chain, number) for number in range(ROWS) for chain in ("evm", "solana", "tron")]
+    slips = dice.sample(["snapshot", "restore", "empty", "copy", "kill"] * 2 + [None] * (len(rows) - 10), len(rows))
+    with invoices.mining(), concurrent.futures.ThreadPoolExecutor(4) as pool:
+        for place, (row, slip) in enumerate(zip(rows, slips, strict=True)):
+            wanted = [row, rows[dice.randrange(place + 1)]]
+            calls = [pool.submit(each.signer.ask, "payments", invoices.order(*one))
+                     for one in wanted for each in machines]
+            concurrent.futures.wait(calls[:dice.randrange(len(calls))])
+            if slip:
+                one, other = dice.sample(machines, 2)
+                one.slip(slip, other)
+            concurrent.futures.wait(calls)
+        for machine in machines:
+            invoices.settle(machine.signer, rows)
+    return [invoices.times_paid(*row) for row in rows]
+
+
+@pytest.mark.random
+@pytest.mark.parametrize("seed", SEEDS)
+def test_in_a_storm_of_slips_each_id_is_mined_once_and_needs_no_person(payer, folder, seed):
+    assert storm(payer, folder, seed) == [1] * 3 * ROWS
+
+
+def test_the_storm_pays_twice_if_the_gateway_checks_no_positions(payer, folder):
+    payer.gateway.HEADERS = ("Authorization",)
+    assert max(storm(payer, folder, 0)) == 2
+
+
+@pytest.mark.parametrize("slip", ["restore", "empty", "second journal"])
+def test_a_paid_id_is_not_paid_again_after_a_slip(payer, folder, slip):
+    payer.start().stop()
+    invoices, rows = Invoices(payer), [(chain, 0) for chain in ("evm", "solana", "tron")]
+    first, second = (Machine(payer, folder / name) for name in ("one", "two"))
+    with invoices.mining():
+        invoices.settle(first.signer, rows)
+        if slip != "second journal":
+            first.slip(slip, second)
+        payer.signer = (second if slip == "second journal" else first).signer
+        invoices.settle(payer.signer, rows)
+    assert [invoices.times_paid(*row) for row in rows] == [1] * 3 and len(payer.gateway.signed) == 3
+    assert (payer.restorations(), payer.metric("second_journal")) == ((0, 1) if slip == "second journal" else (1, 0))
+
+
+def test_a_command_beside_a_running_signer_pays_nothing_twice(payer, folder):
+    invoices = Invoices(payer.start())
+    order = invoices.order("solana", 0)
+    own = payer.own_options.replace(f"--node {payer.node.url}", f"--node solana={payer.solana.node.url}")
+    command = (f"RENCLAVE_SIGNER={payer.signer.url} renclave send {order['amount']} --to {order['to']} "
+               f"--id '{order['id']}' --yes {own.replace(str(payer.state), str(folder / 'laptop'))}")
+    with invoices.mining():
+        assert "doesn't use RENCLAVE_SIGNER" in payer.office.trial.run(payer.gateway.url, command).stderr
+        invoices.settle(payer.signer, [("solana", 0)])
+    assert invoices.times_paid("solana", 0) == 1
