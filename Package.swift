@@ -251,8 +251,8 @@ let payments: [Target] = [
     .module(
         "Payments/PaymentEngine",
         [
-            "Chains", "Contract", "GatewayAPI", "Intent", "Networks", "NodeCache", "Primitives", "Protocol",
-            "QuotedText", "Rules", "SignerAPI", "TextFormats",
+            "Chains", "Contract", "Intent", "Networks", "NodeCache", "Primitives", "Protocol", "QuotedText",
+            "Rules", "SignerAPI", "TextFormats",
         ], optimized: .keepingActorHops),
     .module(
         "Payments/PaymentJournal",

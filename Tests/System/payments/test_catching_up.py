@@ -179,7 +179,9 @@ def test_a_fleet_needs_one_confirmation_only_if_it_loses_a_disk_with_the_databas
         refusal(payer, "a part of the audit log is missing")
         assert "copy" in payer.tool("confirm --yes --accept-gaps").stderr
     else:
-        payer.resumes()
+        assert payer.resumes().metric("can_catch_up") == 0
+        assert "copy" in payer.tool("confirm --yes").stdout
+    payer.until("no gap is left", lambda: payer.metric("can_catch_up") == 1)
     rows(payer, range(1, 8))
     payer.settle()
     payer.kill()

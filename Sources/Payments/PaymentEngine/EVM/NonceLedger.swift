@@ -92,6 +92,10 @@ extension EVMFamily {
         hasUnknownInPool = false
         if pendingCount <= explained, minedCount <= explained {
             hasAgreed = true
+            // Earlier releases stored no count with this discrepancy.
+            if stored.discrepancy == .ahead, stored.aheadCount == nil, explained > stored.explainedCount {
+                stored.discrepancy = nil
+            }
         } else if hasAgreed, minedCount <= explained {
             // Only a restart can bring an old journal. So this is another program, or a node's mistake, and may pass.
             hasUnknownInPool = true

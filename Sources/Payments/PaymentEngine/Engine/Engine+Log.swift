@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import GatewayAPI
 import NodeCache
 import SignerAPI
 
@@ -10,7 +9,7 @@ import SignerAPI
 
 extension Engine {
     /// Each gateway of a fleet can refuse once, and another journal can come first several times.
-    private static var mostReadingsOfJob: Int { 2 * LogClaim.mostPositions }
+    private static var mostReadingsOfJob: Int { 2 * LogStanding.mostPositions }
 
     func requireCompleteJournal() throws(SignerError) {
         if let obstacle = standing.obstacle { throw obstacle }

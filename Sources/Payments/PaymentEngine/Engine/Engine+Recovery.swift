@@ -41,6 +41,7 @@ package struct RecoveredPayment<Chain: ChainTypes>: Sendable {
 extension Engine {
     /// A node can hide its pool. A payment would then take the nonce of such a transaction, and one would be replaced.
     private static var timeForOtherJournal: Duration { .seconds(15) }
+    private static var mostRivals: Int { 1000 }
 
     /// Adds the logged attempts. Surveys then find their outcomes, like those of any other attempt.
     ///
@@ -50,10 +51,14 @@ extension Engine {
         importCount += 1
         foreignSlots = foreignSlots.filter { [now] in !now.hasReached($0.value.until) }
         // A transaction without an ID matters only if it can take a payment's slot.
-        for recovered in payments
-        where recovered.id != nil || recovered.attempts.contains(where: { !book.payments(in: $0.slot).isEmpty }) {
-            recover(recovered)
+        for recovered in payments {
+            if recovered.id != nil || recovered.attempts.contains(where: { !book.payments(in: $0.slot).isEmpty }) {
+                recover(recovered)
+            } else {
+                loggedRivals.append(recovered)
+            }
         }
+        loggedRivals = loggedRivals.suffix(Self.mostRivals)
         family.record(loggedSlots: loggedSlots, in: book, at: now)
         // A new attempt shares the status of the others in its slot.
         let minedSlots = loggedSlots.sorted().compactMap { slot in
@@ -62,6 +67,15 @@ extension Engine {
         apply(minedSlots)
         watch.noteActivity(at: now)
         watch.hurry()
+    }
+
+    /// A program may still broadcast what it has had signed for this slot, and then that takes the payment's place.
+    mutating func recoverRivals(in slot: Slot, of own: TransactionID) {
+        let isRival = { (each: RecoveredPayment<Family>) in each.attempts.contains { $0.slot == slot } }
+        for rival in loggedRivals where isRival(rival) && !rival.attempts.contains(where: { $0.id == own }) {
+            recover(rival)
+        }
+        loggedRivals.removeAll(where: isRival)
     }
 
     private mutating func recover(_ recovered: RecoveredPayment<Family>) {

@@ -46,6 +46,7 @@ extension Engine {
         // A client without an id that has left believes that nothing was sent.
         if job.hasClientLeft, let order = job.order, order.id == nil { throw .clientLeft }
         signing.isRepeat = try store(signed, for: signing)
+        recoverRivals(in: signing.draft.slot, of: signed.id)
         job.stage = .broadcasting(signing, signed)
         watch.noteActivity(at: now)
         broadcaster.beginFirstBroadcast(in: signing.draft.slot, at: now, settings)

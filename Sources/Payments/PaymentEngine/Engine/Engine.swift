@@ -63,6 +63,8 @@ package struct Engine<Family: ChainFamily>: Sendable {
     var deliveries: [CallID: PaymentKey] = [:]
     /// For each waiting payment, the last request that the gateway has seen.
     var lastRequests: [PaymentKey: LastRequest<Family>] = [:]
+    /// Logged transactions without an ID, in slots that no payment has used yet.
+    var loggedRivals: [RecoveredPayment<Family>] = []
     /// The slots in which another journal has just signed, and until when they are left to it.
     var foreignSlots: [Slot: (key: PaymentKey, until: Moment)] = [:]
     /// Counts the imports that have changed something.

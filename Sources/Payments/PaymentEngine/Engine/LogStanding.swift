@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import GatewayAPI
 import NodeCache
 package import SignerAPI
 import TextFormats
@@ -26,7 +25,7 @@ package struct LogReport: Equatable, Sendable {
     package var hasNoLog = false
     /// Whether a person has vouched for what is missing.
     package var isAccepted = false
-    /// Whether the journal has no payment, and has never read the log.
+    /// Whether the journal has no payment of this signer, and has never read the log for it.
     package var isNew = false
     /// Whether it is a backup, has another timeline, or lacked an ID at its start.
     package var hasGoneBack = false
@@ -69,6 +68,8 @@ package enum LogDemand: Sendable {
 struct LogStanding: Sendable {
     /// For so long, a log must be unreadable at a gateway that responds, until the journal is trusted on its own.
     private static let patience = Duration.seconds(30)
+    /// One for each gateway that has refused a request recently. A header has no room for more.
+    static let mostPositions = 16
 
     /// Whether the journal may have gone back, and no reading has settled that. The journal stores it.
     private(set) var isRestored: Bool
@@ -125,9 +126,10 @@ struct LogStanding: Sendable {
 
     /// Takes the position that has come with a signature.
     mutating func advance(to position: String) {
-        guard let gateway = LogClaim.gateway(of: position) else { return }
-        positions.removeAll { LogClaim.gateway(of: $0) == gateway }
-        positions = positions.suffix(LogClaim.mostPositions - 1) + [position]
+        // A position is `GATEWAY-NUMBER`.
+        let gateway = position.prefix { $0 != "-" } + "-"
+        positions.removeAll { $0.hasPrefix(gateway) }
+        positions = positions.suffix(Self.mostPositions - 1) + [position]
     }
 }
 

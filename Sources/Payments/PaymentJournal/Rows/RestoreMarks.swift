@@ -54,8 +54,9 @@ extension Records {
         return try !database.run(sql, [chainID, address]).isEmpty
     }
 
-    /// Whether it has no payment, and has never read the audit log.
-    package func isNew() throws -> Bool {
-        try ["payments", "log_positions"].allSatisfy { try database.run("SELECT 1 FROM \($0) LIMIT 1").isEmpty }
+    /// Whether one of the accounts has a payment. Sweeps don't count, because they read no audit log.
+    package func hasPayments(of accounts: [AccountRow]) throws -> Bool {
+        let sql = "SELECT 1 FROM payments WHERE account = ? AND (id IS NULL OR substr(id, 1, 6) <> 'sweep:') LIMIT 1"
+        return try accounts.contains { try !database.run(sql, [$0.number]).isEmpty }
     }
 }

@@ -216,7 +216,8 @@ extension ChainService {
     private func sign(
         _ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName
     ) async throws -> Event<Family> {
-        let claim = order.positions.map { LogClaim(chain: chain.id, address: "\(payer.address)", positions: $0) }
+        let positions = order.positions?.filter { LogClaim.gateway(of: $0) != nil }
+        let claim = positions.map { LogClaim(chain: chain.id, address: "\(payer.address)", positions: $0) }
         let (signature, rejections, position) = try await request(order) {
             try await context.client.signature(of: $0, by: payer, labels: $1, claim: claim)
         }

@@ -74,12 +74,24 @@ extension Payments {
             try records.accounts().contains { row in row.isRestored && chains.contains { $0.owns(row) } }
         }
         // Even an intact journal can't tell whether the log explains a nonce.
-        guard let doubt = before.obstacle(isRestored: isRestored || before.failure != nil) else { return nil }
+        guard let doubt = before.obstacle(isRestored: isRestored || before.failure != nil) else {
+            return try await acceptPassedGaps()
+        }
         guard before.failure == nil else { throw doubt }
         let after = await readings.ask(.read(after: .now, .named(accepted)))
         if let obstacle = after.obstacle(isRestored: isRestored) { throw obstacle }
         monitor.logConfirmation(lacking: nil, ending: doubt.sentence)
         return doubt.sentence
+    }
+
+    /// A journal without a sign of a loss continues beyond a gap, but reports it until a person vouches for it.
+    private func acceptPassedGaps() async throws -> String? {
+        let gaps = try await journal.read { [key = bookmarkKey] in try $0.bookmark(key)?.gaps ?? [] }
+        guard !gaps.isEmpty else { return nil }
+        let doubt = gaps.joined(separator: " ")
+        guard await readings.ask(.read(after: .now, .named(doubt))).isAccepted else { return nil }
+        monitor.logConfirmation(lacking: nil, ending: doubt)
+        return doubt
     }
 }
 

@@ -20,6 +20,8 @@ struct SignedIDs: Sendable {
         let id: PaymentID
         /// Equal for transactions of which the chain executes at most one.
         let claim: [UInt8]
+        /// It ends with the call, whether or not that gets a signature.
+        var mark: LogReadings.SigningMark?
 
         /// nil unless the request is for a transaction with an id.
         ///

@@ -149,9 +149,9 @@ struct WalletProxy: Sendable {
         // The passphrase stays out of the journal, even as a hash.
         let names = WalletCalls.sourceFields.names.filter { $0 != WalletCalls.source.passphrase.name }
         let source = members.filter { names.contains($0.name) }.sorted { $0.name < $1.name }
-        guard let entry = try SignedIDs.Entry(fields, wallet: WrittenJSON.object(source).bytes) else { return nil }
+        guard var entry = try SignedIDs.Entry(fields, wallet: WrittenJSON.object(source).bytes) else { return nil }
         if !inBatch { try await signedIDs.check(entry) }
-        signedIDs.readings?.noteSigning(of: entry.id)
+        entry.mark = signedIDs.readings.map { LogReadings.SigningMark(entry.id, in: $0) }
         return entry
     }
 

@@ -18,6 +18,8 @@ struct Bookmark: Equatable, Sendable {
     var signatureCount: Int64 = 0
     /// The times of the first and the last entry that were read; nil from an earlier release.
     var period: ClosedRange<Int64>?
+    /// What is missing before the position, and no one has vouched for. Each is a sentence.
+    var gaps: [String] = []
     /// Earlier releases left entries here that the journal didn't have.
     var unmatched = LogExtract()
 
@@ -25,6 +27,7 @@ struct Bookmark: Equatable, Sendable {
         .fields([
             "position": position, "count": .number(signatureCount),
             "first_ms": period.map { .number($0.lowerBound) }, "last_ms": period.map { .number($0.upperBound) },
+            "gaps": gaps.isEmpty ? nil : .array(gaps.map(JSONValue.string)),
             "signatures": .array(unmatched.signatures.map(\.json)),
             "requests": .array(unmatched.requests.map(\.json)),
         ])
@@ -41,6 +44,9 @@ extension Bookmark {
                 requests: requests.map { try RecoveredRequest(response: $0.compact()) })
         else { return nil }
         self.init(position: json.member("position"), signatureCount: Int64(count), unmatched: unmatched)
+        if case .array(let sentences) = json.member("gaps") {
+            for case .string(let sentence) in sentences { gaps.append(sentence) }
+        }
         if case .integer(let first) = json.member("first_ms"), case .integer(let last) = json.member("last_ms") {
             let times = [first, last].map { Int64(clamping: $0.magnitude) }
             period = times.min().flatMap { start in times.max().map { start...$0 } }
@@ -89,9 +95,9 @@ extension Bookmark: ColumnValue {
 }
 
 extension Records {
-    func bookmark(_ key: Int64) throws -> Bookmark {
+    func bookmark(_ key: Int64) throws -> Bookmark? {
         let rows = try database.run("SELECT body FROM log_positions WHERE number = ?", [key])
-        return try rows.first.map { try $0["body"] } ?? Bookmark()
+        return try rows.first.map { try $0["body"] }
     }
 
     func save(_ bookmark: Bookmark, as key: Int64) throws {

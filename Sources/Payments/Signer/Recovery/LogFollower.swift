@@ -111,9 +111,11 @@ struct LogFollower {
         let (began, accounts, key) = (ContinuousClock.now, payments.knownAccounts, payments.bookmarkKey)
         let (start, event) = try await payments.journal.read { [chains = payments.chains] records in
             let rows = try records.accounts().filter { row in chains.contains { $0.owns(row) } }
+            let bookmark = try records.bookmark(key)
+            // Other signers can share the journal.
+            let isNew = try bookmark == nil && !records.hasPayments(of: rows)
             let start = try Start(
-                bookmark: records.bookmark(key), isNew: records.isNew(), hasMark: records.stopsNewAccounts(), rows: rows
-            )
+                bookmark: bookmark ?? Bookmark(), isNew: isNew, hasMark: records.stopsNewAccounts(), rows: rows)
             return (start, try records.lastEvent())
         }
         let importer = importer(in: term)
@@ -138,6 +140,7 @@ struct LogFollower {
         if obstacle == nil, let first = accounts.first?.name {
             let isPassed = reading.outages.isEmpty && reading.position != nil && outcome.skipped.isEmpty
             bookmark.advance(over: reading)
+            bookmark.gaps = report.isAccepted ? [] : bookmark.gaps + reading.gaps
             try await settle(report, after: start, at: isPassed ? bookmark : start.bookmark, key, first, in: term)
             (report.hasGoneBack, report.isNew) = (false, false)
         }
@@ -145,7 +148,7 @@ struct LogFollower {
         last = (began, key, event)
         // During an outage, each reading starts at the same place, and takes longer than the last.
         nextLook = .now + max(obstacle == nil ? Self.busyPause : .seconds(1), began.duration(to: .now) * 10)
-        publish(report, covering: covered, obstacle)
+        publish(report, covering: covered, obstacle, passed: bookmark.gaps)
         return report
     }
 
@@ -159,7 +162,8 @@ struct LogFollower {
             try records.save(bookmark, as: key)
             guard try records.stopsNewAccounts() else { return }
             try records.admitNewAccounts()
-            if report.hasGoneBack { try records.addEventOfRestore(for: account.address, on: account.chain, at: .now) }
+            // A signer can have stopped after its engines resumed, so every mark ends with the event.
+            try records.addEventOfRestore(for: account.address, on: account.chain, at: .now)
         }
         guard report.hasGoneBack else { return }
         payments.monitor.logger.warning(
@@ -167,13 +171,16 @@ struct LogFollower {
             metadata: ["hint": "send all unfinished payments again with the same IDs"])
     }
 
-    private func publish(_ report: LogReport, covering accounts: [KnownAccount], _ obstacle: SignerError?) {
+    private func publish(
+        _ report: LogReport, covering accounts: [KnownAccount], _ obstacle: SignerError?, passed gaps: [String]
+    ) {
         readings.update { [term] status in
             status.term = term?.number
             status.report = report
             status.accounts = Set(accounts.map(\.name))
         }
-        let causes = log == nil || accounts.isEmpty ? [] : [report.failure].compactMap(\.self) + report.missing
+        let missing = report.missing + gaps.filter { !report.missing.contains($0) }
+        let causes = log == nil || accounts.isEmpty ? [] : [report.failure].compactMap(\.self) + missing
         record(trouble: obstacle?.sentence ?? (causes.isEmpty ? nil : causes.joined(separator: " ")))
     }
 

@@ -45,12 +45,10 @@ final class LogReadings: Sendable {
 
     typealias Waiter = CheckedContinuation<LogReport, Never>
 
-    private static let mostOwnIDs = 10_000
-
     let requests = AsyncStream.makeStream(of: (Request, Waiter?).self)
     private let state = Mutex(Status())
     private let isUnfenced = Atomic(false)
-    private let ownIDs = Mutex<(newer: Set<String>, older: Set<String>)>(([], []))
+    private let ownIDs = Mutex<[String: Int]>([:])
 
     var status: Status { state.withLock { $0 } }
 
@@ -94,17 +92,23 @@ final class LogReadings: Sendable {
 
     // MARK: The `sign` call
 
-    /// Call it before the request leaves. The log can show its signature before the journal has recorded the ID.
-    func noteSigning(of id: PaymentID) {
-        ownIDs.withLock { ids in
-            if ids.newer.count >= Self.mostOwnIDs { ids = ([], ids.newer) }
-            ids.newer.insert(id.text)
+    /// Marks an ID for as long as its call lasts. The log can show its signature before the journal has recorded it.
+    final class SigningMark: Sendable {
+        private let readings: LogReadings
+        private let id: String
+
+        init(_ id: PaymentID, in readings: LogReadings) {
+            self.readings = readings
+            self.id = id.text
+            readings.ownIDs.withLock { $0[id.text, default: 0] += 1 }
+        }
+
+        deinit {
+            readings.ownIDs.withLock { ids in ids[id] = ids[id].flatMap { $0 > 1 ? $0 - 1 : nil } }
         }
     }
 
-    func isSigning(_ id: PaymentID) -> Bool {
-        ownIDs.withLock { $0.newer.contains(id.text) || $0.older.contains(id.text) }
-    }
+    func isSigning(_ id: PaymentID) -> Bool { ownIDs.withLock { $0[id.text] != nil } }
 }
 
 /// One address on one chain.

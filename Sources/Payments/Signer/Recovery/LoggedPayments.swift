@@ -52,6 +52,13 @@ struct LoggedPayments: Sendable {
         LoggedEntry(entry).payer.map { payer in accounts.contains { $0.matches(payer) } } ?? false
     }
 
+    /// Whether a checkpoint with this entry may omit payments of one of the accounts. It keeps only the first entry
+    /// that names an address, also as the recipient.
+    func namesAccount(_ entry: AuditEntry) -> Bool {
+        let recipient = entry.event.facts.toWallet?.text("address")
+        return concerns(entry) || accounts.contains { $0.address == recipient }
+    }
+
     /// Takes the next verified entry.
     mutating func add(_ entry: AuditEntry) {
         let event = entry.event

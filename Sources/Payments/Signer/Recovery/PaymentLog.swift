@@ -72,7 +72,7 @@ package struct PaymentLog: Sendable {
         do {
             // A list of files is valid only at the instance that made it.
             let client = gateway.withOwnConnection()
-            if position == nil { try await tail.passArchivedPeriods(at: client, unless: log.concerns) }
+            if position == nil { try await tail.passArchivedPeriods(at: client, unless: log.namesAccount) }
             try await tail.read(from: client, take)
         } catch let failure as CommandFailure {
             return reading.record(failure)

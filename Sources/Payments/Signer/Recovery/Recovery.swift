@@ -111,7 +111,7 @@ struct Recovery: Sendable {
         // An unexplained nonce shows that the tool's logs are incomplete, also for the chains without nonces.
         if step.isComplete, obstacles.isEmpty { _ = await payments.readings.ask(.read(after: .now, .everything)) }
         let key = payments.bookmarkKey
-        let bookmark = try await payments.journal.read { try $0.bookmark(key) }
+        let bookmark = try await payments.journal.read { try $0.bookmark(key) ?? Bookmark() }
         return RecoveryProgress { progress in
             progress.accounts = payments.knownAccounts.map(\.name.reported)
             progress.isUpToDate = isUpToDate

@@ -53,7 +53,7 @@ package struct RecoveryRun: Sendable {
         let first = try await call(RecoveryStep())
         let start = try await awaitExpiry(after: first)
         let accounts = try start.accounts.map(AccountName.init)
-        var known = (fromBookmark ? Bookmark(start.bookmark) : nil) ?? Bookmark()
+        var known = Bookmark(start.bookmark).flatMap { fromBookmark && $0.gaps.isEmpty ? $0 : nil } ?? Bookmark()
         var extract = known.unmatched
         let reading = try await log.read(after: known.position, of: accounts) { extract.append($0) }
         for page in (extract.rejections + extract.waits(at: .now)).pages(of: RecoveryStep.pageSize) {

@@ -15,8 +15,8 @@ extension Simulation {
     /// - Returns: what an engine that has asked for the reading gets.
     func readLog() throws -> LogReport {
         let (generation, records) = (signer.generation, signer.records)
-        var (report, bookmark) = (LogReport(), try records.bookmark(0))
-        report.isNew = try records.isNew()
+        var (report, bookmark) = (LogReport(), try records.bookmark(0) ?? Bookmark())
+        report.isNew = try !records.hasPayments(of: records.accounts())
         switch gateway.logState {
         case .complete: break
         case .partial, .hidden: report.missing = ["A log is lost."]

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""What the signer can't read in the audit log, or reads early, is not forgotten."""
+
+import itertools
+import shutil
+
+from evm_chain import CHAIN_ID, GWEI
+from fleet_faults import after, log_of, rotate
+from payer import ANN, Payer, PayoutOffice
+
+
+def test_a_gap_is_reported_until_its_archive_is_read(trial, members, instance, folder, stack):
+    payer = Payer(PayoutOffice(members, instance), folder, stack)
+    payer.start().stop()
+    shutil.copytree(payer.state, folder / "snapshot")
+    paid = payer.start().pay("archived", 1)
+    payer.kill()
+    trial.run("", f"mkdir old && mv {rotate(instance, 1)} old")
+    shutil.rmtree(payer.state)
+    shutil.copytree(folder / "snapshot", payer.state)
+    payer.start().restart()
+    payer.until("it reports the gap", lambda: "cannot compare the journal" in payer.log())
+    assert payer.metric("can_catch_up") == 0
+    payer.settle()
+    payer.tool("recover --archive old")
+    payer.until("the gap has closed", lambda: payer.metric("can_catch_up") == 1)
+    assert payer.pay("archived", 1) == paid and payer.paid() == [1]
+
+
+def test_a_journal_is_new_for_a_signer_although_another_has_used_it(trial, members, instance, folder, stack):
+    office = PayoutOffice(members, instance)
+    payer, other = Payer(office, folder, stack), Payer(office, folder, stack)
+    payer.start().pay("archived", 1)
+    payer.kill()
+    shutil.rmtree(payer.state)
+    other.start().pay("of another wallet", 1)
+    trial.run("", f"mkdir old && mv {rotate(instance, 1)} old")
+    assert "a part of the audit log is missing" in payer.start().order("archived")["error"]
+
+
+def test_an_archived_period_is_missing_for_an_address_that_first_appears_as_a_recipient(
+        trial, members, instance, folder, stack):
+    def sign(to, **fields):
+        treasury.call("/sign", chain="ethereum", **fields, transaction={
+            "chainId": CHAIN_ID, "nonce": next(nonces), "to": to, "value": 1, "gas": 21_000, "gasPrice": GWEI})
+
+    payer, nonces = Payer(PayoutOffice(members, instance), folder, stack).start(), itertools.count()
+    treasury = members.caller(instance, seed_type="hot", seed_data="treasury")
+    sign(ANN)
+    sign(payer.address, to_wallet=payer.wallet)
+    payer.pay("archived", 1)
+    sign(ANN)
+    payer.kill()
+    shutil.rmtree(payer.state)
+    rotate(instance, 1)
+    trial.run(instance.url, f"mkdir archive; renclave audit archive {log_of(instance)} --to archive "
+                            f"--before {after(days=1)}")
+    assert "a part of the audit log is missing" in payer.start().order("archived")["error"]
+
+
+def test_a_refused_sign_call_does_not_hide_a_later_payment_of_its_id(payer, folder):
+    first = payer.start().signer
+    transaction = {"chainId": CHAIN_ID, "nonce": 0, "to": payer.address, "value": str(10**21), "gas": 21000,
+                   "gasPrice": GWEI}
+    request = {"chain": "ethereum", "transaction": transaction, "payment_id": "invoice"}
+    assert first.ask("sign", request)[0] == 403
+    payer.state = folder / "second"
+    paid = payer.start().pay("invoice", 1)
+    payer.settle()
+    payer.signer = first
+    assert payer.pay("invoice", 1) == paid and payer.paid() == [1]
+
+
+def test_a_transaction_that_a_program_signed_earlier_explains_the_nonce_that_it_takes(payer):
+    foreign = payer.start().foreign(5)
+    payer.pay("invoice", 1)
+    payer.node.mine(foreign)
+    payer.settle()
+    assert payer.reaches("invoice", "replaced") and payer.pay("next", 2)
