@@ -50,8 +50,9 @@ CMD ["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file", "
 FROM ${RUNTIME_IMAGE} AS system
 
 # The renclave tool needs the libraries, libpq only for a journal in PostgreSQL; nodes and webhooks behind https need
-# the certificate authorities. If the base image has them all, this step needs no network.
-RUN needed='ca-certificates libpq5 libsodium23 libsqlite3-0 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
+# the certificate authorities, and statements the time zones.
+# If the base image has them all, this step needs no network.
+RUN needed='ca-certificates libpq5 libsodium23 libsqlite3-0 libssl3 tzdata'; dpkg --status $needed >/dev/null 2>&1 \
     || { apt-get update && apt-get install -y --no-install-recommends $needed; }
 
 # Fixed user ids, so that compose files, charts and volumes can use them.
@@ -61,12 +62,12 @@ RUN groupadd --gid 10000 renclave \
     && useradd --uid 10002 --gid renclave --no-create-home --home-dir /nonexistent \
         --shell /usr/sbin/nologin renclave-host
 
-# Removes the package manager and its C++ library, Perl, the account tools, the openssl command, time zones and
+# Removes the package manager and its C++ library, Perl, the account tools, the openssl command and
 # character sets. Nothing needs them from here on; they are a third of the base image, and an attacker could use some
 # of them. GnuTLS stays, because libpq needs it. No executable links libpq, so the last line loads it as the tool does,
 # with all of its symbols.
 RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^installed //p'; } \
-    && for packages in 'tzdata adduser openssl' \
+    && for packages in 'adduser openssl' \
         'apt libapt-pkg6.0 gpgv debian-archive-keyring libstdc++6 libxxhash0' \
         'passwd libsemanage2 libsemanage-common libsepol2' \
         'libseccomp2 e2fsprogs libext2fs2 libss2 logsave' perl-base; do \
@@ -74,7 +75,7 @@ RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/de
         [ -z "$found" ] || dpkg --purge --force-depends --force-remove-essential --force-remove-protected $found \
             || exit 1; \
     done \
-    && rm -rf /usr/lib/*/gconv /var/lib/apt /var/cache/apt /var/cache/debconf /var/log/* /etc/apt /usr/share/zoneinfo \
+    && rm -rf /usr/lib/*/gconv /var/lib/apt /var/cache/apt /var/cache/debconf /var/log/* /etc/apt \
         /etc/group- /etc/gshadow- /etc/passwd- /etc/shadow- /var/lib/dpkg/*-old \
     && find / -xdev -perm /6000 -type f -exec chmod a-s {} + \
     && test -s /etc/ssl/certs/ca-certificates.crt \

@@ -151,7 +151,7 @@ struct WebhookTests {
             (":tada: *a* _b_ `c`\n\u{202E}", "·tada: ·a· ·b· ·c···"),
         ])
     func inert(text: String, shown: String) {
-        #expect(WebhookEvent.inert(text) == shown)
+        #expect(ChatMessage.inert(text) == shown)
     }
 
     @Test(

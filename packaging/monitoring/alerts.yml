@@ -232,7 +232,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The signer's TLS certificate has less than 14 days left. Renew it, and send SIGHUP."
+          summary: "The signer's TLS certificate has less than 14 days left. Renew it."
           steps: docs/operating/alerts.md#renclavesignercertificateexpires
       - alert: RenclavePaymentStuck
         expr: renclave_signer_payments{state="stuck"} > 0

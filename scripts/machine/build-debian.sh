@@ -21,7 +21,7 @@ folder=$(realpath -m "$1")
 suite=$2
 tree=$folder/tree
 installed=(systemd systemd-sysv systemd-timesyncd udev kmod dbus sudo "${@:3}")
-offered=(ca-certificates libsodium23 libsqlite3-0 libssl3 openssl tpm2-tools)
+offered=(ca-certificates libsodium23 libsqlite3-0 libssl3 openssl tpm2-tools tzdata)
 recipe=$(cat "$0" && echo "${@:2}")
 
 inside() { unshare --mount --pid --fork --mount-proc --root "$tree" env DEBIAN_FRONTEND=noninteractive "$@"; }

@@ -28,6 +28,8 @@ struct ChainBooks: Sendable {
     /// The labels of the quorum's addresses.
     let wallets: [String: String]
     let units: [String: Coin]
+    /// See ``ChainScope/adoptions``.
+    var adoptions: [String: Int64] = [:]
     /// nil if the node could not be read.
     private(set) var history: ChainHistory?
     /// One for each execution.
@@ -121,6 +123,7 @@ struct ChainBooks: Sendable {
     private struct Doubts {
         var permissions: Permissions
         let contracts: Set<String>
+        let mayBeContracts: Set<String>
         /// Stands in for the time of a block that wasn't read.
         let end: Int64
         /// The recent payments to this rollup's portal, by their flow without its recipient.
@@ -132,6 +135,7 @@ struct ChainBooks: Sendable {
         init(_ log: ChainLog, _ history: ChainHistory, used: Set<String>, portal: String?) {
             permissions = Permissions(log, past: history.past, used: used)
             contracts = history.contracts
+            mayBeContracts = history.gaps.unknownCode
             end = history.closing.block.time
             let depositors = Set(history.executions.lazy.filter { $0.deposit != nil }.compactMap(\.signer))
             let elsewhere = log.otherChains.joined().filter {
@@ -209,6 +213,10 @@ struct ChainBooks: Sendable {
                 "The audit logs don't go back far enough. Unless you archived an older file, they have been erased."
             )
         }
+        let owners = [execution.signer].compactMap(\.self) + flows.compactMap(\.from)
+        if owners.allSatisfy({ time < (adoptions[$0] ?? 0) / 1000 * 1000 }) {
+            return (.doubtful, "That was before this wallet was in the rules.")
+        }
         if let signer = execution.signer {
             guard execution.fee == .zero, execution.deposit == nil, doubts.unnamed[signer, default: 0] > 0 else {
                 return (
@@ -226,6 +234,11 @@ struct ChainBooks: Sendable {
             return (
                 .doubtful,
                 "It matches an authorization that may have been used earlier. To find out, run without --state."
+            )
+        }
+        if owners.allSatisfy(doubts.mayBeContracts.contains) {
+            return (
+                .doubtful, "It isn't in the audit log, and the node didn't tell whether that address is a contract."
             )
         }
         guard doubts.permissions.useAllowances(for: flows) else {
@@ -260,7 +273,9 @@ struct ChainBooks: Sendable {
         for line in ledger where !history.contracts.contains(line.holding.address) {
             report(line, lossOfTRX: lossOfTRX)
         }
-        let unknown = Dictionary(grouping: ledger.filter { $0.difference == .unknown }, by: \.holding.asset)
+        let unknown = Dictionary(
+            grouping: ledger.filter { $0.difference == .unknown && !history.gaps.holdings.contains($0.holding) },
+            by: \.holding.asset)
         for (asset, lines) in unknown.sorted(by: { $0.key < $1.key }) {
             let who = lines.count == 1 ? name(of: lines[0].holding.address) : "\(lines.count) addresses"
             let why =

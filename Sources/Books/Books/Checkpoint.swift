@@ -64,6 +64,7 @@ package struct Checkpoint: Sendable {
             state.balances[holding] = try entry.required("balance").amount()
             if let nonce = entry["nonce"] { state.nonces[holding.address] = try nonce.whole() }
             if try entry["plain"]?.truth() == true { state.plainAccounts.insert(holding.address) }
+            if try entry["behind"]?.truth() == true { state.behind.insert(holding.address) }
         }
         let used = Set(try object.required("used").list().map { try $0.string() })
         return Chain(state: state, usedAuthorizations: used, runs: try SavedRuns(object["runs"]))
@@ -87,9 +88,11 @@ package struct Checkpoint: Sendable {
                 "holdings": .array(
                     holdings.map { holding, balance in
                         let isPlain = holding.asset == Flow.coin && state.plainAccounts.contains(holding.address)
+                        let isBehind = holding.asset == Flow.coin && state.behind.contains(holding.address)
                         return .fields([
                             "address": .string(holding.address), "asset": .string(holding.asset),
                             "balance": .string(balance.description),
+                            "behind": isBehind ? JSONValue.bool(true) : nil,
                             "plain": isPlain ? JSONValue.bool(true) : nil,
                             "nonce": holding.asset == Flow.coin
                                 ? state.nonces[holding.address].map { .number($0) } : nil,

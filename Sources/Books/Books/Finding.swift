@@ -10,6 +10,8 @@ package struct Finding: Equatable, Sendable {
         case unexplained
         /// It wasn't checked, and a later run may succeed.
         case interrupted
+        /// One address wasn't checked. The state file keeps its place, and the next run continues from there.
+        case deferred
         /// Money may have left without a signature, and only a person can tell.
         case doubtful
         /// It wasn't checked, and no later run can do better.
@@ -30,7 +32,9 @@ package struct Finding: Equatable, Sendable {
     }
 
     /// Whether the next run may leave it behind.
-    func isSettled(acknowledged: Bool) -> Bool { kind == .uncheckable || kind != .interrupted && acknowledged }
+    func isSettled(acknowledged: Bool) -> Bool {
+        kind == .uncheckable || kind == .deferred || kind != .interrupted && acknowledged
+    }
 
     /// For people.
     package var line: String { "\(kind == .unexplained ? "UNEXPLAINED" : "NOT CHECKED"): \(sentence)" }

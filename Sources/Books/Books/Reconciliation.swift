@@ -171,8 +171,17 @@ package struct Reconciliation: Sendable {
         let (chainLog, units) = (log.log(of: chain), units(on: chain))
         // A log that was rotated away, or hidden, must not end the watch over its addresses.
         let remembered = (saved?.state.balances.keys.map { ($0.address, "") } ?? [])
+        let adoptions = adoptions(on: chain)
+        // Whatever these did in the period, they did for their previous owner.
+        let later = adoptions.filter { $0.value >= terms.until ?? .max }
         let wallets = (log.wallets[chain.network.name] ?? [:]).merging(remembered) { label, _ in label }
+            .filter { later[$0.key] == nil }
         var books = ChainBooks(chain, log: chainLog, wallets: wallets, units: units)
+        books.adoptions = adoptions
+        for address in later.keys.sorted() {
+            books.report(
+                .uncheckable, "\(address) is left out, because the period ends before this wallet was in the rules.")
+        }
         let moved = chainLog.transactions.lazy.flatMap(\.flows).map(\.asset)
         let tokens = Set(units.keys).union(moved).union(chainLog.archivedAssets).union(
             chainLog.permissions.map(\.flow.asset)
@@ -184,12 +193,16 @@ package struct Reconciliation: Sendable {
             let scope = ChainScope(
                 chain: chain, addresses: Set(wallets.keys), tokens: tokens, log: chainLog,
                 start: earlier.map { .after($0.state) } ?? stated, until: terms.until, finalized: finalized,
-                slices: terms.slices.slices(ofChain: chain.word), savedRuns: saved?.runs ?? SavedRuns())
+                slices: terms.slices.slices(ofChain: chain.word), savedRuns: saved?.runs ?? SavedRuns(),
+                isContinued: terms.continued != nil, adoptions: adoptions)
             await books.read(scope, from: source.reader, covered: covered, used: earlier?.usedAuthorizations ?? [])
         case .failure(let failure): books.report(.interrupted, failure.sentence)
         }
         if earlier != nil || terms.since == nil && terms.firstBlocks[chain] == nil {
             books.reportEarlierNonces(besides: Set(remembered.map(\.0)))
+        } else if let lost = books.history?.gaps.lost {
+            // Without the opening state, such nonces may as well be from the period.
+            books.reportEarlierNonces(besides: Set(wallets.keys).subtracting(lost))
         }
         if let finalized = try? source.finalized.get() {
             reportReach(of: finalized, in: &books, isFirst: earlier == nil)
@@ -288,7 +301,7 @@ package struct Reconciliation: Sendable {
         // Without all logs and rules, addresses can be missing on every chain.
         guard newFindings.allSatisfy({ isSettled($0) || $0.chain != nil }) else { return next }
         for books in chains where books.findings.allSatisfy(isSettled) {
-            guard let closing = books.history?.closing else { continue }
+            guard let closing = books.nextOpening else { continue }
             var runs = next.chains[books.chain.word]?.runs ?? SavedRuns()
             if case .tron = books.chain.network.family { runs.add(closing) }
             next.chains[books.chain.word] = Checkpoint.Chain(

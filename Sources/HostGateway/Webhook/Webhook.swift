@@ -147,7 +147,7 @@ final class Webhook: ServiceLifecycle.Service {
     private func post(_ event: WebhookEvent) async -> DeliveryFailure? {
         do {
             let time = "\(Moment.now.milliseconds / 1000)"
-            let body = ChatMessage.body(of: event, as: settings.format, topic: target.topic, console: console)
+            let body = event.body(as: settings.format, topic: target.topic, console: console)
             var request = JSONRequest(target.path, posting: body)
             request.needsOnlyHead = true
             request.headers.add(name: "User-Agent", value: "renclave-host/\(Version.product)")

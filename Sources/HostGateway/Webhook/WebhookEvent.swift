@@ -51,9 +51,15 @@ struct WebhookEvent: Sendable {
     ) {
         self.type = type
         identifier = "msg_" + Hex.encode((0..<16).map { _ in UInt8.random(in: 0...255) })
-        self.lines = lines.map(Self.inert)
+        self.lines = lines.map(ChatMessage.inert)
         self.subject = subject
         self.data = .fields(data)
+    }
+
+    /// The body to post.
+    func body(as format: WebhookFormat, topic: String?, console: ConsoleAddress?) -> [UInt8] {
+        let link = console.flatMap { console in subject.map { ($0.label, "\(console.text)#\($0.fragment)") } }
+        return (ChatMessage.body(of: lines, at: time, link: link, as: format, topic: topic) ?? standardBody).compact()
     }
 
     /// For programs.
@@ -62,27 +68,6 @@ struct WebhookEvent: Sendable {
             "type": .string(type), "timestamp": .string(time.rfc3339), "text": .string(lines.joined(separator: "\n")),
             "data": data,
         ])
-    }
-
-    /// A line that chat programs show as it is. They make links, mentions, emoji and formatting of certain signs, and
-    /// differ in how those can be escaped. So each such sign becomes one without a meaning.
-    static func inert(_ line: String) -> String {
-        let scalars = Array(line.unicodeScalars.prefix(300))
-        func isDigit(_ place: Int) -> Bool { scalars.indices.contains(place) && ("0"..."9").contains(scalars[place]) }
-        var text = String.UnicodeScalarView()
-        for (place, scalar) in scalars.enumerated() {
-            let endsWord = place + 1 == scalars.count || scalars[place + 1] == " "
-            let isInert =
-                switch scalar {
-                case ".", ":": endsWord || isDigit(place - 1) && isDigit(place + 1)
-                default:
-                    scalar.properties.isAlphabetic || isDigit(place) || " ,;-+=%?'\"()".unicodeScalars.contains(scalar)
-                }
-            // Unicode counts some blank characters as letters.
-            let isSeen = scalar.isVisible && !scalar.properties.isDefaultIgnorableCodePoint
-            text.append(isInert && isSeen ? scalar : "·")
-        }
-        return String(text) + (scalars.count < line.unicodeScalars.count ? " (CUT)" : "")
     }
 }
 

@@ -103,6 +103,7 @@ package struct DailyRules {
         self.coin = coin
         self.token = token
         tokenAddress = try token.map { token throws(CommandFailure) in try Self.read(token.contract, on: network) }
+        try requirePayableToken()
     }
 
     private static func read(_ contract: String, on network: Network) throws(CommandFailure) -> Address {

@@ -34,6 +34,7 @@ extension RulesDraft {
         guard network.family.paysOwnWallets else {
             throw .misuse("Sweeps are only supported on EVM chains, Solana and Tron.")
         }
+        try daily.requireSweepableChain()
         guard !before.rules.contains(where: { $0.name == name }) else {
             throw .failed("The rule \(name.quoted) already exists.", hint: "Choose another name with --name.")
         }

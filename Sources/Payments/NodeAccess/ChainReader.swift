@@ -19,6 +19,10 @@ package struct ChainReader: Sendable {
         package let isRevert: Bool
         /// Whether the node was still rate limiting after the wait. That says nothing about the call or its history.
         package let isRateLimit: Bool
+        /// Whether the node doesn't have the block's state.
+        package var lacksState = false
+        /// Whether the node has refused this very call. Otherwise, other calls would probably fail too.
+        package var isRefusal = false
         /// The node's JSON-RPC error code.
         package let code: Int?
 
@@ -85,9 +89,12 @@ package struct ChainReader: Sendable {
 
     private func patiently<Value>(_ work: () async throws(SignerError) -> Value) async throws(Failure) -> Value {
         do { return try await patience.retrying(work) } catch {
-            throw Failure(
+            var failure = Failure(
                 error.sentence, code: error.nodeCode, isRevert: error.isOfNode && error.isOfExecution,
                 isRateLimit: error.slowDown != nil)
+            failure.isRefusal = error.isOfNode
+            failure.lacksState = error.isOfNode && NodeReply.lacksBlock(message: error.nodeMessage ?? "")
+            throw failure
         }
     }
 }

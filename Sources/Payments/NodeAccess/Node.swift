@@ -15,6 +15,8 @@ package import TextFormats
 package struct Node: Sendable {
     private static let mostAnswerBytes = 32 << 20
 
+    /// Before each repeat of a read.
+    private static let pauses: [Duration] = [.milliseconds(20), .milliseconds(200)]
     private typealias Response = (reply: HTTPReply, isLimited: Bool)
 
     package let address: NodeAddress
@@ -22,6 +24,8 @@ package struct Node: Sendable {
     private let timeLimit: Duration
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: mostAnswerBytes)
     private let budget: AnswerBudget
+    /// False if another node can take over, which is quicker.
+    var repeatsTimeouts = true
     private let identity = UInt64.random(in: 0...UInt64.max)
 
     /// - Parameter budget: all nodes share one.
@@ -113,7 +117,23 @@ package struct Node: Sendable {
         ["sendTransaction", "wallet/broadcasthex"].contains(method) || NodeMethod.sends(method) ? .broadcast : .read
     }
 
+    /// Repeats a read after a server error, a reset or a timeout. A broadcast may have arrived, so it's never repeated.
     private func send(
+        _ request: JSONRequest, for method: String, as purpose: NodeQueue.Purpose, _ claim: AnswerBudget.Claim
+    ) async throws(SignerError) -> Response {
+        for pause in Self.pauses where purpose == .read {
+            do {
+                let response = try await sendOnce(request, for: method, as: purpose, claim)
+                guard response.reply.status >= 500, !response.isLimited else { return response }
+            } catch {
+                guard error.circumstance == .interruptedCall else { throw error }
+            }
+            guard (try? await Task.sleep(for: pause)) != nil else { break }
+        }
+        return try await sendOnce(request, for: method, as: purpose, claim)
+    }
+
+    private func sendOnce(
         _ request: JSONRequest, for method: String, as purpose: NodeQueue.Purpose, _ claim: AnswerBudget.Claim
     ) async throws(SignerError) -> Response {
         let outcome = try await address.gate.send(method, as: purpose, address.waiting) { () throws(SignerError) in
@@ -143,11 +163,13 @@ package struct Node: Sendable {
                 "The signer dropped the node's response because it is already handling too many large responses.",
                 hint: "try again with fewer large calls at a time")
         } catch is TimeLimitExceeded {
-            throw unavailable("did not respond within \(timeLimit.components.seconds) s")
+            let failure = unavailable("did not respond within \(timeLimit.components.seconds) s")
+            throw repeatsTimeouts ? failure.marked(as: .interruptedCall) : failure
         } catch HTTPClientError.tooLong {
             throw unavailable("sent more than \(Self.mostAnswerBytes) bytes")
         } catch {
-            throw unavailable("cannot be reached: \(address.server.cause(of: error))")
+            let failure = unavailable("cannot be reached: \(address.server.cause(of: error))")
+            throw HTTPClientError.isReset(error) ? failure.marked(as: .interruptedCall) : failure
         }
     }
 
@@ -190,6 +212,9 @@ package struct Node: Sendable {
     private static func flaw(of reply: HTTPReply) -> String {
         let status = "(HTTP \(reply.status))"
         switch reply.status {
+        case 403 where reply.body.starts(with: "invalid host specified".utf8):
+            return
+                #"responded with "invalid host specified" \#(status). Add its URL's host name to geth's --http.vhosts"#
         case 401, 403: return "denied access \(status). Check its headers and the key or password in its URL"
         case 429: return "is rate limiting requests \(status)"
         case 301, 302, 303, 307, 308:

@@ -31,7 +31,11 @@ package final class Nodes: Sendable {
 
     /// - Parameter all: at least one.
     package init(_ all: [Node], on chain: ChainName?) {
-        self.all = all
+        self.all = all.map { node in
+            var node = node
+            node.repeatsTimeouts = all.count == 1
+            return node
+        }
         named = chain
     }
 

@@ -18,6 +18,8 @@ package struct NodeView: Sendable {
         /// The blocks that a new transaction refers to.
         case anchor
         case prices(of: [UInt8])
+        /// Empty for the coin.
+        case gasForNewAccount(ofToken: [UInt8])
         case account([UInt8])
         case existence([UInt8])
         case program(ofMint: [UInt8])

@@ -18,8 +18,8 @@ package struct CheckedRows: Sendable {
         /// The token's contract; nil for the coin, and for a row that is not to pay.
         package let token: String?
         /// What the rules would say; nil if the payment is signed or cancelled.
-        package let forecast: String?
-        package let explanation: String?
+        package var forecast: String?
+        package var explanation: String?
         /// What the journal has for its id.
         package let payment: ReportedPayment?
         /// Whether a person has rejected its ID, and who, if that is known.

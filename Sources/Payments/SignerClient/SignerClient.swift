@@ -64,6 +64,35 @@ package struct SignerClient: Sendable {
         return try CheckedRows(await patience.retrying { try await signer.check(list) }, count: rows.count)
     }
 
+    /// Asks the node about each row, a few at a time so that no call takes long.
+    ///
+    /// - Returns: the reasons of those that it would refuse, by their IDs; nil if the signer is too old to ask.
+    package func refusals(
+        of rows: [PaymentList.Row], from sender: String?, under terms: ListTerms
+    ) async throws -> [String: String]? {
+        var refusals: [String: String] = [:]
+        for start in stride(from: 0, to: rows.count, by: Self.rowsAskedAtOnce) {
+            let page = rows[start...].prefix(Self.rowsAskedAtOnce)
+            let list = ListToCheck {
+                $0.from = sender
+                $0.payments = page.map { .success($0.terms(under: terms)) }
+                $0.asksNode = true
+            }
+            do {
+                let checked = try await patience.retrying { try await signer.check(list) }
+                for (row, each) in zip(page, checked.payments)
+                where each.forecast == SignerError.Cause.nodeRefused.rawValue {
+                    refusals[row.id] = each.explanation
+                }
+            } catch let refusal as SignerRefusal where refusal.fields.reason == Reason.unknownField.rawValue {
+                return nil
+            }
+        }
+        return refusals
+    }
+
+    private static var rowsAskedAtOnce: Int { 50 }
+
     /// Asks for a payment. A repeat gets what became of the first.
     package func pay(
         _ row: PaymentList.Row, from sender: String, under terms: ListTerms = ListTerms()

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Glibc
+import NIOCore
 package import NIOHTTP1
 
 /// Where a request goes.
@@ -71,4 +73,10 @@ package enum HTTPClientError: Error {
     case tooLong
     /// This machine has no certificate authorities, so it can trust no server.
     case noAuthorities
+
+    /// Whether a connection that was open has ended before its response.
+    package static func isReset(_ error: any Error) -> Bool {
+        if case Self.closed = error { return true }
+        return (error as? IOError).map { [ECONNRESET, EPIPE].contains($0.errnoCode) } ?? false
+    }
 }

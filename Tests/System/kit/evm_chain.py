@@ -20,6 +20,9 @@ from eth_utils import keccak
 
 CHAIN_ID, GAS_LIMIT, GWEI = 1337, 30_000_000, 10**9
 FINALITY = 3  # blocks between the head and the finalized one
+# What Amsterdam charges on top for new state, as geth 1.17.5 does. Before it, a new holder already cost 17,100 more.
+NEW_ACCOUNT, NEW_HOLDER = 183_600, 97_920 - 17_100
+TRANSFER, BALANCE_OF = bytes.fromhex("a9059cbb"), bytes.fromhex("70a08231")
 SERIALS = itertools.count()  # no two blocks have one hash, not even the first ones of two chains
 
 
@@ -87,6 +90,7 @@ class EVMChain:
         self._database, self.base_fee, self.finality, self.finalized = AtomicDB(), GWEI, FINALITY, 0
         self.blocks = [Block(0, self._new_hash(), self.base_fee, BLANK_ROOT_HASH, [], int(time.time()) - 3600)]
         self.receipts: dict[str, Receipt] = {}
+        self.is_amsterdam = False
         self._reader = functools.lru_cache(16)(self._state)
 
     @property
@@ -127,6 +131,31 @@ class EVMChain:
         context = state.get_transaction_context_class()(0, unhex(sender))
         return state.computation_class.apply_message(state, message, context)
 
+    def state_gas(self, to: str | None, value: int, data: bytes, block: Block | None = None,
+                  state: StateAPI | None = None) -> int:
+        """What py-evm doesn't know to charge under Amsterdam's rules."""
+        if not (self.is_amsterdam and to):
+            return 0
+        state = state or self._state((block or self.head).root)
+        if data.startswith(TRANSFER):
+            return 0 if any(self.call(to, BALANCE_OF + data[4:36], state=state).output) else NEW_HOLDER
+        return NEW_ACCOUNT if value and state.account_is_empty(unhex(to)) else 0
+
+    def _apply(self, each: Transaction, state: StateAPI, number: int, place: int) -> Receipt:
+        sender, price = each.signed.sender, min(each.cap, self.base_fee + each.tip)
+        before, extra = state.get_balance(sender), self.state_gas(each.to, each.value, each.data, state=state)
+        start = state.snapshot() if extra else None
+        computation = state.apply_transaction(each.signed)
+        moved = each.value if computation.is_success and each.to != each.sender else 0
+        gas_used = (before - moved - state.get_balance(sender)) // price + extra
+        if gas_used > each.gas:
+            state.revert(start)
+            state.increment_nonce(sender)
+            state.delta_balance(sender, -each.gas * price)
+            return Receipt(each, number, place, False, each.gas, price, ())
+        state.delta_balance(sender, -extra * price)
+        return Receipt(each, number, place, computation.is_success, gas_used, price, computation.get_log_entries())
+
     def mine(self, transactions: Iterable[Transaction] = ()) -> Block:
         """Each must be valid after those before it. An empty block costs no time."""
         block = Block(len(self.blocks), self._new_hash(), self.base_fee, self.head.root, [])
@@ -134,14 +163,7 @@ class EVMChain:
             state = self._state(block.root)
             for place, each in enumerate(transactions):
                 state.lock_changes()
-                before = state.get_balance(each.signed.sender)
-                computation = state.apply_transaction(each.signed)
-                succeeded = computation.is_success
-                moved = each.value if succeeded and each.to != each.sender else 0
-                price = min(each.cap, self.base_fee + each.tip)
-                gas_used = (before - moved - state.get_balance(each.signed.sender)) // price
-                block.receipts.append(Receipt(each, block.number, place, succeeded, gas_used, price,
-                                              computation.get_log_entries()))
+                block.receipts.append(self._apply(each, state, block.number, place))
             state.persist()
             block.root = state.state_root
         self.blocks.append(block)

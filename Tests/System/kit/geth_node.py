@@ -38,6 +38,7 @@ class GethNode(JSONServer):
         super().__init__()
         self.lock, self.tip, self.hides_pool, self.pruned_below = threading.RLock(), GWEI, False, 0
         self.lag: Callable[[], int] = lambda: 0
+        self.kept_states: float = 128  # before the head's; an archive node has math.inf
         self.most_log_blocks = 10_000  # in one eth_getLogs, as geth's --rpc.rangelimit
         self.faults: dict[str, Callable[[list], Any]] = {}
         self.calls: list[str] = []
@@ -158,9 +159,14 @@ class View:
         number = named[tag] if tag in named else int(tag, 16)
         return self.chain.blocks[number] if number <= self.head.number else None
 
-    def state(self, tag: str) -> Block:
+    def header(self, tag: str) -> Block:
         if not (block := self.find(tag)):
             raise Refusal("header not found")
+        return block
+
+    def state(self, tag: str) -> Block:
+        if (block := self.header(tag)).number < self.head.number - self.node.kept_states:
+            raise Refusal(f"historical state {block.root.hex()} is not available")
         return block
 
     def count(self, address: str, tag: str) -> str:
@@ -213,7 +219,7 @@ class View:
 
     def logs(self, query: dict) -> list[dict]:
         """Pruned blocks are left out without an error."""
-        first, last = (self.state(query[name]).number for name in ("fromBlock", "toBlock"))
+        first, last = (self.header(query[name]).number for name in ("fromBlock", "toBlock"))
         if last - first >= self.node.most_log_blocks:
             raise Refusal(f"exceed maximum block range: {self.node.most_log_blocks}", -32602)
         receipts = [each for number in range(first, last + 1) for each in self.receipts(hex(number)) or []]
@@ -235,6 +241,7 @@ class View:
                 raise Refusal("execution reverted", 3)
             output, gas = computation.output, gas + computation.get_gas_used()
         gas += sum(40 if byte else 10 for byte in data)
+        gas += self.chain.state_gas(call["to"], int(call.get("value", "0x0"), 16), data, block)
         if gas * price > funds:
             raise Refusal(f"gas required exceeds allowance ({funds // price})")
         return output, gas

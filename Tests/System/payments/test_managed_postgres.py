@@ -201,3 +201,9 @@ def test_a_journal_of_version_30_opens_whole(office, folder, stack, postgres, da
     payer.start()
     assert [payer.payment(name)["state"] for name in ("INV-0", "INV-1")] == ["outcome_unknown", "mined"]
     assert payer.restorations() >= 1 and payer.metric("journal_usable") == 1
+
+
+def test_a_journal_of_version_31_opens_whole(office, folder, stack):
+    payer = Payer(office, folder, stack)
+    shutil.copytree(FILES / "31/signer", payer.state)
+    assert dict(states(payer.start())) == {"priced": "sent", "own": "sent"}

@@ -11,6 +11,7 @@ from chain_payer import Solana, Tron
 from evm import DOLLAR, ETHER, compiled
 from evm_chain import unhex
 from geth_node import GethNode
+from geth_pool import Refusal
 from instances import ROOT, wait_until
 from payer import ANN, BEN, call_data
 from signer_process import running_signer
@@ -309,3 +310,29 @@ def test_a_signer_with_a_wider_caller_does_not_carry_on_a_payment_that_waits(tri
         assert left["reason"] == "approval_required" and "goes_on" not in left
         repeated = signer.ask("payments", {"id": "big", "to": ANN, "amount": "5000 USDC"})[1]
         assert repeated["reason"] == "approval_required" and len(base.pooled()) == 1
+
+
+@pytest.mark.parametrize(("options", "refused", "way"), [
+    ("--chain 5042 --coin GAS", f"limit --chain 5042 --token USD --contract 0x36{'0' * 38} --decimals 6", "--coin"),
+    ("--chain 4217 --coin USD", "deposits --chain 4217 --to hot", "rules add limit")], ids=["Arc", "Tempo"])
+def test_rules_that_would_make_transactions_fail_are_refused_with_the_way_out(ruled, options, refused, way):
+    ruled.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
+    assert way in said(ruled, f"renclave rules add {refused} --file other.json --daily 7", 1)
+
+
+def test_on_a_known_chain_nothing_is_final_while_the_node_names_no_finalized_block(trial, instance, members, base):
+    def block(parameters):
+        if parameters[0] == "finalized":
+            raise Refusal("finalized block not found")
+        return base.honest("eth_getBlockByNumber", parameters)
+
+    wallet = new_wallet(trial, instance, members)
+    trial.run(instance.url, f"renclave rules new --chain base --daily 2 --wallet hot.wallet; {LOAD}")
+    base.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 100 * ETHER)
+    base.faults["eth_getBlockByNumber"] = block
+    with signer_for(trial, instance, base) as signer:
+        signer.ask("payments", {"id": "first", "to": ANN, "amount": "1 ETH"})
+        base.mine()
+        base.pass_blocks(20)
+        wait_until("it is mined", lambda: signer.ask("payments/first")[1]["state"] == "mined")
+        assert not signer.ask("payments/first")[1]["final"]

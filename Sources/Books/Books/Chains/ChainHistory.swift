@@ -28,6 +28,8 @@ struct ChainState: Sendable {
     var nonces: [String: Int64] = [:]
     /// The EVM addresses that are known to have no code.
     var plainAccounts: Set<String> = []
+    /// The addresses whose nonce couldn't be read. They have the nonce up to which they were checked.
+    var behind: Set<String> = []
 }
 
 /// What to ask a chain about.
@@ -54,6 +56,10 @@ struct ChainScope: Sendable {
     let finalized: BlockMark
     var slices = SavedSlices()
     var savedRuns = SavedRuns()
+    /// Whether a later run continues from this one's end.
+    var isContinued = false
+    /// When the rules first named each wallet whose key may have been used elsewhere before.
+    var adoptions: [String: Int64] = [:]
 
     var earlier: ChainState? {
         if case .after(let state) = start { state } else { nil }
@@ -136,6 +142,8 @@ struct ChainHistory: Sendable {
     /// The addresses that are contracts, such as a Safe. No key signs for them.
     var contracts: Set<String> = []
     var past = EarlierUse()
+    /// What the node didn't tell about single addresses.
+    var gaps = StateGaps()
     var findings: [Finding] = []
 }
 
@@ -155,6 +163,12 @@ extension ChainReader.Failure {
             The node hasn't reached the block where the last reconciliation stopped. Wait for it to sync, or use \
             another node.
             """)
+    }
+
+    static func lacksState(of block: String) -> Self {
+        var failure = lacks("the state of \(block)")
+        (failure.lacksState, failure.isRefusal) = (true, true)
+        return failure
     }
 
     static func lacks(_ what: String) -> Self {

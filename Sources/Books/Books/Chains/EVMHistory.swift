@@ -36,6 +36,7 @@ struct EVMHistory: HistoryReader {
         var history = try await states.ends(before: before, last: last)
         try await states.addCode(to: &history)
         do {
+            try await inferMissingNonces(in: &history, events)
             let failedSearch = try await addTransactions(to: &history, events)
             try await addEvents(to: &history, events)
             if let failedSearch { throw failedSearch }
@@ -47,6 +48,8 @@ struct EVMHistory: HistoryReader {
         } catch {
             throw PartialHistory(history, cause: error)
         }
+        history.findings += history.gaps.findings(
+            from: before.number, through: last.number, isContinued: scope.isContinued)
         return history
     }
 
@@ -87,6 +90,36 @@ struct EVMHistory: HistoryReader {
 
     // MARK: Nonces
 
+    /// Where the node has told no nonce, the receipts of the logged transactions show which of them are in the period.
+    private func inferMissingNonces(in history: inout ChainHistory, _ events: TransferEvents) async throws {
+        let (first, last) = (history.opening.block.number, history.closing.block.number)
+        let open = events.scope.addresses.filter {
+            history.opening.nonces[$0] == nil || history.closing.nonces[$0] == nil
+        }
+        let logged = Dictionary(grouping: events.scope.log.transactions.filter { open.contains($0.payer) }, by: \.payer)
+        for address in open.sorted() {
+            let (opening, closing) = (history.opening.nonces[address], history.closing.nonces[address])
+            let candidates = (logged[address] ?? []).compactMap { each in
+                each.nonce.flatMap { nonce in each.id.map { (nonce, $0) } }
+            }
+            var (inPeriod, afterEarlier) = ([Int64](), Int64?.none)
+            for (nonce, id) in candidates.sorted(by: >) where nonce >= opening ?? 0 && nonce < closing ?? .max {
+                guard let found = try await execution(id, by: address, nonce: nonce, coins: [], events) else {
+                    continue
+                }
+                if found.block <= first {
+                    afterEarlier = nonce + 1
+                    break
+                }
+                if found.block <= last { inPeriod.append(nonce) }
+            }
+            let end = closing ?? inPeriod.first.map { $0 + 1 } ?? afterEarlier ?? opening ?? 0
+            history.opening.nonces[address] = opening ?? afterEarlier ?? inPeriod.last ?? end
+            history.closing.nonces[address] = end
+            if closing == nil { history.closing.behind.insert(address) }
+        }
+    }
+
     /// The nonces that each key has used in the period, if it has used any.
     private func nonces(in history: ChainHistory, of scope: ChainScope) throws -> [String: Range<Int64>] {
         var nonces: [String: Range<Int64>] = [:]
@@ -125,7 +158,11 @@ struct EVMHistory: HistoryReader {
                 let identified = found.count { log.countOfLacking($0..<$0 + 1, of: address) > 0 }
                 let lacking = log.countOfLacking(all, of: address) - identified
                 let isProof = lacking > deposits[address, default: 0] && !log.delegators.contains(address)
-                if !isProof || (error as? ChainReader.Failure)?.isRateLimit == true { failure = error }
+                if !isProof, failure == nil, (error as? ChainReader.Failure)?.lacksState == true {
+                    history.giveUp(coinsOf: address)
+                } else if !isProof || (error as? ChainReader.Failure)?.isRateLimit == true {
+                    failure = error
+                }
                 guard isProof else { continue }
                 let advice = failure == nil ? "Use an archive node" : "Run the check again"
                 history.findings.append(
@@ -160,7 +197,7 @@ struct EVMHistory: HistoryReader {
         with nonces: [String: Range<Int64>], to history: inout ChainHistory, _ events: TransferEvents
     ) async throws {
         let (scope, logged) = (events.scope, events.scope.log.transactions)
-        let blocks = history.opening.block.number...history.closing.block.number
+        let (blocks, behind) = (history.opening.block.number...history.closing.block.number, history.opening.behind)
         for _ in 0..<2 {
             let used = Self.usedNonces(in: history)
             let candidates = logged.indices.filter { place in
@@ -171,8 +208,13 @@ struct EVMHistory: HistoryReader {
                 let transaction = logged[place]
                 let coins = transaction.flows.filter { $0.asset == Flow.coin }
                 guard let id = transaction.id, let nonce = transaction.nonce,
-                    let found = try await execution(id, by: transaction.payer, nonce: nonce, coins: coins, events)
+                    var found = try await execution(id, by: transaction.payer, nonce: nonce, coins: coins, events)
                 else { return nil }
+                if behind.contains(transaction.payer), found.block <= blocks.lowerBound {
+                    // An earlier run has counted its events.
+                    found.flows.removeAll { $0.asset != Flow.coin }
+                    return found
+                }
                 guard blocks.contains(found.block) else {
                     throw Self.contradiction(
                         "The node's receipt for \(id) contradicts the nonces that it reports.", in: scope)
@@ -206,17 +248,26 @@ struct EVMHistory: HistoryReader {
         let log = events.scope.log
         let logged = Set(log.transactions.lazy.filter { $0.payer == address }.compactMap(\.id))
         var (rest, unlogged) = (nonces.count - used.count, 0)
+        var finder = NonceFinder(
+            address: address, after: history.opening.block.number, through: history.closing.block.number,
+            scope: events.scope, call: call)
         for nonce in nonces where !used.contains(nonce) {
             guard unlogged < Self.mostSearches else {
                 let sentence = "\(address) has used \(rest) more nonces that are missing from the audit log."
                 return history.findings.append(Finding(.unexplained, sentence))
             }
             rest -= 1
-            let block = try await block(using: nonce, of: address, in: history, events.scope)
+            let block = try await finder.block(using: nonce)
             if let found = try await transaction(of: address, nonce: nonce, inBlock: block, events) {
                 history.executions.append(found)
-                if found.deposit == nil, !logged.contains(found.id) { unlogged += 1 }
+                let isAdopted = found.time ?? .max >= events.scope.adoptions[address] ?? 0
+                if found.deposit == nil, isAdopted, !logged.contains(found.id) { unlogged += 1 }
                 continue
+            }
+            // The search can't reach back before the period.
+            let mayBeEarlier = history.opening.behind.contains(address) || history.gaps.lacksOpening(of: address)
+            if mayBeEarlier, block == history.opening.block.number + 1 {
+                throw ChainReader.Failure.lacksState(of: "the block that used nonce \(nonce) of \(address)")
             }
             unlogged += 1
             let isLogged = log.delegators.contains(address)
@@ -227,18 +278,6 @@ struct EVMHistory: HistoryReader {
                         + "The audit log has "
                         + (isLogged ? "an authorization, but doesn't record its nonce." : "none.")))
         }
-    }
-
-    private func block(
-        using nonce: Int64, of address: String, in history: ChainHistory, _ scope: ChainScope
-    ) async throws -> Int64 {
-        let states = EVMStates(scope: scope, call: call)
-        var (early, late) = (history.opening.block.number, history.closing.block.number)
-        while late - early > 1 {
-            let middle = (early + late) / 2
-            if try await states.nonce(of: address, at: middle) > nonce { late = middle } else { early = middle }
-        }
-        return late
     }
 
     /// nil if the block has none.

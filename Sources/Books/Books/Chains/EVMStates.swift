@@ -4,6 +4,7 @@
 import Contract
 import Intent
 import NodeAccess
+import Synchronization
 import TextFormats
 
 /// Reads the nonces, balances and code of the addresses at both ends of a period.
@@ -13,6 +14,9 @@ struct EVMStates: Sendable {
     /// How the code of an address begins that is delegated with EIP-7702. No contract can begin with it.
     private static let delegation: [UInt8] = [0xEF, 0x01, 0x00]
 
+    /// After so many calls in a row without a response, the node counts as down.
+    private static let mostFailures = 16
+
     let scope: ChainScope
     let call: EVMHistory.Call
 
@@ -20,7 +24,7 @@ struct EVMStates: Sendable {
         let result = try await scope.slices.response("\(method) \(address) \(block)") {
             try await call(method, [.string(address), .quantity(block)])
         }
-        guard let result else { throw ChainReader.Failure.lacks("the state of block \(block)") }
+        guard let result else { throw ChainReader.Failure.lacksState(of: "block \(block)") }
         return result
     }
 
@@ -28,32 +32,75 @@ struct EVMStates: Sendable {
         try await required("eth_getTransactionCount", address, at: block).whole()
     }
 
-    /// A history without transactions.
+    /// A history without transactions. A nonce or a balance is missing if its gaps say so.
     func ends(before: BlockMark, last: BlockMark) async throws -> ChainHistory {
-        let closing = try await completing(ChainState(block: last), "closing")
-        var opening = scope.earlier ?? ChainState(block: before)
-        // A nonce never decreases.
-        for (address, nonce) in closing.nonces where nonce == 0 && opening.nonces[address] == nil {
-            opening.nonces[address] = 0
+        var history = ChainHistory(
+            opening: scope.earlier ?? ChainState(block: before), closing: ChainState(block: last))
+        for (holding, failure) in try await complete(&history.closing, "closing") {
+            history.gaps.unread[holding.address] = history.gaps.unread[holding.address] ?? failure.sentence
+            history.gaps.holdings.insert(holding)
         }
-        return ChainHistory(opening: try await completing(opening, "opening"), closing: closing)
+        // A nonce never decreases.
+        for (address, nonce) in history.closing.nonces where nonce == 0 && history.opening.nonces[address] == nil {
+            history.opening.nonces[address] = 0
+        }
+        for (holding, failure) in try await complete(&history.opening, "opening") {
+            if failure.lacksState {
+                history.gaps.lost.insert(holding.address)
+            } else if !history.gaps.holdings.contains(holding) {
+                history.gaps.unopened[holding.address] = failure.sentence
+            }
+            history.gaps.holdings.insert(holding)
+        }
+        return history
     }
 
-    private func completing(_ known: ChainState, _ end: String) async throws -> ChainState {
-        var state = known
-        let block = known.block.number
-        do {
-            let addresses = scope.addresses.filter { known.nonces[$0] == nil }.sorted()
-            let nonces = try await scope.slices.map("\(end) nonces", addresses) { try await nonce(of: $0, at: block) }
-            for (address, nonce) in zip(addresses, nonces) { state.nonces[address] = nonce }
-            let holdings = scope.holdings.filter { known.balances[$0] == nil }
-            let all = try await scope.slices.map("\(end) balances", holdings) { try await balance(of: $0, at: block) }
-            for (holding, balance) in zip(holdings, all) { state.balances[holding] = balance }
-        } catch let failure as ChainReader.Failure where !failure.isRateLimit {
-            throw ChainReader.Failure(
-                "\(failure.sentence) Reading the balances at block \(block) may require an archive node.")
+    /// - Returns: what the node has refused to tell. The coin stands for the nonce too.
+    private func complete(
+        _ state: inout ChainState, _ end: String
+    ) async throws -> [(Holding, ChainReader.Failure)] {
+        let (known, block) = (state, state.block.number)
+        var failures: [(Holding, ChainReader.Failure)] = []
+        let addresses = scope.addresses.filter { known.nonces[$0] == nil }.sorted()
+        let nonces = try await attempts("\(end) nonces", addresses) { try await nonce(of: $0, at: block) }
+        for (address, result) in zip(addresses, nonces) {
+            switch result {
+            case .success(let nonce): state.nonces[address] = nonce
+            case .failure(let failure): failures.append((Holding(address: address, asset: Flow.coin), failure))
+            }
         }
-        return state
+        let holdings = scope.holdings.filter { known.balances[$0] == nil }
+        let balances = try await attempts("\(end) balances", holdings) { try await balance(of: $0, at: block) }
+        for (holding, result) in zip(holdings, balances) {
+            switch result {
+            case .success(let balance): state.balances[holding] = balance
+            case .failure(let failure): failures.append((holding, failure))
+            }
+        }
+        // Without its nonce, no one knows which of an address's transactions its coins reflect.
+        for address in addresses where state.nonces[address] == nil {
+            state.balances[Holding(address: address, asset: Flow.coin)] = nil
+        }
+        return failures
+    }
+
+    /// Throws only if the node as a whole is failing.
+    private func attempts<Element: Sendable, Value: Sendable>(
+        _ step: String, _ elements: [Element], _ read: @escaping @Sendable (Element) async throws -> Value
+    ) async throws -> [Result<Value, ChainReader.Failure>] {
+        let failuresInRow = Atomic(0)
+        return try await scope.slices.map(step, elements) { element in
+            do {
+                let value = try await read(element)
+                failuresInRow.store(0, ordering: .relaxed)
+                return .success(value)
+            } catch let failure as ChainReader.Failure where !failure.isRateLimit {
+                guard failure.isRefusal || failuresInRow.add(1, ordering: .relaxed).newValue < Self.mostFailures else {
+                    throw failure
+                }
+                return .failure(failure)
+            }
+        }
     }
 
     /// nil if the token's contract tells none.
@@ -81,14 +128,14 @@ struct EVMStates: Sendable {
         let wasPlain = opening.nonces[address] == 0 || opening.plainAccounts.contains(address)
         guard opening.nonces[address] != closing.nonces[address] else { return wasPlain ? [] : [closing.block.number] }
         // An earlier run has looked at its own last block, whose state the node may have dropped.
-        let wasSeen = wasPlain || scope.earlier?.nonces[address] != nil
+        let wasSeen = wasPlain || scope.earlier?.nonces[address] != nil || history.gaps.lacksOpening(of: address)
         return [closing.block.number] + (wasSeen ? [] : [opening.block.number])
     }
 
     /// Code can move coins without a nonce.
     func addCode(to history: inout ChainHistory) async throws {
         let addresses = scope.addresses.sorted()
-        let codes = try await scope.slices.map("code", addresses) { [history] address -> [UInt8] in
+        let codes = try await attempts("code", addresses) { [history] address -> [UInt8] in
             for block in blocksWithUnknownCode(of: address, in: history) {
                 let code = try await required("eth_getCode", address, at: block).hex()
                 if !code.isEmpty { return Array(code.prefix(Self.delegation.count)) }
@@ -96,7 +143,15 @@ struct EVMStates: Sendable {
             return []
         }
         let signers = Set(scope.log.transactions.lazy.map(\.payer))
-        for (address, code) in zip(addresses, codes) {
+        for (address, result) in zip(addresses, codes) {
+            let code: [UInt8]
+            do { code = try result.get() } catch {
+                history.gaps.unread[address] = history.gaps.unread[address] ?? error.sentence
+                if !signers.contains(address), !history.opening.plainAccounts.contains(address) {
+                    history.gaps.unknownCode.insert(address)
+                }
+                continue
+            }
             if code.isEmpty {
                 history.closing.plainAccounts.insert(address)
             } else if code == Self.delegation || signers.contains(address) {

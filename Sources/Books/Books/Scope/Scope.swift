@@ -79,6 +79,26 @@ extension Reconciliation {
         return versionsInPeriod.reversed().flatMap(\.namedWallets).filter { seen.insert(Scope.Wallet($0)).inserted }
     }
 
+    /// When the enclave first had each sealed wallet, in its rules or for a signature. Its key can be imported, and so
+    /// have a past. A wallet is left out unless the logs show the loading of the first version that names it.
+    func adoptions(on chain: ChainName) -> [String: Int64] {
+        let (loads, all) = (log.governance.rulesLoaded, sortedVersions)
+        var times: [String: Int64] = [:]
+        for case (let wallet, let proof) in scope.proofs[chain.network] ?? [:] {
+            guard case .sealed = wallet,
+                let first = all.first(where: { $0.namedWallets.map(Scope.Wallet.init).contains(wallet) }),
+                let load = loads.first(where: { $0.rules == first.hash })
+            else { continue }
+            // The wallet can be in an earlier version that isn't at hand.
+            let earlier = loads.prefix { $0.time < load.time }.compactMap(\.rules) + log.archivedRules
+            if !lacksEarlierFile, earlier.allSatisfy({ versions[$0] != nil }) { times[proof.address] = load.time }
+        }
+        for transaction in log.log(of: chain).transactions where transaction.time < times[transaction.payer] ?? .min {
+            times[transaction.payer] = transaction.time
+        }
+        return times
+    }
+
     /// Adds the scope's addresses to those of the logs. Call it after the logs and the rules have been added.
     package mutating func applyScope() {
         let named = sortedVersions.flatMap(\.namedWallets).map { (Scope.Wallet($0), $0.name?.text ?? "") }

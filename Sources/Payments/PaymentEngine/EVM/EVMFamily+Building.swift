@@ -26,6 +26,8 @@ extension EVMFamily {
             let transaction = awaitingApprovals(payment, for: order) ?? priced(order.transfer, at: nonce, quote, book)
             return replacement(EVMTransaction(transaction, sidecar: order.transfer.sidecar), of: payment, at: nonce)
         case .bump(let payment, let nonce): return try bump(payment, at: nonce, quote, book)
+        case .reprice(let payment, let nonce, let isRefused):
+            return try reprice(payment, at: nonce, isRefused: isRefused, quote, book)
         case .cancel(let payment, let nonce, let isPooled): return try cancel(payment, at: nonce, isPooled, quote, book)
         }
     }
@@ -91,6 +93,11 @@ extension EVMFamily {
         _ order: Order<Self>, after earlier: Payment<Self>?, at nonce: Slot, _ quote: EVMQuote, _ book: Book<Self>
     ) throws(SignerError) -> Draft<Self> {
         var unsigned = priced(order.transfer, at: nonce, quote, book)
+        if order.continues, sentTransactions(in: nonce, book).isEmpty {
+            let shown = earlier?.keepsFeeLimit == true ? earlier?.maxFee.flatMap(FeeCap.init) : nil
+            let bounds = FeeBounds(ofRule: quote.feeLimitOfRule, own: (settings.maxFee ?? shown)?.wei)
+            unsigned = bounds.fitting(unsigned, in: quote.reading.market)
+        }
         // While approvals cover the exact bytes, these stay the same.
         if let earlier, earlier.maxFee == nil, earlier.transfer?.written == order.transfer.written,
             let exact = awaitingApprovals(earlier, for: order), exact.nonce == unsigned.nonce
@@ -139,7 +146,7 @@ extension EVMFamily {
         var limit = settings.maxFee?.text
         if limit == nil, earlier?.keepsFeeLimit == true { limit = earlier?.maxFee }
         // A payment that waits by itself must outlive its nonce, and prices that rise meanwhile.
-        if limit == nil, order.continues { limit = transaction.highestFee.times(4).description }
+        if limit == nil, order.continues { limit = transaction.highestFee.times(Self.feeMultiple).description }
         return limit != nil && transaction.unsigned.canBeFlexible ? limit : nil
     }
 
@@ -213,11 +220,9 @@ extension EVMFamily {
         let isRejected = payment.refusal?.reason == Reason.rejected.rawValue
         if isRejected, payment.attempts.last?.transaction?.unsigned.effect == newest.effect { return nil }
         let market = quote.reading.market.prices(forType: newest.type)
-        let needsMoreGas = quote.gasEstimate.map { $0 > newest.gas } ?? false
+        let needsMoreGas = quote.gasEstimate.map { $0.own > newest.gas } ?? false
         guard nonce <= quote.reading.minedCount || needsMoreGas || !Prices(newest).covers(market) else { return nil }
-        if needsMoreGas, let estimate = quote.gasEstimate {
-            newest.gas = Gas.limit(for: estimate, isTokenTransfer: newest.tokenTransfer != nil)
-        }
+        if needsMoreGas, let estimate = quote.gasEstimate { newest.gas = estimate.limit(for: newest) }
         let wanted = least.raised(to: market).capped(at: maxFee.wei, for: newest.gas)
         guard wanted.covers(least) else { throw .feeLimitReached }
         var draft = replacement(EVMTransaction(newest.with(wanted)), of: payment, at: nonce)
@@ -243,6 +248,13 @@ extension EVMFamily {
         let priced = cancellation.transaction(nonce: nonce, estimate: quote.gasEstimate, market: quote.reading.market)
         // To cancel twice does nothing, unless prices have risen.
         if newest.cancels(for: address), Prices(newest).covers(Prices(priced)) { return nil }
-        return replacement(EVMTransaction(priced.with(least.raised(to: Prices(priced)))), of: payment, at: nonce)
+        var prices = least.raised(to: Prices(priced))
+        // A fitted price has left room for this, but not for the usual margin.
+        if let room = quote.feeLimitOfRule.map({ prices.capped(at: $0, for: priced.gas) }), room.covers(least),
+            room.covers(quote.reading.market.currentPrices(forType: priced.type))
+        {
+            prices = room
+        }
+        return replacement(EVMTransaction(priced.with(prices)), of: payment, at: nonce)
     }
 }

@@ -35,7 +35,8 @@ extension EVMFamily {
 
     package func surveyRequest(in book: Book<Self>, at now: Moment) -> EVMSurveyRequest {
         var request = EVMSurveyRequest(
-            address: address, confirmations: settings.confirmations, hasFinalizedTag: stored.hasFinalizedTag,
+            address: address, confirmations: settings.confirmations,
+            hasFinalizedTag: stored.hasFinalizedTag || settings.hasFinalizedTag,
             minedCount: stored.minedCount, isOnNewNode: !isOnKnownNode)
         if let last = lastSurvey, !last.hasLooseEnds, !now.hasReached(last.time.adding(Self.surveyLifetime)) {
             request.unchangedHead = last.head

@@ -22,6 +22,8 @@ package struct EVMFamily: ChainFamily {
         var stuckAfter = Duration.seconds(600)
         /// nil if the approvals of `eth_sendTransaction` cover the exact bytes.
         var maxFee: FeeCap?
+        /// Whether the chain is known to have `finalized`, even if its node names no such block, as after a crash.
+        package var hasFinalizedTag = false
 
         package init(
             nodes: [String], confirmations: Int64? = nil, stuckAfter: Duration = .seconds(600), maxFee: FeeCap? = nil
@@ -99,6 +101,7 @@ package struct EVMFamily: ChainFamily {
         switch goal {
         case .pay(let order, let earlier, _):
             request.price(order.transfer)
+            request.fitting = order.continues ? .first : nil
             if order.id != nil {
                 request.assets = [nil] + (order.transfer.template.tokenTransfer.map { [$0.token] } ?? [])
             }
@@ -112,8 +115,15 @@ package struct EVMFamily: ChainFamily {
             // A rollup's data fee is part of the gas, and can have risen.
             request.estimate = .optional
             mayShare = true
-        case .cancel:
+        case .reprice(let payment, let slot, _):
+            request.pricing = sentTransactions(in: slot, book).last
+            request.estimate = payment.followsPrices ? .optional : .none
+            request.fitting = payment.followsPrices ? .replacement : nil
+            request.assets = [nil]
+            mayShare = true
+        case .cancel(let payment, _, _):
             request.pricing = cancellation?.template
+            request.fitting = payment.followsPrices ? .replacement : nil
             request.estimate = .required
         case nil: break
         }
@@ -203,7 +213,7 @@ package struct FeeCap: Sendable {
 
     /// As it was written. Only the enclave knows the symbol of the chain's coin.
     let text: String
-    let wei: Amount
+    package let wei: Amount
 
     /// nil if the text breaks ``rule``.
     package init?(_ text: String) {

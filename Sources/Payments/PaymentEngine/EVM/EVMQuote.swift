@@ -16,6 +16,11 @@ package struct EVMQuoteRequest: Sendable {
         case optional
     }
 
+    /// Which price is fitted.
+    package enum Fitting: Sendable {
+        case first, replacement
+    }
+
     package let address: EthereumAddress
     let time: Moment
     /// The pending count if the journal has every transaction.
@@ -27,6 +32,8 @@ package struct EVMQuoteRequest: Sendable {
     package var pricing: EthereumTransaction?
     var estimate = Estimate.none
     var needsPrices = true
+    /// Whether the price is fitted to the rules, and so needs their limit.
+    package var fitting: Fitting?
     /// Whose balances to read. nil stands for the coin.
     var assets: [EthereumAddress?] = []
     /// A recent reading, so that only the estimate is left to ask for.
@@ -67,7 +74,9 @@ package struct AccountReading: Sendable {
 /// What a node says about fees and the account, for one transaction.
 package struct EVMQuote: Sendable {
     package let reading: AccountReading
-    package var gasEstimate: Amount?
+    package var gasEstimate: Gas.Estimate?
+    /// The `max_fee` of the rule for the transaction; nil if it has none, or it's far away.
+    package var feeLimitOfRule: Amount?
     /// What a deposit wallet can spend on gas; nil if the prices don't depend on the balance.
     package var coinsForGas: Amount?
 }
@@ -78,12 +87,32 @@ extension EVMNode {
         let reading = if let shared = request.sharedReading { shared } else { try await reading(request) }
         guard let transaction = request.pricing, request.estimate != .none else { return EVMQuote(reading: reading) }
         do {
-            return EVMQuote(
-                reading: reading, gasEstimate: try await estimateGas(of: transaction, from: request.address))
+            var estimate = Gas.Estimate(try await estimateGas(of: transaction, from: request.address))
+            if transaction.tokenTransfer != nil {
+                estimate.toNewAccount = await gas(ofPayingNewAccountLike: transaction, from: request.address)
+            }
+            return EVMQuote(reading: reading, gasEstimate: estimate)
         } catch {
             guard request.estimate == .optional, error.isOfNode else { throw error }
             return EVMQuote(reading: reading)
         }
+    }
+
+    /// All payments of an asset share it for a minute; nil if the node can't tell.
+    package func gas(ofPayingNewAccountLike payment: EthereumTransaction, from sender: EthereumAddress) async -> Amount?
+    {
+        let token = payment.tokenTransfer
+        let fact = NodeView.Fact.gasForNewAccount(ofToken: token?.token.bytes ?? [])
+        // Zero stands for a failure, so that it isn't repeated for each payment.
+        let gas: Amount? = try? await shared.read(fact, youngerThan: .seconds(60)) {
+            guard let unused = try? EthereumAddress((0..<20).map { _ in UInt8.random(in: 1...255) }),
+                let trial = try? EVMTransfer(
+                    chainID: payment.chainID, paying: token?.amount ?? payment.value, of: token?.token, to: unused
+                ).template
+            else { return .zero }
+            return (try? await estimateGas(of: trial, from: sender)) ?? .zero
+        }
+        return gas == .zero ? nil : gas
     }
 
     /// - Parameter type: of the transaction that needs the prices.

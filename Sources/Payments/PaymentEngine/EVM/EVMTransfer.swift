@@ -44,12 +44,10 @@ package struct EVMTransfer: Sendable {
     /// Fills in what the client has left open.
     ///
     /// - Parameter estimate: nil if the client has named the gas.
-    package func transaction(nonce: Slot, estimate: Amount?, market: FeeMarket) -> EthereumTransaction {
+    package func transaction(nonce: Slot, estimate: Gas.Estimate?, market: FeeMarket) -> EthereumTransaction {
         var transaction = template
         transaction.nonce = Amount(UInt64(nonce))
-        if let estimate, !hasGas {
-            transaction.gas = Gas.limit(for: estimate, isTokenTransfer: template.tokenTransfer != nil)
-        }
+        if let estimate, !hasGas { transaction.gas = estimate.limit(for: template) }
         if market.baseFee == nil, let legacyType { transaction.type = legacyType }
         if case .blobs(_, let hashes) = template.extra, !hasBlobPrice {
             transaction.extra = .blobs(price: (market.blobFee ?? .zero).times(2), hashes: hashes)

@@ -18,6 +18,9 @@ package struct Prices: Equatable, Sendable {
 
     func covers(_ other: Prices) -> Bool { most >= other.most && tip >= other.tip }
 
+    /// What each unit of gas would cost in the next block, at most.
+    func effective(in market: FeeMarket) -> Amount { market.baseFee.map { min(most, $0 + tip) } ?? most }
+
     /// Lowered until this much gas costs at most the fee.
     func capped(at fee: Amount, for gas: Amount) -> Prices {
         let limit = UInt32(exactly: gas.low).map { fee.divided(by: max($0, 1)).quotient } ?? .zero
@@ -54,6 +57,12 @@ package struct FeeMarket: Sendable {
         return Prices(most: baseFee.times(2) + tip, tip: tip)
     }
 
+    /// The lowest prices that the node expects to be mined now.
+    func currentPrices(forType type: UInt8) -> Prices {
+        guard type >= 2, let baseFee else { return prices(forType: type) }
+        return Prices(most: baseFee + tip, tip: tip)
+    }
+
     /// The lowest prices that are still enough after one full block.
     package func leastPrices(forType type: UInt8) -> Prices {
         guard type >= 2, let baseFee else { return prices(forType: type) }
@@ -67,13 +76,29 @@ package enum Gas {
     package static let ofPlainTransfer = Amount(21_000)
     /// EIP-7825.
     private static let most = Amount(1 << 24)
-    /// What a token transfer needs beyond its estimate if the recipient's balance drops to zero meanwhile.
+    /// What a token transfer needed beyond its estimate before Amsterdam, if the recipient's balance dropped to zero.
     private static let forNewHolder = Amount(17_100)
 
-    /// A contract may need more than its estimate once the transactions before this one have run.
-    package static func limit(for estimate: Amount, isTokenTransfer: Bool) -> Amount {
-        guard estimate != ofPlainTransfer, estimate < most else { return estimate }
-        return min(estimate + estimate.divided(by: 5).quotient + (isTokenTransfer ? forNewHolder : .zero), most)
+    /// What a node expects a transaction to need.
+    package struct Estimate: Sendable {
+        package let own: Amount
+        /// The same payment to an unused address; nil if the node wasn't asked, or couldn't tell.
+        package var toNewAccount: Amount?
+
+        package init(_ own: Amount, toNewAccount: Amount? = nil) {
+            self.own = own
+            self.toNewAccount = toNewAccount
+        }
+
+        /// A contract may need more than its estimate once the transactions before this one have run. A token's
+        /// recipient may have emptied its address by then.
+        package func limit(for transaction: EthereumTransaction) -> Amount {
+            let isToken = transaction.tokenTransfer != nil
+            let needed = isToken ? max(own, toNewAccount ?? .zero) : own
+            guard needed != ofPlainTransfer, needed < most else { return needed }
+            let margin = needed.divided(by: 5).quotient + (isToken && toNewAccount == nil ? forNewHolder : .zero)
+            return min(needed + margin, most)
+        }
     }
 
     /// The least that a node accepts: the intrinsic gas, or the floor of EIP-7623 if that is higher.

@@ -33,6 +33,8 @@ struct Broadcaster: Sendable {
         /// The newest block when a bump last became due.
         var bumpedAtHead: Int64?
         var feeLimit: String?
+        /// Why its price is too low and stays so. It can still be mined once prices fall.
+        var lowPrice: String?
         var hasNewSignature = false
     }
 
@@ -61,6 +63,10 @@ struct Broadcaster: Sendable {
         }
     }
 
+    func isRefusedAsTooLow(_ slot: Slot) -> Bool {
+        if case .refused(_, higherFeeHelps: true) = entries[slot]?.delivery { true } else { false }
+    }
+
     /// nil if nothing is known.
     func trouble(in slot: Slot) -> Trouble? {
         let entry = entries[slot]
@@ -83,6 +89,7 @@ struct Broadcaster: Sendable {
             trouble.nodeCause = error.nodeRejection
             trouble.needsAttention = true
         }
+        if let lowPrice = entry?.lowPrice { trouble.sentences.append(lowPrice) }
         if let feeLimit = entry?.feeLimit {
             trouble.sentences.append(feeLimit)
             trouble.needsAttention = true
@@ -103,6 +110,10 @@ struct Broadcaster: Sendable {
         var pause = settings.resendAfter
         if case .unclear = delivery { pause = min(pause, .seconds(1)) }
         if case .poolFull = delivery { fullSlots.insert(slot) } else { fullSlots.remove(slot) }
+        // Without `--bump`, a refused price is replaced after the pause between two broadcasts.
+        if case .refused(_, higherFeeHelps: true) = delivery, !settings.bumps, !isRefusedAsTooLow(slot) {
+            entries[slot, default: Entry()].bumpAt = now.adding(min(pause, settings.bumpAfter))
+        }
         entries[slot, default: Entry()].delivery = delivery
         entries[slot]?.resendAt = now.adding(pause)
     }
@@ -196,6 +207,8 @@ struct Broadcaster: Sendable {
     mutating func postponeBump(in slot: Slot, by pause: Duration, at now: Moment) {
         entries[slot]?.bumpAt = now.adding(pause)
     }
+
+    mutating func noteLowPrice(_ sentence: String?, in slot: Slot) { entries[slot]?.lowPrice = sentence }
 
     mutating func noteFeeLimit(_ sentence: String, in slot: Slot) { entries[slot]?.feeLimit = sentence }
 }

@@ -91,6 +91,10 @@ package enum Goal<Chain: ChainTypes>: Sendable {
     /// A client's own bump or cancellation of a sent payment.
     case replace(Order<Chain>, Payment<Chain>)
     case bump(Payment<Chain>, Slot)
+    /// Without `--bump`: a new price, but only if the node won't mine the present one.
+    ///
+    /// - Parameter isRefused: whether the node has refused it as too low.
+    case reprice(Payment<Chain>, Slot, isRefused: Bool)
     /// - Parameter isPooled: whether the node has accepted the transaction that is to be cancelled.
     case cancel(Payment<Chain>, Slot, isPooled: Bool)
 }

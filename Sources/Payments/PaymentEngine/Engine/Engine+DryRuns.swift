@@ -38,6 +38,7 @@ extension Engine {
         case .draft(let draft): try draftChecked(result, draft)
         case .opening(let signing): try openingEnded(result, signing)
         case .replacement(let signing): try replacementChecked(result, signing)
+        case .newPrice(let signing): try newPriceChecked(result, signing)
         }
     }
 
@@ -110,6 +111,29 @@ extension Engine {
         }
         guard let payment = book[signing.key] else { throw .tooLate }
         try requestSignature(signing, of: payment)
+    }
+
+    /// Beyond the limit of its flexible terms, only a rule without approvals can permit it.
+    private mutating func newPriceChecked(
+        _ result: Result<DryRun, SignerError>, _ signing: Job<Family>.Signing
+    ) throws(SignerError) {
+        guard let payment = book[signing.key], payment.permittedSlots == .only(signing.draft.slot) else {
+            throw .tooLate
+        }
+        let cause: String
+        switch result.map(\.verdict) {
+        case .success(.wouldSign): return try requestSignature(signing, of: payment)
+        case .success(.needsApprovals): cause = "It would need approvals."
+        case .success(.refused(let error)), .failure(let error):
+            guard error.setback != .outage else { throw error }
+            cause = error.sentence
+        }
+        guard signing.draft.maxFee != nil, !payment.review.requiresApprovals else {
+            throw .lowPrice("The transaction's price is too low, but the rules don't permit a higher one. \(cause)")
+        }
+        var exact = signing
+        exact.draft.maxFee = nil
+        askAboutNewPrice(exact, of: payment)
     }
 
     // MARK: People

@@ -126,6 +126,7 @@ extension Engine {
         // Most repeats of a refused payment are refused again, and clients must get no events for those.
         if let earlier, case .rejected = earlier.phase, !Family.transactionsExpire { payment.phase = earlier.phase }
         payment.maxFee = draft.maxFee
+        payment.followsPrices = order.continues && !Family.transactionsExpire
         if order.id != nil { payment.review.beginRequest(at: now) }
         return (Job.Signing(key: payment.key, draft: draft, phaseBefore: payment.phase, requested: now), payment)
     }

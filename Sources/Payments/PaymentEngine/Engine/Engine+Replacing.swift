@@ -39,6 +39,7 @@ extension Engine {
         guard let payment = book[key], book.unmined.contains(slot), book.occupants(of: slot).last?.key == key else {
             return finish(.success(.recorded))
         }
+        guard settings.bumps else { return try reprice(payment, in: slot) }
         let waiting = payment.refusal?.request == nil ? nil : payment.attempts.last?.transaction
         broadcaster.postponeBump(in: slot, by: waiting == nil ? settings.bumpAfter : settings.resendAfter, at: now)
         if let waiting, case .new = progress {
@@ -47,6 +48,30 @@ extension Engine {
             return dryRun(request, asking: .lastRequest(key))
         }
         try signReplacement(for: .bump(payment, slot))
+    }
+
+    private mutating func reprice(_ payment: Payment<Family>, in slot: Slot) throws(SignerError) {
+        let isRefused = broadcaster.isRefusedAsTooLow(slot)
+        broadcaster.postponeBump(in: slot, by: isRefused ? settings.resendAfter : settings.bumpAfter, at: now)
+        // A person wants it cancelled, so it must not become likelier to be mined.
+        let awaitsCancellation = payment.attempts.last?.isCancellation == true && payment.refusal?.request != nil
+        guard !awaitsCancellation else { return finish(.success(.recorded)) }
+        let goal = Goal.reprice(payment, slot, isRefused: isRefused)
+        guard let quote = try quote(for: goal) else { return }
+        try family.requireMatchingChain(forID: false)
+        guard var draft = try family.build(goal, from: quote, in: book, at: now) else {
+            broadcaster.noteLowPrice(nil, in: slot)
+            describeDelay(in: slot)
+            return finish(.success(.recorded))
+        }
+        draft.maxFee = payment.maxFee
+        askAboutNewPrice(Job.Signing(key: payment.key, draft: draft, phaseBefore: nil), of: payment)
+    }
+
+    /// A real request could enter the inbox, and a new price never asks people.
+    mutating func askAboutNewPrice(_ signing: Job<Family>.Signing, of payment: Payment<Family>) {
+        let draft = signing.draft
+        dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee), asking: .newPrice(signing))
     }
 
     mutating func cancel(_ key: PaymentKey) throws(SignerError) {
@@ -108,7 +133,7 @@ extension Engine {
         let key: PaymentKey
         switch goal {
         case .replace(_, let payment), .bump(let payment, _), .cancel(let payment, _, _): key = payment.key
-        case .pay: throw .tooLate
+        case .pay, .reprice: throw .tooLate
         }
         guard let draft = try family.build(goal, from: quote, in: book, at: now), let payment = book[key] else {
             return finish(.success(.recorded))

@@ -150,6 +150,9 @@ extension Engine {
         case (.bump(_, let slot), _) where error.circumstance == .feeLimitReached:
             broadcaster.noteFeeLimit(error.sentence, in: slot)
             describeDelay(in: slot)
+        case (.bump(_, let slot), _) where error.circumstance == .lowPrice:
+            broadcaster.noteLowPrice(error.sentence, in: slot)
+            describeDelay(in: slot)
         case (.pay(let order, _), _):
             guard let payment = activePayment else { return endUnsigned(order, after: error) }
             let isDecision = error.reason == Reason.rejected.rawValue || error.isOf(.screeningDenied)

@@ -55,7 +55,16 @@ extension Engine {
         if broadcaster.isIdle {
             rebroadcast(broadcaster.due(among: sendable, hasNewBlock: hasNewBlock, at: now), onlyIfDropped: false)
         }
-        if settings.bumps { schedule.bump(broadcaster.dueForBump(among: sendable, head: head, at: now, settings)) }
+        guard !Family.transactionsExpire else { return }
+        let priced =
+            settings.bumps ? sendable : sendable.filter { needsPriceCheck(in: $0, isNext: $0 == unmined.first) }
+        schedule.bump(broadcaster.dueForBump(among: priced, head: head, at: now, settings))
+    }
+
+    /// A client's own price is only compared, to tell why its transaction is stuck.
+    private func needsPriceCheck(in slot: Slot, isNext: Bool) -> Bool {
+        guard let payment = book.occupants(of: slot).last.flatMap({ book[$0.key] }) else { return false }
+        return payment.followsPrices || isNext && payment.sending.isStuck
     }
 
     // MARK: Findings

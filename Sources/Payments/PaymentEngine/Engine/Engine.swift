@@ -11,7 +11,7 @@ package struct EngineSettings: Sendable {
     /// The name under which the signer calls the enclave.
     var caller = ""
     var requiresID = false
-    /// Whether the fee of a transaction that is not mined is raised.
+    /// Whether the fee of a transaction that is not mined is raised, even if its price seems high enough.
     var bumps = false
     package var resendAfter = Duration.seconds(10)
     package var bumpAfter = Duration.seconds(60)

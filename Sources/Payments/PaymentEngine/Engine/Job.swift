@@ -76,6 +76,8 @@ struct Job<Family: ChainFamily>: Sendable {
         case opening(Signing)
         /// Whether the payment's flexible approvals cover this replacement.
         case replacement(Signing)
+        /// Whether a higher price would be signed without asking people.
+        case newPrice(Signing)
     }
 
     enum PendingQuote: Sendable {
@@ -121,7 +123,8 @@ struct Job<Family: ChainFamily>: Sendable {
     var draft: Draft<Family>? {
         switch stage {
         case .ready(.drafted(let draft)), .ready(.cleared(let draft, _)), .dryRun(.draft(let draft)): draft
-        case .dryRun(.opening(let signing)), .dryRun(.replacement(let signing)), .signing(let signing),
+        case .dryRun(.opening(let signing)), .dryRun(.replacement(let signing)), .dryRun(.newPrice(let signing)),
+            .signing(let signing),
             .readingLog(let signing, _), .broadcasting(let signing, _):
             signing.draft
         case .ready, .detectingDrops, .quoting, .dryRun(.outage), .dryRun(.lastRequest): nil

@@ -34,6 +34,8 @@ package struct Payment<Chain: ChainTypes>: Sendable {
     package var review = Review()
     /// Whether only a signer with a screening program may request its first signature.
     package var needsScreening = false
+    /// Whether the signer has chosen its price, and replaces one that is too low. That is so for `POST payments`.
+    package var followsPrices = false
 
     package init(
         key: PaymentKey, id: String?, effect: [UInt8], created: Moment, note: String? = nil, summary: PaymentSummary,

@@ -24,7 +24,7 @@ package struct SolanaChain: ExpiringChain {
         /// What other transactions with these accounts have paid lately, in millionths of a lamport for each unit.
         package let price: UInt64
         /// Why the node's simulation has failed.
-        let failure: String?
+        package let failure: String?
 
         package var mark: Int64 { blockhash.lastValidHeight - SolanaChain.blockhashLifetime }
     }

@@ -31,7 +31,7 @@ extension Records {
 
     /// - Throws: ``IDTaken`` if another account, or another signer, has just taken the id of a new payment.
     func save<Chain: StoredChain>(_ payment: Payment<Chain>, of account: Int64) throws {
-        let phase = PhaseColumns(payment.phase)
+        let phase = PhaseColumns(payment.phase, followsPrices: payment.followsPrices)
         let summary = payment.summary
         let rows: [Row]
         do {
@@ -159,17 +159,20 @@ package struct IDTaken: Error {}
 
 private struct PhaseColumns {
     let name: String
+    /// Whether the signer acts by itself: it signs a waiting payment, or replaces a sent one's price.
     var continues = false
     let refusal: Refusal?
 
-    init(_ phase: PaymentPhase) {
+    init(_ phase: PaymentPhase, followsPrices: Bool) {
         switch phase {
         case .waiting(let own, let continues):
             (name, refusal) = ("waiting", own)
             self.continues = continues
         case .rejected(let own): (name, refusal) = ("rejected", own)
         case .cancelled(let explanation): (name, refusal) = ("cancelled", Refusal(explanation: explanation))
-        case .sending(let sending): (name, refusal) = ("sending", sending.replacement)
+        case .sending(let sending):
+            (name, refusal) = ("sending", sending.replacement)
+            continues = followsPrices
         }
     }
 }
@@ -202,6 +205,7 @@ extension Payment where Chain: StoredChain {
             wasDropped: row["was_dropped"])
         review = try row.added("review") ?? Review(ofEarlierRelease: self)
         needsScreening = try row.added("needs_screening") ?? false
+        if case .sending = phase { followsPrices = try row["continues"] }
     }
 }
 

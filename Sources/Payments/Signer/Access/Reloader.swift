@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Glibc
 import Logging
 package import Session
 import Synchronization
@@ -17,12 +18,17 @@ final class Reloadable<Value: Sendable>: Sendable {
     fileprivate func replace(with new: Value) { value.withLock { $0 = new } }
 }
 
-/// Reads the signer's credentials again on each SIGHUP. One that cannot be read stays as it was, and delays no other.
+/// Reads the signer's credentials again on each SIGHUP, and some also when their files change. One that cannot be
+/// read stays as it was, and delays no other.
 package struct Reloader: Sendable {
     private struct Step {
         let name: String
+        let watched: [String]
+        let first: [[Int]?]
         let reload: @Sendable () throws -> Void
     }
+
+    private static let timeBetweenLooks = Duration.seconds(2)
 
     let session: any ToolSession
     private let signals: UnixSignalsSequence
@@ -34,36 +40,72 @@ package struct Reloader: Sendable {
         signals = await UnixSignalsSequence(trapping: .sighup)
     }
 
-    mutating func add(_ name: String, _ reload: @escaping @Sendable () throws -> Void) {
-        steps.append(Step(name: name, reload: reload))
+    mutating func add(_ name: String, watching files: [String] = [], _ reload: @escaping @Sendable () throws -> Void) {
+        steps.append(Step(name: name, watched: files, first: Self.versions(of: files), reload: reload))
     }
 
     /// Reads a value now, and on each signal.
     mutating func load<Value: Sendable>(
-        _ name: String, _ read: @escaping @Sendable (any ToolSession) throws -> Value
+        _ name: String, watching files: [String] = [], _ read: @escaping @Sendable (any ToolSession) throws -> Value
     ) throws -> Reloadable<Value> {
         let session = session
         let value = Reloadable(try read(session))
-        add(name) { value.replace(with: try read(session)) }
+        add(name, watching: files) { value.replace(with: try read(session)) }
         return value
     }
 
     /// Runs until its task is cancelled.
     func run(logger: Logger) async {
-        for await _ in signals {
-            var failures = 0
-            for step in steps {
-                do {
-                    try step.reload()
-                } catch {
-                    failures += 1
-                    let cause = (error as? CommandFailure)?.sentence ?? "\(error)"
-                    logger.error(
-                        "cannot reload the \(step.name), so the previous version stays in use",
-                        metadata: ["error": "\(cause)", "hint": "fix the file, and send SIGHUP again"])
-                }
+        await withDiscardingTaskGroup { group in
+            for step in steps where !step.watched.isEmpty { group.addTask { await watch(step, logger) } }
+            for await _ in signals {
+                let failures = steps.count { !reload($0, logger) }
+                logger.info("reload finished", metadata: ["failures": "\(failures)"])
             }
-            logger.info("reload finished", metadata: ["failures": "\(failures)"])
+        }
+    }
+
+    private func watch(_ step: Step, _ logger: Logger) async {
+        var known = step.first
+        while (try? await Task.sleep(for: Self.timeBetweenLooks)) != nil {
+            guard case let present = Self.versions(of: step.watched), present != known else { continue }
+            known = present
+            // Its files may be replaced one after the other.
+            guard let cause = Self.failure(of: step) else {
+                logger.info("reloaded the \(step.name)")
+                continue
+            }
+            logger.warning("the changed \(step.name) isn't usable yet", metadata: ["error": "\(cause)"])
+        }
+    }
+
+    /// Equal as long as the files are unchanged. It keeps no key in memory.
+    private static func versions(of files: [String]) -> [[Int]?] {
+        files.map { path in
+            var status = stat()
+            // The path is copied for the call.
+            guard unsafe stat(path, &status) == 0 else { return nil }
+            return [
+                Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec,
+            ]
+        }
+    }
+
+    private func reload(_ step: Step, _ logger: Logger) -> Bool {
+        guard let cause = Self.failure(of: step) else { return true }
+        logger.error(
+            "cannot reload the \(step.name), so the previous version stays in use",
+            metadata: ["error": "\(cause)", "hint": "fix the file, and send SIGHUP again"])
+        return false
+    }
+
+    /// Reloads it; nil if that has succeeded.
+    private static func failure(of step: Step) -> String? {
+        do {
+            try step.reload()
+            return nil
+        } catch {
+            return (error as? CommandFailure)?.sentence ?? "\(error)"
         }
     }
 }

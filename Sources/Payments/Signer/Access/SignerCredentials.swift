@@ -52,7 +52,7 @@ package struct SignerCredentials: Sendable {
 
     /// Reads `--tls-cert` and `--tls-key`.
     package mutating func loadCertificate(from file: String, key: String, with reloader: inout Reloader) throws {
-        certificate = try reloader.load("TLS certificate") { session -> Certificate in
+        certificate = try reloader.load("TLS certificate", watching: [file, key]) { session -> Certificate in
             let identity = try TLSIdentity(
                 certificate: PEMFile(Self.read(file, of: "--tls-cert", in: session), named: "--tls-cert"),
                 key: PEMFile(Self.read(key, of: "--tls-key", in: session), named: "--tls-key"))

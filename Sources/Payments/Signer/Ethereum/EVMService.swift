@@ -11,6 +11,7 @@ import Networks
 import NodeAccess
 import PaymentEngine
 import PaymentJournal
+import RuleAnalysis
 import SignerAPI
 import Synchronization
 import TextFormats
@@ -21,7 +22,7 @@ final class EVMService: ChainService {
 
     let context: ChainContext
     /// nil if the approvals of `eth_sendTransaction` cover the exact bytes.
-    private let maxFee: FeeCap?
+    let maxFee: FeeCap?
     /// What each wallet that cannot pay needs, in wei.
     private let needs = Mutex<[EthereumAddress: Amount]>([:])
 
@@ -34,8 +35,9 @@ final class EVMService: ChainService {
 
     func family(of payer: Payer, on chain: ChainName, stored: NonceLedger, at now: Moment) throws -> EVMFamily {
         let options = context.options
-        let settings = EVMFamily.Settings(
+        var settings = EVMFamily.Settings(
             nodes: nodes.origins, confirmations: options.confirmations, stuckAfter: options.stuckAfter, maxFee: maxFee)
+        settings.hasFinalizedTag = KnownChain.find(.ethereum, on: chain.evmID.map(ChainID.number)) != nil
         return EVMFamily(
             address: try EthereumAddress(payer.address.bytes), chainID: chain.evmID ?? .zero, settings: settings,
             stored: stored)
@@ -54,15 +56,21 @@ final class EVMService: ChainService {
 
     func quote(_ request: EVMQuoteRequest, for payer: Payer) async throws -> EVMQuote {
         do {
-            return try await nodes.withFailover { node throws(SignerError) in
+            var quote = try await nodes.withFailover { node throws(SignerError) in
                 var quote = try await self.quote(request, at: node)
                 if context.options.sweepsUnnamedWallets, payer.wallet.name == nil {
                     quote.coinsForGas = try await coinsForGas(after: quote, to: request, at: node)
                 }
                 return quote
             }
-        } catch {
-            if error.lacksFunds { await noteShortage(of: request.address, for: nil) }
+            if let fitting = request.fitting, var sample = request.pricing {
+                sample = sample.with(quote.reading.market.prices(forType: sample.type))
+                sample.gas = quote.gasEstimate?.limit(for: sample) ?? sample.gas
+                quote.feeLimitOfRule = try await feeLimit(for: sample, from: payer, fitting)
+            }
+            return quote
+        } catch let error as SignerError where error.lacksFunds {
+            await noteShortage(of: request.address, for: nil)
             throw error
         }
     }
@@ -78,7 +86,7 @@ final class EVMService: ChainService {
         if quote.reading.pendingCount < request.finalCount { nodes.passOver(node) }
         if let balance = quote.reading.balances[nil], let transaction = request.pricing {
             let price = quote.reading.market.prices(forType: transaction.type).most
-            let needed = price.times(max(quote.gasEstimate ?? .zero, transaction.gas).low)
+            let needed = price.times(max(quote.gasEstimate?.own ?? .zero, transaction.gas).low)
             if balance < needed { note(balance, of: request.address, needed: needed) }
         }
         return quote
@@ -91,7 +99,7 @@ final class EVMService: ChainService {
             let estimate = quote.gasEstimate
         else { return nil }
         var sample = template.with(quote.reading.market.prices(forType: template.type))
-        sample.gas = Gas.limit(for: estimate, isTokenTransfer: template.tokenTransfer != nil)
+        sample.gas = estimate.limit(for: template)
         let rollupFee = try await node.rollupFee(of: sample, from: request.address)
         return balance.reduced(by: template.value + rollupFee.highest)
     }
@@ -160,51 +168,6 @@ final class EVMService: ChainService {
         try EVMTransfer(
             chainID: chain.evmID ?? .zero, paying: amount, of: token.map { try EthereumAddress($0.bytes) },
             to: EthereumAddress(recipient.bytes))
-    }
-
-    func feeSample(for transfer: EVMTransfer, from payer: Payer) async throws -> FeeSample {
-        let (market, estimate) = try await terms(for: transfer, from: EthereumAddress(payer.address.bytes))
-        let sample = transfer.transaction(nonce: 0, estimate: estimate ?? Gas.ofPlainTransfer, market: market)
-        return FeeSample(limit: sample.gas, price: sample.price, highestFee: estimate == nil ? nil : sample.highestFee)
-    }
-
-    /// The estimate is nil if the node expects the transfer to fail.
-    private func terms(
-        for transfer: EVMTransfer, from sender: EthereumAddress
-    ) async throws -> (market: FeeMarket, estimate: Amount?) {
-        try await nodes.withFailover { node throws(SignerError) in
-            let market = try await node.market(at: node.header(of: .latest), forType: transfer.template.type)
-            var estimate: Amount?
-            do throws(SignerError) {
-                estimate = try await node.estimateGas(of: transfer.template, from: sender)
-            } catch {
-                guard error.isOfNode, error.isOfExecution || error.lacksFunds else { throw error }
-            }
-            return (market, estimate)
-        }
-    }
-
-    func content(of transfer: EVMTransfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON {
-        var transaction = transfer.template.with(Prices(most: sample.price, tip: .zero))
-        transaction.gas = sample.limit
-        return .data(transaction.encoded())
-    }
-
-    func reserve(for transfer: EVMTransfer, from payer: Payer) async throws -> FeeReserve {
-        let sender = try EthereumAddress(payer.address.bytes)
-        guard case (let market, let estimate?) = try await terms(for: transfer, from: sender) else {
-            throw SignerError(expectedToFail: "the transfer reverts when the node simulates it")
-        }
-        let usual = transfer.transaction(nonce: 0, estimate: estimate, market: market)
-        let rollupFee = try await nodes.withFailover { node throws(SignerError) in
-            try await node.rollupFee(of: usual, from: sender)
-        }
-        let least = usual.with(market.leastPrices(forType: usual.type))
-        return FeeReserve(usual: usual.highestFee + rollupFee.highest, least: least.highestFee + rollupFee.current) {
-            coins in
-            let sample = usual.fitted(to: coins.reduced(by: rollupFee.highest), in: market)
-            return FeeSample(limit: sample.gas, price: sample.price, highestFee: sample.highestFee)
-        }
     }
 }
 

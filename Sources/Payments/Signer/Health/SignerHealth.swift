@@ -122,7 +122,7 @@ struct HealthProblem: Hashable, Sendable {
         case .eventsLate: "The signer's webhook isn't acknowledging events. The signer's log has the cause."
         case .diskLow: "The journal's disk has less than 256 MiB left. Free up space before payments stop."
         case .certificateExpires:
-            "The signer's TLS certificate has less than 14 days left. Renew it, and send SIGHUP."
+            "The signer's TLS certificate has less than 14 days left. Renew it."
         }
     }
 }

@@ -60,6 +60,8 @@ protocol PayingChain: Sendable {
 struct ResolvedTransfer: Sendable {
     let effect: [UInt8]
     let feeSample: @Sendable () async throws -> FeeSample
+    /// Why the node would refuse it now.
+    let objection: @Sendable () async throws -> SignerError?
     /// The coins that the payer must have beside the amount.
     let reserve: @Sendable () async throws -> FeeReserve
     /// A transaction that the rules judge as they would the real one.
@@ -105,6 +107,8 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         let effect = Service.effect(of: transfer)
         return ResolvedTransfer(effect: effect) { [service] in
             try await service.feeSample(for: transfer, from: payer)
+        } objection: { [service] in
+            try await service.objection(to: transfer, from: payer)
         } reserve: { [service] in
             try await service.reserve(for: transfer, from: payer)
         } content: { [service] sample in

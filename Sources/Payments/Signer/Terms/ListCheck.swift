@@ -16,7 +16,7 @@ import SignerAPI
 import TextFormats
 
 /// Compares a list of payments with the journal, the rules, the balances and the budgets. A node is asked for fees
-/// and balances once for each asset, however long the list is.
+/// and balances once for each asset, however long the list is, and about each row only on request.
 struct ListCheck: Sendable {
     /// A row whose chain, recipient and asset are known.
     struct Payable: Sendable {
@@ -44,7 +44,7 @@ struct ListCheck: Sendable {
 
     private var payments: Payments { terms.payments }
 
-    func answer(for written: [Result<WrittenPayment, SignerError>]) async throws -> CheckedList {
+    func answer(for written: [Result<WrittenPayment, SignerError>], askingNode: Bool) async throws -> CheckedList {
         var parts: [Int: ChainPart] = [:]
         let rows = try await rows(written, resolved: resolve(written, into: &parts))
         if parts.isEmpty {
@@ -59,6 +59,11 @@ struct ListCheck: Sendable {
         var list = CheckedList()
         list.rulesVersion = Int64(clamping: rules.version)
         list.payments = zip(rows, try outcomes(of: rows, parts, &forecast)).map { checked($0, $1, parts) }
+        for case (let place, .toPay(let payable, _, _)) in rows.enumerated() where askingNode {
+            guard let objection = try await payable.resolved.objection() else { continue }
+            list.payments[place].forecast = SignerError.Cause.nodeRefused.rawValue
+            list.payments[place].explanation = objection.sentence
+        }
         list.budgets = forecast.budgets
         for part in parts.values.sorted(by: { $0.firstRow < $1.firstRow }) {
             if list.obstacle == nil { list.obstacle = try await part.obstacle().map(SignerRefusal.init) }

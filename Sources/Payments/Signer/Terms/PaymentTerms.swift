@@ -121,7 +121,8 @@ struct PaymentTerms: Sendable {
         let rules = try await self.rules.fresh()
         try payments.journal.requireDurable()
         let choice = await choice(under: rules, needing: rows.compactMap { try? $0.get() })
-        return try await ListCheck(terms: self, rules: rules, choice: choice, sender: sender).answer(for: rows)
+        let check = ListCheck(terms: self, rules: rules, choice: choice, sender: sender)
+        return try await check.answer(for: rows, askingNode: list.asksNode)
     }
 
     /// A node without a name is asked for its chain only if a payment may need it, because it may be down.

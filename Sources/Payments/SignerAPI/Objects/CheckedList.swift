@@ -81,7 +81,7 @@ package struct CheckedRow: APIObject {
             "The token's contract or mint address, if the row still has to be paid."),
         Member(
             \.forecast, "forecast", Forms.word(forecasts).optional,
-            "What the rules would decide, if the row still has to be paid."),
+            "What the rules would decide, if the row still has to be paid. `node_refused` requires `ask_node`."),
         Member(
             \.waitsForBudget, "waits_for_budget", TrueOrAbsent(),
             "With `approval_required`: true if it must then wait for room in a budget."),
@@ -104,7 +104,7 @@ package struct CheckedRow: APIObject {
 
     private static let forecasts =
         [permitted] + [Reason.approvalRequired, .notPermitted, .overBudget, .noGrant].map(\.rawValue)
-        + [SignerError.Cause.feeTooHigh.rawValue]
+        + [SignerError.Cause.feeTooHigh, .nodeRefused].map(\.rawValue)
 }
 
 /// What a list needs of one asset.

@@ -86,10 +86,14 @@ package struct ListToCheck: APIObject {
     package var from: String?
     /// A malformed row gets its own error, and doesn't fail the call.
     package var payments: [Result<OrderTerms, RequestError>] = []
+    package var asksNode = false
 
     package static let members: [Member<Self>] = [
         Member(\.from, "from", Text().optional, PaymentOrder.senderSummary),
         Member(\.payments, "payments", List(row, 0...mostRows), "The payments to check."),
+        Member(
+            \.asksNode, "ask_node", TrueOrAbsent(),
+            "Ask the node about each payment that is still to pay. That takes at least one call for each."),
     ]
 
     /// Read on its own, a row gets the errors that `POST payments` would give.

@@ -63,6 +63,10 @@ package struct SignerError: Error, Sendable {
     /// Cases that the signer handles differently, although clients see them under a more general reason.
     package enum Circumstance {
         case feeLimitReached
+        /// A transaction offers less than the node's price, and isn't replaced.
+        case lowPrice
+        /// A node's connection was reset or has timed out, which can pass at once.
+        case interruptedCall
         /// The journal may have gone back, and a part of the audit log is missing.
         case restoredJournal
         /// The address has used a nonce that the audit log may explain.

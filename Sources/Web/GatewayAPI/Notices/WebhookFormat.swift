@@ -15,6 +15,18 @@ package enum WebhookFormat: String, CaseIterable, Sendable {
         package let topic: String?
     }
 
+    /// The format of a hosted chat that doesn't show a plain `text`; nil for any other URL.
+    package init?(ofURL url: String) {
+        guard let start = url.firstRange(of: "://")?.upperBound else { return nil }
+        let host = "." + url[start...].prefix { !"/:?".contains($0) }.lowercased()
+        let domains: [(String, Self)] = [
+            ("ntfy.sh", .ntfy), ("logic.azure.com", .teams), ("powerplatform.com", .teams),
+            ("webhook.office.com", .teams),
+        ]
+        guard let known = domains.first(where: { host.hasSuffix(".\($0.0)") }) else { return nil }
+        self = known.1
+    }
+
     /// What ``destination(of:)`` demands of a URL, for errors.
     package var urlRule: String {
         switch self {

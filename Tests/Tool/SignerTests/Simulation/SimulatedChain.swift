@@ -3,10 +3,9 @@
 
 import Chains
 import Intent
+@testable import PaymentEngine
 import TextFormats
 import VectorKit
-
-@testable import PaymentEngine
 
 /// The seeded choices of one simulation.
 struct Dice {
@@ -32,6 +31,7 @@ struct ChainTransaction {
     /// On a chain without nonces, it only tells transactions apart.
     var nonce: Int64 = 0
     var price = UInt64.max
+    var tip = UInt64.max
     /// nil on a chain with nonces.
     var expiry: Expiry?
     /// The accounts by which a node finds it.
@@ -84,6 +84,10 @@ final class SimulatedChain {
     private(set) var signedByKey: [[UInt8]: [TransactionID]] = [:]
     var pool: [Int64: ChainTransaction] = [:]
     var baseFee: UInt64 = 10
+    /// What nodes suggest, and the least that they accept.
+    var tip = (suggested: UInt64(1), least: UInt64(0))
+    /// The rule's `max_fee`.
+    var feeLimit: Amount?
     private var serial: UInt64 = 0
 
     var head: Block { blocks[blocks.count - 1] }

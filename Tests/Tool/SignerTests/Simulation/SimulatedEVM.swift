@@ -38,15 +38,20 @@ enum SimulatedEVM: SimulatedWorld {
         TokenTransfer(token: token, recipient: recipient, amount: Amount(amount))
     }
 
+    static func highestFee(of transaction: EVMTransaction) -> Amount { transaction.highestFee }
+
     static func sign(_ transaction: EVMTransaction) -> ChainTransaction {
         let unsigned = transaction.unsigned
         return ChainTransaction(
             id: SHA256.digest(unsigned.encoded()), amount: (transaction.tokenTransfer?.amount ?? unsigned.value).low,
-            isToken: transaction.tokenTransfer != nil, nonce: Int64(unsigned.nonce.low), price: unsigned.price.low)
+            isToken: transaction.tokenTransfer != nil, nonce: Int64(unsigned.nonce.low), price: unsigned.price.low,
+            tip: unsigned.priorityFee.low)
     }
 
     static func quote(_ request: EVMQuoteRequest, at node: SimulatedNode) async throws(SignerError) -> EVMQuote {
-        try await node.quote(request)
+        var quote = try await node.quote(request)
+        if request.fitting != nil { quote.feeLimitOfRule = node.chain.feeLimit }
+        return quote
     }
 
     static func survey(_ request: EVMSurveyRequest, at node: SimulatedNode) async -> EVMSurvey {
@@ -74,6 +79,7 @@ extension SimulatedNode: EVMNode {
     private static let known = error("already known")
     private static let nonceTooLow = error("nonce too low")
     private static let underpriced = error("replacement transaction underpriced")
+    private static let lowTip = error("transaction gas price below minimum")
     private static let full = error("txpool is full")
     private static let timeout = error("request timed out")
     private static let funds = Amount(1 << 62)
@@ -117,7 +123,7 @@ extension SimulatedNode: EVMNode {
     func hasCode(_ address: EthereumAddress, at block: BlockTag) -> Bool { true }
     func gasPrice() -> Amount { Amount(chain.baseFee + 1) }
 
-    func suggestedTip(over baseFee: Amount) -> Amount { Amount(1) }
+    func suggestedTip(over baseFee: Amount) -> Amount { Amount(chain.tip.suggested) }
 
     func blobBaseFee() -> Amount { Amount(1) }
 
@@ -160,6 +166,7 @@ extension SimulatedNode: EVMNode {
         guard let transaction = chain.signed[signed.id] else { throw .forged }
         if let refusal = faults.refusal { throw Self.error(refusal) }
         guard transaction.nonce >= chain.head.count else { throw Self.nonceTooLow }
+        guard transaction.tip >= chain.tip.least else { throw Self.lowTip }
         if let pooled = chain.pool[transaction.nonce] {
             guard pooled.id != transaction.id else { throw Self.known }
             guard transaction.price * 10 >= pooled.price * 11 else { throw Self.underpriced }

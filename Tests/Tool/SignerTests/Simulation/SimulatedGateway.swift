@@ -98,6 +98,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
 
     /// A transaction keeps its fee after the spike has ended.
     private func hasHighFee(_ order: SignatureOrder<Family>) -> Bool {
+        if let limit = chain.feeLimit, World.highestFee(of: order.transaction) > limit { return true }
         guard let people, people.isFeeHigh || !expensive.isEmpty else { return false }
         let id = World.sign(order.transaction).id
         if people.isFeeHigh { expensive.insert(id) }

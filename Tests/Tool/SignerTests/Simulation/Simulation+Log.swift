@@ -16,7 +16,7 @@ extension Simulation {
     func readLog() throws -> LogReport {
         let (generation, records) = (signer.generation, signer.records)
         var (report, bookmark) = (LogReport(), try records.bookmark(0) ?? Bookmark())
-        report.isNew = try !records.hasPayments(of: records.accounts())
+        report.isNew = try records.bookmark(0) == nil && !records.hasPayments(of: records.accounts())
         switch gateway.logState {
         case .complete: break
         case .partial, .hidden: report.missing = ["A log is lost."]

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import TextFormats
-
+import Intent
 @testable import NodeCache
 @testable import PaymentEngine
 @testable import PaymentJournal
 @testable import SignerAPI
+import TextFormats
 
 /// The times of a chain without nonces.
 struct BlockPace {
@@ -31,11 +31,14 @@ protocol SimulatedWorld {
     static func quote(_ request: Family.QuoteRequest, at node: SimulatedNode) async throws(SignerError) -> Family.Quote
     static func survey(_ request: Family.SurveyRequest, at node: SimulatedNode) async -> Family.Survey
     static func send(_ broadcast: Broadcast<Family>, to node: SimulatedNode) async -> BroadcastReply
+    static func highestFee(of transaction: Family.Transaction) -> Amount
     static func prepare(_ node: SimulatedNode, for family: Family)
     static func cancellation(in slot: Slot, by family: Family) -> Order<Family>?
 }
 
 extension SimulatedWorld {
+    static func highestFee(of transaction: Family.Transaction) -> Amount { .zero }
+
     static func isToken(_ amount: UInt64) -> Bool { amount % 3 == 0 }
     static func prepare(_ node: SimulatedNode, for family: Family) {}
     static func cancellation(in slot: Slot, by family: Family) -> Order<Family>? { nil }

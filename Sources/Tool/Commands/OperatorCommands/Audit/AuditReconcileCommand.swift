@@ -33,7 +33,6 @@ struct AuditReconcileCommand: ToolCommand {
             "renclave audit reconcile --node base=URL --state reconcile.json --notify URL",
         ])
 
-    private static let noticeVariable = "RENCLAVE_NOTIFY"
     /// The terminal and a notice name only so many findings. The statement and --json have all.
     private static let mostFindings = (terminal: 50, notice: 3)
 
@@ -42,11 +41,7 @@ struct AuditReconcileCommand: ToolCommand {
     @OptionGroup var scope: ReconcileScopeOptions
     @OptionGroup var outputs: ReconcileOutputOptions
 
-    @Option(
-        help: ArgumentHelp(
-            "Post the result to this chat webhook, unless it's clean. (default: \(Self.noticeVariable))",
-            valueName: "url"))
-    var notify: String?
+    @OptionGroup var notice: ReconcileNoticeOptions
 
     @Flag(help: "With --state, acknowledge this run's findings so that later runs don't report them again.")
     var acknowledge = false
@@ -62,7 +57,7 @@ struct AuditReconcileCommand: ToolCommand {
         let (nodes, manifests) = (try node.readers(in: session), try await log.own.manifests(in: session))
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         guard !nodes.isEmpty else { throw CommandFailure.misuse("Add --node CHAIN=URL for each chain.") }
-        let chat = try chat(in: session)
+        let chat = try notice.chat(in: session)
         var terms = try scope.terms(quorumKey: manifest.quorumKey.fingerprint, in: session)
         terms.slices = SliceStore(prefix: progressPrefix(of: terms, manifest, in: session)) {
             [output = session.output] in
@@ -98,12 +93,6 @@ struct AuditReconcileCommand: ToolCommand {
         return "\(cache)/renclave/\(Hex.encode(manifest.quorumKey.fingerprint).prefix(16))\(period)"
     }
 
-    private func chat(in session: CommandSession) throws(CommandFailure) -> NodeAddress? {
-        guard let url = notify ?? session.environment(Self.noticeVariable), !url.isEmpty else { return nil }
-        guard let address = NodeAddress(url) else { throw .misuse("The notification URL \(NodeAddress.rule).") }
-        return address
-    }
-
     private func lines(of result: Reconciliation, most: Int) -> [String] {
         let findings = result.findings
         let rest = findings.count > most ? ["There are \(findings.count - most) more findings."] : []
@@ -120,17 +109,13 @@ struct AuditReconcileCommand: ToolCommand {
 
     /// - Returns: false if a notice was due and wasn't delivered.
     private func tell(
-        _ result: Reconciliation, of manifest: CheckedManifest, to chat: NodeAddress?, on output: CommandOutput
+        _ result: Reconciliation, of manifest: CheckedManifest, to chat: ReconcileNoticeOptions.Chat?,
+        on output: CommandOutput
     ) async -> Bool {
         guard let chat, result.verdict != .clean else { return true }
         let head = "renclave audit reconcile, \(manifest.manifest.namespace.name): \(result.conclusion)"
-        let lines = ([head] + self.lines(of: result, most: Self.mostFindings.notice)).map { $0.cut(toScalars: 500) }
-        // Chats make mentions and links of these, and a caller chooses a deposit's name.
-        let text = lines.map { TerminalText.printable($0).filter { !"<>@[]".contains($0) } }.joined(separator: "\n")
-        let body: JSONValue = [
-            "text": .string(text), "content": .string(text), "result": .string(result.verdict.rawValue),
-        ]
-        guard let cause = await chat.failure(posting: body) else { return true }
+        let lines = [head] + lines(of: result, most: Self.mostFindings.notice)
+        guard let cause = await chat.failure(posting: lines, result: result.verdict.rawValue) else { return true }
         output.failure(.failed("The chat notice couldn't be delivered: \(cause). Check the notification URL."))
         return false
     }

@@ -128,7 +128,9 @@ extension PayoutPlan {
             let numbers = group.prefix(Self.mostRowsNamed).map { "\($0.row.number)" }.joined(separator: ", ")
             let more = group.count > Self.mostRowsNamed ? " and \(group.count - Self.mostRowsNamed) more" : ""
             let rows = isList ? "\(group.count == 1 ? "row" : "rows") \(numbers)\(more): " : ""
-            let refusals = [Reason.notPermitted.rawValue, Reason.overBudget.rawValue]
+            let refusals = [
+                Reason.notPermitted.rawValue, Reason.overBudget.rawValue, SignerError.Cause.nodeRefused.rawValue,
+            ]
             page.add(
                 refusals.contains(group[0].entry.forecast ?? "") ? "WILL BE REFUSED" : "Will wait", rows + explanation)
         }

@@ -21,7 +21,7 @@ struct PayoutPlan {
     /// A row without a fault.
     struct Item {
         let row: PaymentList.Row
-        let entry: CheckedRows.Entry
+        var entry: CheckedRows.Entry
         let isInList: Bool
         let isHeld: Bool
 
@@ -65,7 +65,7 @@ struct PayoutPlan {
         var receiver: String { entry.name.map { "\($0.quoted), \(entry.to)" } ?? entry.to }
     }
 
-    let checked: CheckedList
+    private(set) var checked: CheckedList
     let isList: Bool
     let terms: ListTerms
     private(set) var items: [Item] = []
@@ -99,6 +99,17 @@ struct PayoutPlan {
             }
         }
         faults.sort { $0.row < $1.row }
+    }
+
+    /// - Parameter refusals: the node's reasons, by the rows' IDs.
+    mutating func record(refusals: [String: String]) {
+        let word = SignerError.Cause.nodeRefused.rawValue
+        // Without faults, each row has its item.
+        for (place, item) in items.enumerated() {
+            guard let reason = refusals[item.row.id] else { continue }
+            (items[place].entry.forecast, items[place].entry.explanation) = (word, reason)
+            (checked.payments[place].forecast, checked.payments[place].explanation) = (word, reason)
+        }
     }
 
     /// What a row says about its sender and its token must be what the signer would do.

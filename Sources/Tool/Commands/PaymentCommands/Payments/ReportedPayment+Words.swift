@@ -76,10 +76,7 @@ extension ReportedPayment {
         case .stuck where chain?.network != .ethereum:
             return "It may still be paid, so do not pay it under another ID."
         case .stuck:
-            return
-                "It can still be mined, so do not pay it under another ID. If the wallet is short of funds, "
-                + "top it up. If the gas price is too low, run the signer with --bump and --max-fee. To cancel "
-                + "it, run \(cancel)"
+            return "It can still be mined, so do not pay it under another ID. To cancel it, run \(cancel)"
         case .failed, .cancelled: return "This ID can't be used again. To make the payment, use a new ID."
         case .replaced, .outcomeUnknown:
             return "Check the transactions of \(from) before you pay under another ID."

@@ -170,18 +170,28 @@ struct SendCommand: ToolCommand {
             throw BadRows(faults: plan.faults, openCount: open)
         }
         try await planner.settle(missing: planner.missingRows(in: names))
+        guard !dryRun else { return try await show(plan, through: client, in: session) }
         return try await pay(plan, through: client, in: session)
+    }
+
+    /// Only a dry run asks the node about each row in advance. A payment asks when its turn comes.
+    private func show(
+        _ given: PayoutPlan, through client: SignerClient, in session: CommandSession
+    ) async throws -> CommandStatus {
+        var plan = given
+        let refusals = try await client.refusals(
+            of: plan.items.filter(\.isDue).map(\.row), from: from, under: plan.terms)
+        if refusals == nil { session.output.remark("Warning: This signer is too old to ask the node about each row.") }
+        plan.record(refusals: refusals ?? [:])
+        try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
+        try plan.requireBalance()
+        if let obstacle = plan.checked.obstacle { throw signer.failure(obstacle) }
+        return refusals?.isEmpty == false ? .failed : .done
     }
 
     private func pay(
         _ plan: PayoutPlan, through client: SignerClient, in session: CommandSession
     ) async throws -> CommandStatus {
-        guard !dryRun else {
-            try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
-            try plan.requireBalance()
-            if let obstacle = plan.checked.obstacle { throw signer.failure(obstacle) }
-            return .done
-        }
         let isOpen = plan.hasWork || plan.items.contains { $0.entry.payment?.isOpen == true }
         if plan.hasWork { for line in plan.lines { session.output.remark(line) } }
         if isOpen { try await nameOtherPayments(beside: plan, through: client, on: session.output) }

@@ -35,7 +35,8 @@ struct JournalOptions: ParsableArguments {
     @Option(help: ArgumentHelp("How often to resend a transaction until it is mined.", valueName: "seconds"))
     var resendAfter = UInt32(defaults.resendAfter.components.seconds)
 
-    @Option(help: ArgumentHelp("With --bump, how often to raise the fee.", valueName: "seconds"))
+    @Option(
+        help: ArgumentHelp("How often to raise a fee that is too low, or with --bump any fee.", valueName: "seconds"))
     var bumpAfter = UInt32(defaults.bumpAfter.components.seconds)
 
     @Option(help: ArgumentHelp("Report a payment as stuck after this time.", valueName: "seconds"))

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import GatewayAPI
-import TextFormats
+package import TextFormats
 
-/// An event as a chat shows it. Its lines have no sign with a meaning (``WebhookEvent/inert(_:)``). Each body also
-/// marks them as plain text or code, so that the chat finds no name or number in them to link.
-struct ChatMessage {
+/// A notice of the gateway or of a reconciliation, as a chat shows it. Its lines have no sign with a meaning
+/// (``inert(_:)``). Each body also marks them as plain text or code, so that the chat finds nothing in them to link.
+package struct ChatMessage {
     /// In bytes of UTF-8, which are never fewer than a chat's characters. Slack's section takes 3,000, Mattermost
     /// 4,000, Telegram and ntfy 4,096, and Teams 28 KB; the rest is for the link and the marks.
     private static let usualRoom = 3000
@@ -19,40 +18,51 @@ struct ChatMessage {
     private let lines: [String]
     private let link: (label: String, url: String)?
 
-    /// The body to post.
-    static func body(
-        of event: WebhookEvent, as format: WebhookFormat, topic: String?, console: ConsoleAddress?
-    )
-        -> [UInt8]
-    {
-        let message = { (room: Int) in ChatMessage(event, room: room, console: console) }
-        let body =
-            switch format {
-            case .standard: event.standardBody
-            case .slack: message(usualRoom).slack
-            case .discord: message(discordRoom).discord
-            case .teams: message(usualRoom).teams
-            case .mattermost: message(usualRoom).mattermost
-            case .telegram: message(usualRoom).telegram
-            case .ntfy: message(usualRoom).ntfy(topic: topic)
-            }
-        return body.compact()
-    }
-
-    private init(_ event: WebhookEvent, room: Int, console: ConsoleAddress?) {
+    /// The body to post; nil for `standard`, which each sender has its own of.
+    ///
+    /// - Parameter lines: each must be inert.
+    package static func body(
+        of lines: [String], at time: Moment, link: (label: String, url: String)? = nil, as format: WebhookFormat,
+        topic: String?
+    ) -> JSONValue? {
         // A chat shows when a message arrived, which can be days later.
-        let all = event.lines.map(Self.withoutAddresses) + ["Time: \(event.time.text)"]
-        lines = Self.fit(all, in: room)
-        guard let console, let subject = event.subject else {
-            link = nil
-            return
+        let all = lines.map(Self.withoutAddresses) + ["Time: \(time.text)"]
+        let message = ChatMessage(lines: fit(all, in: format == .discord ? discordRoom : usualRoom), link: link)
+        return switch format {
+        case .standard: nil
+        case .slack: message.slack
+        case .discord: message.discord
+        case .teams: message.teams
+        case .mattermost: message.mattermost
+        case .telegram: message.telegram
+        case .ntfy: message.ntfy(topic: topic)
         }
-        link = (subject.label, "\(console.text)#\(subject.fragment)")
     }
 
     private var text: String { lines.joined(separator: "\n") }
 
     // MARK: The text
+
+    /// A line that chat programs show as it is. They make links, mentions, emoji and formatting of certain signs, and
+    /// differ in how those can be escaped. So each such sign becomes one without a meaning.
+    package static func inert(_ line: String) -> String {
+        let scalars = Array(line.unicodeScalars.prefix(300))
+        func isDigit(_ place: Int) -> Bool { scalars.indices.contains(place) && ("0"..."9").contains(scalars[place]) }
+        var text = String.UnicodeScalarView()
+        for (place, scalar) in scalars.enumerated() {
+            let endsWord = place + 1 == scalars.count || scalars[place + 1] == " "
+            let isInert =
+                switch scalar {
+                case ".", ":": endsWord || isDigit(place - 1) && isDigit(place + 1)
+                default:
+                    scalar.properties.isAlphabetic || isDigit(place) || " ,;-+=%?'\"()".unicodeScalars.contains(scalar)
+                }
+            // Unicode counts some blank characters as letters.
+            let isSeen = scalar.isVisible && !scalar.properties.isDefaultIgnorableCodePoint
+            text.append(isInert && isSeen ? scalar : "·")
+        }
+        return String(text) + (scalars.count < line.unicodeScalars.count ? " (CUT)" : "")
+    }
 
     /// An inert line keeps points between digits, for amounts. Phones make a link of a word with three, an IP address.
     private static func withoutAddresses(_ line: String) -> String {

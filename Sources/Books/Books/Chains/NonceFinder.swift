@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NodeAccess
+import TextFormats
+
+/// Finds the block in which an address has used a nonce.
+struct NonceFinder {
+    /// Without old states, it reads at most so many whole blocks. That is over two hours of Base.
+    private static let mostBlocks: Int64 = 4096
+
+    private let address: String
+    private let first: Int64
+    private let last: Int64
+    private let states: EVMStates
+    /// By their nonces; nil until the blocks have been read.
+    private var sent: [Int64: Int64]?
+
+    init(address: String, after first: Int64, through last: Int64, scope: ChainScope, call: @escaping EVMHistory.Call) {
+        self.address = address
+        self.first = first
+        self.last = last
+        states = EVMStates(scope: scope, call: call)
+    }
+
+    mutating func block(using nonce: Int64) async throws -> Int64 {
+        if let known = sent?[nonce] { return known }
+        do {
+            var (early, late) = (first, last)
+            while late - early > 1 {
+                let middle = (early + late) / 2
+                if try await states.nonce(of: address, at: middle) > nonce { late = middle } else { early = middle }
+            }
+            return late
+        } catch let failure as ChainReader.Failure where failure.lacksState && sent == nil {
+            guard last - first <= Self.mostBlocks else { throw failure }
+            sent = try await transactionsInBlocks()
+            guard let found = sent?[nonce] else { throw failure }
+            return found
+        }
+    }
+
+    /// An ordinary node keeps its blocks for much longer than their states.
+    private func transactionsInBlocks() async throws -> [Int64: Int64] {
+        let (sender, call) = (try states.scope.bytes(of: address), states.call)
+        let found = try await states.scope.slices.map("blocks", Array(first + 1...last)) { number in
+            guard let block = try await call("eth_getBlockByNumber", [.quantity(number), true])?.object() else {
+                throw ChainReader.Failure.lacks("the transactions of block \(number)")
+            }
+            return try block.required("transactions").list().map { try $0.object() }
+                .filter { try $0.required("from").hex() == sender }.map { (try $0.required("nonce").whole(), number) }
+        }
+        return Dictionary(found.joined()) { one, _ in one }
+    }
+}
+
+extension ChainHistory {
+    /// For a nonce that the log has, but whose transaction the node shows neither by its receipt nor by its state.
+    mutating func giveUp(coinsOf address: String) {
+        let coins = Holding(address: address, asset: Flow.coin)
+        opening.balances[coins] = nil
+        gaps.holdings.insert(coins)
+        let blocks = "blocks \(opening.block.number + 1) to \(closing.block.number)"
+        findings.append(
+            Finding(
+                .doubtful,
+                "The node no longer has the state that would show which transactions \(address) sent in \(blocks). "
+                    + "Use an archive node, or look them up in a block explorer."))
+    }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Chains
+package import Intent
+import Primitives
+import SignerAPI
+
+// A price is not part of a payment. For `POST payments`, `send` and sweeps, the signer chooses the first price within
+// the limits, and replaces one that the node won't mine. A replacement has the same nonce, so it pays nothing again.
+
+/// What one payment's fee may reach.
+package struct FeeBounds: Sendable {
+    /// The rule's `max_fee`.
+    var ofRule: Amount?
+    /// `--max-fee`, or the limit that approvers were shown.
+    var own: Amount?
+
+    package init(ofRule: Amount?, own: Amount?) {
+        self.ofRule = ofRule
+        self.own = own
+    }
+
+    /// nil if nothing limits it.
+    func highestFee(of transaction: EthereumTransaction) -> Amount? {
+        // A cancellation offers over a tenth more for each unit of gas. Only a transfer of coins has no gas to spare.
+        let roomy = ofRule.map { transaction.data.isEmpty ? $0.outbiddable(by: transaction.gas) : $0 }
+        return [roomy, own].compactMap(\.self).min()
+    }
+
+    /// The transaction as it is if no price that can be mined fits. The rules then make it wait.
+    package func fitting(_ transaction: EthereumTransaction, in market: FeeMarket) -> EthereumTransaction {
+        guard let limit = highestFee(of: transaction) else { return transaction }
+        // If it can, it also leaves room for one raise.
+        let fitting = [limit.outbiddable(by: transaction.gas), limit].lazy
+            .map { Prices(transaction).capped(at: $0, for: transaction.gas) }
+            .first { $0.covers(market.currentPrices(forType: transaction.type)) }
+        return transaction.with(fitting ?? Prices(transaction))
+    }
+}
+
+extension Amount {
+    /// The highest fee that a transaction with this much gas can outbid within this one.
+    fileprivate func outbiddable(by gas: Amount) -> Amount { reduced(by: gas).times(10).divided(by: 11).quotient }
+}
+
+/// What to do about the price of a transaction that isn't mined.
+enum Repricing: Equatable {
+    case keep
+    case replace(EthereumTransaction)
+    /// The price is too low, and no better one is within the limits.
+    case blocked
+
+    /// - Parameters:
+    ///   - sent: those with its nonce. The newest is last.
+    ///   - isRefused: whether the node has refused the newest one for its price or its gas.
+    init(after sent: [EthereumTransaction], isRefused: Bool, quote: EVMQuote, within bounds: FeeBounds) {
+        let market = quote.reading.market
+        guard var next = sent.last, isRefused || next.isBelow(market) else {
+            self = .keep
+            return
+        }
+        let (offered, current) = (Prices(next), market.currentPrices(forType: next.type))
+        if let estimate = quote.gasEstimate, estimate.own > next.gas { next.gas = estimate.limit(for: next) }
+        let limit = [bounds.highestFee(of: next), quote.coins(forFeeOf: next)].compactMap(\.self).min()
+        func bounded(_ prices: Prices) -> Prices { limit.map { prices.capped(at: $0, for: next.gas) } ?? prices }
+        let (usual, least) = (market.prices(forType: next.type), Prices(outbidding: sent))
+        if case let higher = bounded(least.raised(to: usual)), higher.covers(least), higher.covers(current) {
+            self = .replace(next.with(higher))
+        } else if case let fresh = bounded(usual), isRefused, fresh.covers(current),
+            !offered.covers(current) || next.gas != sent.last?.gas,
+            !sent.contains(next.with(fresh))
+        {
+            // No pool has a refused transaction, so there is nothing to outbid.
+            self = .replace(next.with(fresh))
+        } else {
+            self = .blocked
+        }
+    }
+}
+
+extension EVMQuote {
+    fileprivate func coins(forFeeOf transaction: EthereumTransaction) -> Amount? {
+        coinsForGas ?? reading.balances[nil]?.reduced(by: transaction.value)
+    }
+}
+
+extension EthereumTransaction {
+    /// Whether it offers less than the node's current price.
+    func isBelow(_ market: FeeMarket) -> Bool {
+        Prices(self).effective(in: market) < market.currentPrices(forType: type).most
+    }
+}
+
+extension EVMFamily {
+    /// Approvers see this multiple of the first fee as its limit, unless `--max-fee` sets one.
+    static let feeMultiple: UInt64 = 4
+
+    /// - Returns: nil if its price is high enough.
+    /// - Throws: both prices, if it isn't, and the signer may not raise it.
+    func reprice(
+        _ payment: Payment<Self>, at nonce: Slot, isRefused: Bool, _ quote: EVMQuote, _ book: Book<Self>
+    ) throws(SignerError) -> Draft<Self>? {
+        let sent = sentTransactions(in: nonce, book)
+        guard let newest = sent.last else { return nil }
+        let market = quote.reading.market
+        func gwei(_ price: Amount) -> String { "\(price.text(decimals: 9)) gwei" }
+        let figures =
+            "The transaction offers \(gwei(Prices(newest).effective(in: market))), and the node's price is "
+            + "\(gwei(market.currentPrices(forType: newest.type).most))."
+        guard payment.followsPrices, newest.effect == payment.effect else {
+            guard newest.isBelow(market) else { return nil }
+            throw .lowPrice(figures)
+        }
+        let signed = payment.maxFee.flatMap(FeeCap.init)?.wei
+        let isSigned = payment.review.requiresApprovals
+        let usesMultiple = settings.maxFee == nil && quote.feeLimitOfRule == nil
+        let own = [settings.maxFee?.wei, isSigned || usesMultiple ? signed ?? newest.highestFee : nil]
+        let bounds = FeeBounds(ofRule: quote.feeLimitOfRule, own: own.compactMap(\.self).min())
+        switch Repricing(after: sent, isRefused: isRefused, quote: quote, within: bounds) {
+        case .keep: return nil
+        case .replace(let next): return Draft(slot: nonce, transaction: EVMTransaction(next), isCancellation: false)
+        case .blocked:
+            let limit =
+                isSigned
+                ? "what approvers have signed, or the rule's max_fee"
+                : usesMultiple
+                    ? "four times its first fee. To allow more, set --max-fee" : "--max-fee or the rule's max_fee"
+            let isShort = quote.coins(forFeeOf: newest).map { $0 < bounds.highestFee(of: newest) ?? $0 } ?? false
+            let cause = isShort ? "the balance of \(address)" : limit
+            throw .lowPrice("\(figures) A higher price would exceed \(cause).")
+        }
+    }
+}
+
+extension SignerError {
+    /// Its payment reports the sentence while it isn't mined.
+    static func lowPrice(_ sentence: String) -> SignerError {
+        SignerError(.feeTooHigh, sentence).marked(as: .lowPrice)
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import GatewayAccess
+import Intent
+import NodeAccess
+import PaymentEngine
+import Rules
+import SignerAPI
+import TextFormats
+
+// What a transfer would cost, before it has a payment.
+
+extension EVMService {
+    /// The `max_fee` of the rule that would decide; nil if there is none, or a first price is below every rule's.
+    ///
+    /// It only chooses a price. The enclave still checks the fee.
+    func feeLimit(
+        for transaction: EthereumTransaction, from payer: Payer, _ fitting: EVMQuoteRequest.Fitting
+    ) async throws -> Amount? {
+        guard context.client.trust != nil else { return nil }
+        let (rules, chain) = (try await context.rules.recentOrLast(), ChainID.number(transaction.chainID))
+        let limits = rules.rules.lazy.compactMap { $0.fee.limit.ceiling(on: chain) }.filter { $0 != .zero }
+        guard let lowest = limits.min(), fitting == .replacement || transaction.highestFee.times(2) > lowest else {
+            return nil
+        }
+        let free = transaction.with(Prices(most: .zero, tip: .zero))
+        let use = try await payer.use(signing: .data(free.encoded()), walletID: context.client.walletID(of: payer))
+        // A sweep's rule needs its destination wallet, which the transaction doesn't show.
+        let rule = rules.match(use, by: context.caller)?.rule ?? rules.nearest(to: use, by: context.caller)?.rule
+        return rule?.fee.limit.ceiling(on: chain)
+    }
+
+    /// Another row may pay an address that the chain doesn't have yet.
+    func feeSample(for transfer: EVMTransfer, from payer: Payer) async throws -> FeeSample {
+        let (market, estimate) = try await terms(for: transfer, from: EthereumAddress(payer.address.bytes))
+        var sample = transfer.transaction(
+            nonce: 0, estimate: estimate ?? Gas.Estimate(Gas.ofPlainTransfer), market: market)
+        let bounds = FeeBounds(ofRule: try await feeLimit(for: sample, from: payer, .first), own: maxFee?.wei)
+        sample = bounds.fitting(sample, in: market)
+        let mostGas = estimate.map {
+            Gas.Estimate(max($0.own, $0.toNewAccount ?? .zero), toNewAccount: $0.toNewAccount)
+        }
+        return FeeSample(
+            limit: sample.gas, price: sample.price,
+            highestFee: mostGas.map { sample.price.times($0.limit(for: sample).low) })
+    }
+
+    func objection(to transfer: EVMTransfer, from payer: Payer) async throws -> SignerError? {
+        let sender = try EthereumAddress(payer.address.bytes)
+        do throws(SignerError) {
+            _ = try await nodes.withFailover { node throws(SignerError) in
+                try await node.estimateGas(of: transfer.template, from: sender)
+            }
+            return nil
+        } catch {
+            guard error.isOfNode else { throw error }
+            return error
+        }
+    }
+
+    /// The estimate is nil if the node expects the transfer to fail.
+    private func terms(
+        for transfer: EVMTransfer, from sender: EthereumAddress
+    ) async throws -> (market: FeeMarket, estimate: Gas.Estimate?) {
+        try await nodes.withFailover { node throws(SignerError) in
+            let market = try await node.market(at: node.header(of: .latest), forType: transfer.template.type)
+            do throws(SignerError) {
+                let own = try await node.estimateGas(of: transfer.template, from: sender)
+                let toNewAccount = await node.gas(ofPayingNewAccountLike: transfer.template, from: sender)
+                return (market, Gas.Estimate(own, toNewAccount: toNewAccount))
+            } catch {
+                guard error.isOfNode, error.isOfExecution || error.lacksFunds else { throw error }
+                return (market, nil)
+            }
+        }
+    }
+
+    func content(of transfer: EVMTransfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON {
+        var transaction = transfer.template.with(Prices(most: sample.price, tip: .zero))
+        transaction.gas = sample.limit
+        return .data(transaction.encoded())
+    }
+
+    func reserve(for transfer: EVMTransfer, from payer: Payer) async throws -> FeeReserve {
+        let sender = try EthereumAddress(payer.address.bytes)
+        guard case (let market, let estimate?) = try await terms(for: transfer, from: sender) else {
+            throw SignerError(expectedToFail: "the transfer reverts when the node simulates it")
+        }
+        let usual = transfer.transaction(nonce: 0, estimate: estimate, market: market)
+        let rollupFee = try await nodes.withFailover { node throws(SignerError) in
+            try await node.rollupFee(of: usual, from: sender)
+        }
+        let least = usual.with(market.leastPrices(forType: usual.type))
+        return FeeReserve(usual: usual.highestFee + rollupFee.highest, least: least.highestFee + rollupFee.current) {
+            coins in
+            let sample = usual.fitted(to: coins.reduced(by: rollupFee.highest), in: market)
+            return FeeSample(limit: sample.gas, price: sample.price, highestFee: sample.highestFee)
+        }
+    }
+}
