@@ -26,9 +26,12 @@ ENTRIES = 100_000
 class Invoices(NodePayouts):
     """Each transfer has an ID, so a new journal imports all of them. Deposits can be swept."""
 
+    wallets = ({"name": "hot", "seed_type": "hot", "seed_data": "0"},)
+
     def rules(self, **options: int) -> list[dict]:
-        return [*super().rules(**options), {"name": "sweeps", "callers": ["payouts"], "seed_types": ["deposit"],
-                                            **self.network, "to": [TRANSACTION["to"]], "max_fee": "0.01 ETH"}]
+        sweeps = {"name": "sweeps", "callers": ["payouts"], "seed_types": ["deposit"], **self.network,
+                  "to_wallets": ["hot"], "max_value": "1 ETH", "max_fee": "0.01 ETH"}
+        return [*super().rules(**options), sweeps]
 
     def fields(self) -> str:
         nonce = self.next_nonce() - 1
@@ -46,7 +49,7 @@ class History:
         """Until a first payment is sent."""
         began = time.perf_counter()
         with self.sender.running():
-            wait_until("it can pay", lambda: "can_catch_up 1" in self.sender.signer.ask("metrics")[1], patience=600)
+            wait_until("it has read the log", lambda: self.sender.signer.ask("ready")[0] == 200, patience=600)
             self.sender.pay(True)
             seconds = time.perf_counter() - began
             self.megabytes = max(self.megabytes, peak_megabytes(self.sender.signer.process.pid))
@@ -67,7 +70,7 @@ class History:
         node.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 10**18)
         with node.mining(0.02):
             began = time.perf_counter()
-            self.payouts.trial.run(instance.url, f"renclave sweep ETH --to {TRANSACTION['to']} --data {self.deposits} "
+            self.payouts.trial.run(instance.url, f"renclave sweep ETH --to hot --data {self.deposits} "
                                                  f"--node {node.url} --caller payouts.pem --state {self.sender.state}")
             return time.perf_counter() - began
 

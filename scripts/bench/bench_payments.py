@@ -55,7 +55,7 @@ class Sender:
                             RENCLAVE_SIGNER_STATE=str(self.state)) as self.signer, self.node.mining(BLOCK_SECONDS):
             yield
         self.node.mine()
-        if [each.hash for each in self.node.mined()] != self.hashes:
+        if [each.hash for each in self.node.mined() if each.sender == self.address.lower()] != self.hashes:
             raise Failure(f"not each of the {len(self.hashes)} payments was mined once")
 
     def pay(self, has_id: bool) -> None:

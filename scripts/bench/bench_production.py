@@ -39,6 +39,7 @@ class Payouts:
     cost = decimal.Decimal("0.01063")  # a transfer with its fee
     mark = SIGNED
     approvers: tuple[dict, ...] = ()
+    wallets: tuple[dict, ...] = ()
 
     def __init__(self, trial: Company, instance: Instance) -> None:
         self.trial, self.instance, self.members = trial, instance, Members(trial, instance)
@@ -58,8 +59,8 @@ class Payouts:
 
     def load_rules(self, rules: list[dict]) -> None:
         budget = {"name": "daily", "limit": f"{LIMIT} {self.coin['symbol']}", "window": "24h"}
-        people = {"approvers": self.approvers} if self.approvers else {}
-        self.members.load_with_grant(self.instance, *rules, assets=[self.coin], budgets=[budget], **people)
+        named = {name: value for name, value in (("approvers", self.approvers), ("wallets", self.wallets)) if value}
+        self.members.load_with_grant(self.instance, *rules, assets=[self.coin], budgets=[budget], **named)
 
     def next_nonce(self) -> int:
         self.transfers += 1

@@ -191,8 +191,8 @@ test_packages() {
             ! \( -perm 755 \( -path './usr/bin/*' -o -path './DEBIAN/p*' -o -path './usr/lib/renclave/*' \) \))"
         clean "its checksums are correct and complete" "$(cd "$root" && md5sum --quiet -c DEBIAN/md5sums 2>&1
             diff <(find . -type f ! -path './DEBIAN/*' -printf '%P\n' | sort) <(cut -c 35- DEBIAN/md5sums | sort))"
-        # For https, the services' users, and the TPM.
-        [[ $package == renclave ]] && others=ca-certificates || others='ca-certificates, passwd, tpm2-tools'
+        # For https, time zones, the services' users, and the TPM.
+        [[ $package == renclave ]] && others='ca-certificates, tzdata' || others='ca-certificates, passwd, tpm2-tools'
         clean "it depends on $others, the C library, and only expected packages" "$(dpkg-deb -f "$file" Depends |
             grep -vE "^$others, libc6 \(>= [0-9.]+\)(, lib[a-z0-9-]+ \([^)]*\))*$")"
         for file in "$root"/usr/share/man/man1/*; do

@@ -230,13 +230,18 @@ struct ChainBooks: Sendable {
                 "The audit log shows a transaction whose fee is paid by another key, but doesn't record its ID."
             )
         }
+        return verdict(onWithdrawn: flows, &doubts)
+    }
+
+    /// For tokens that another key has taken.
+    private func verdict(onWithdrawn flows: [Flow], _ doubts: inout Doubts) -> (Finding.Kind, String) {
         if doubts.permissions.useAuthorizations(for: flows, includingUntraced: true) != nil {
             return (
                 .doubtful,
                 "It matches an authorization that may have been used earlier. To find out, run without --state."
             )
         }
-        if owners.allSatisfy(doubts.mayBeContracts.contains) {
+        if flows.compactMap(\.from).allSatisfy(doubts.mayBeContracts.contains) {
             return (
                 .doubtful, "It isn't in the audit log, and the node didn't tell whether that address is a contract."
             )

@@ -77,7 +77,7 @@ def test_a_teams_workflow_gets_a_card(on_evm, stack):
 
 
 def test_a_month_stays_explained_when_a_used_key_is_imported_later(on_evm):
-    ledger, key = on_evm.ledger, b"\7" * 32
+    ledger, key = on_evm.ledger, b"\x21" * 32
     fund(on_evm)
     ledger.deposit(ledger.address_of(key), dollars=50, coins=ledger.float)
     earlier = ledger.pay(key, ledger.address_of(THIEF), DOLLAR)

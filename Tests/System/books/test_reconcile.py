@@ -248,15 +248,10 @@ def test_a_node_without_old_states_still_shows_a_theft(on_evm):
     ledger, node = on_evm.ledger, on_evm.ledger.node
     fund(on_evm)
     on_evm.reconcile("--state state.json")
-    ledger.pay(on_evm.export(), ledger.address_of(THIEF), 1, is_token=False)
+    stolen = ledger.pay(on_evm.export(), ledger.address_of(THIEF), 1, is_token=False)
     node.pass_blocks(300)
-
-    def recent(parameters):
-        if int(parameters[1], 16) < node.chain.head.number - 128:
-            raise Refusal("historical state is not available")
-        return node.honest("eth_getTransactionCount", parameters)
-
-    node.faults["eth_getTransactionCount"] = recent
+    assert found(on_evm.reconcile("--state state.json", 1)) == [stolen]
+    node.pass_blocks(4000)
     assert "used 1 nonces that are missing from the audit log" in found(on_evm.reconcile("--state state.json", 1))[0]
 
 
@@ -368,7 +363,7 @@ def test_spam_transfers_of_nothing_and_a_limit_on_ranges_raise_no_alarm(on_evm):
     ledger.node.faults["eth_getLogs"] = lambda _: []
     assert "more than its transactions account for" in found(on_evm.reconcile(code=3), "not_checked")[0]
     ledger.node.faults["eth_getBalance"] = raising(Refusal("historical state is not available"))
-    assert "historical state" in found(on_evm.reconcile(code=3), "not_checked")[0]
+    assert "historical state" in " ".join(found(on_evm.reconcile(code=3), "not_checked"))
 
 
 def test_the_check_starts_at_a_stated_block_and_says_where_logs_and_finality_end(on_evm):

@@ -98,7 +98,7 @@ def balancer(folder, option, *instances, **settings):
 
 def calls_of_console():
     """The calls that the approvers' role permits, which `renclave console` passes on too."""
-    rows = re.findall(r"(?m)^\| `(GET|POST) (\S+)` \|(?: \S+ \|){3} yes \|", (ROOT / "docs/api.md").read_text())
+    rows = re.findall(r"(?m)^\| `(GET|POST) (\S+)` \|(?: \S+ \|){4} yes \|", (ROOT / "docs/api.md").read_text())
     page = "".join(file.read_text() for file in (ROOT / "Sources/Tool/CConsolePage/Page").glob("*.js"))
     called = set(re.findall(r'\b(?:call|send)\("(/[^"]+)"', page))
     assert "/audit/period" in called and called <= {path for _, path in rows}

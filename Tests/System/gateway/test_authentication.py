@@ -90,7 +90,8 @@ def test_a_token_with_the_wrong_role_is_told_who_can_make_the_call(shared):
 def test_a_client_of_the_seed_api_can_have_a_token_that_reads_no_payments(shared):
     token = bearer(shared, "mnemonic")
     assert {path for method, path in ROWS if reason(shared.instance, method, path, token) != "wrong_role"} == {
-        "/info", "/enclave/info", "/openapi.json", "/generate-seed", "/validate-seed"}
+        "/info", "/enclave/info", "/openapi.json", "/generate-seed", "/validate-seed",
+        "/enclave/manifest", "/enclave/members", "/enclave/generate-attestation"}
 
 
 def test_no_token_is_logged(shared):

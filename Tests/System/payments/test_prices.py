@@ -75,17 +75,17 @@ def test_a_price_is_raised_only_while_it_is_below_the_nodes_and_only_within_the_
 
 
 def test_a_raise_stays_within_what_approvers_signed_and_asks_no_one(office, payer):
-    office.approve(payer.start(*QUICK).order("A", "2 ETH")["request"])
-    payer.reaches("A", "sent")
+    office.approve(payer.start(*QUICK).order("large", "2 ETH")["request"])
+    payer.reaches("large", "sent")
     set_base_fee(payer, 100)
-    explains(payer, "A", "what approvers have signed")
+    explains(payer, "large", "what approvers have signed")
     set_base_fee(payer, 8)
-    mined(payer, "A")
+    mined(payer, "large")
     assert payer.node.mined()[0].cap == 12 * GWEI and office.waiting() == []
 
 
 def test_a_cancellation_that_was_not_signed_does_not_end_the_raises(payer):
-    payer.start(*QUICK).order("A", "0.1 ETH")
+    assert payer.start(*QUICK).order("A", "0.1 ETH")["state"] == "sent"
     payer.gateway.on_signature = lambda _: (403, "not_permitted")
     payer.signer.ask("payments/A/cancel", {})
     payer.gateway.on_signature = None

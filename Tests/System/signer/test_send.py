@@ -235,7 +235,7 @@ def test_a_stuck_payment_is_told_with_its_way_out(books, node):
     node.faults["eth_sendRawTransaction"] = lambda parameters: node.web3.keccak(hexstr=parameters[0]).to_0x_hex()
     with books.started(f"send 1 ETH --to Northwind --id slow --yes --stuck-after 0 {options}") as process:
         assert any("is STUCK" in line for line in process.stderr)
-        assert "--bump" in (advice := next(process.stderr)) and "renclave payments cancel --node URL" in advice
+        assert "another ID" in (advice := next(process.stderr)) and "renclave payments cancel --node URL" in advice
 
 
 def test_names_come_only_from_the_newest_approved_rules(books, gateway):

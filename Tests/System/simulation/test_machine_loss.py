@@ -182,7 +182,7 @@ class Installation:
         self.database.copy_disk()
         self.begin(3)
         self.database.start_from_copy()
-        self.payer.until("it has noticed", lambda: "the database was restored" in self.payer.log())
+        self.payer.until("it has noticed", lambda: re.search("journal (went back|may have lost)", self.payer.log()))
 
 
 @pytest.mark.random

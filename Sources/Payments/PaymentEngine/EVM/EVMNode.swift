@@ -25,6 +25,8 @@ package protocol EVMNode: ViewedNode {
     func estimateGas(
         of transaction: EthereumTransaction, from sender: EthereumAddress
     ) async throws(SignerError) -> Amount
+    /// 20 random bytes, so that no one can fund the address to lower an estimate.
+    func unusedAddress() -> [UInt8]
     /// nil if the node doesn't know the transaction as mined, which proves nothing.
     func receipt(of id: TransactionID) async throws(SignerError) -> NodeReceipt?
     /// Empty if the node can't list the receipts of a block.

@@ -105,7 +105,7 @@ extension EVMNode {
         let fact = NodeView.Fact.gasForNewAccount(ofToken: token?.token.bytes ?? [])
         // Zero stands for a failure, so that it isn't repeated for each payment.
         let gas: Amount? = try? await shared.read(fact, youngerThan: .seconds(60)) {
-            guard let unused = try? EthereumAddress((0..<20).map { _ in UInt8.random(in: 1...255) }),
+            guard let unused = try? EthereumAddress(unusedAddress()),
                 let trial = try? EVMTransfer(
                     chainID: payment.chainID, paying: token?.amount ?? payment.value, of: token?.token, to: unused
                 ).template

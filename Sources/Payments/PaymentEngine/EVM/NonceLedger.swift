@@ -227,8 +227,8 @@ extension EVMFamily {
             return "Chain \(chainID) has been reset since \(address) last sent a transaction."
         }
         guard stored.discrepancy == .ahead || hasUnknownInPool || !stored.suspects.isEmpty else { return nil }
-        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, in its "
-            + "journal or in the audit log. So it can't tell which payment IDs they paid."
+        return "\(address) has sent transactions on chain \(chainID) that this signer has no record of, not "
+            + "even in the audit log. So it can't tell which payment IDs they paid."
     }
 
     /// Explains to an operator which transactions the node doesn't have.

@@ -145,10 +145,8 @@ extension Payment {
     /// A logged attempt in a later slot, or a logged cancellation, shows that the bytes of this journal are outdated.
     /// Without them, the payment is where a recovery from an empty journal would put it.
     fileprivate mutating func add(logged: [Attempt<Chain>]) {
-        // Those that this journal has requested itself show nothing.
-        let foreign = logged.filter { new in
-            !attempts.contains { $0.id == nil && $0.slot == new.slot && $0.isCancellation == new.isCancellation }
-        }
+        // Those that this journal has requested itself show nothing. A later request hides what an earlier one was for.
+        let foreign = logged.filter { new in !attempts.contains { $0.id == nil && $0.slot == new.slot } }
         attempts += logged
         guard case .sending = phase, let sent = attempts.last(where: \.isSent),
             foreign.contains(where: { $0.slot > sent.slot || $0.isCancellation && !sent.isCancellation })
@@ -161,6 +159,9 @@ extension Payment {
     }
 
     mutating func stopSending() {
+        // Beside a request, a logged attempt would pass for one that was never broadcast.
+        let sent = Set(attempts.filter(\.isSent).map(\.slot))
+        attempts.removeAll { $0.signature == .requested && sent.contains($0.slot) }
         for place in attempts.indices {
             if case .sent(let id, _) = attempts[place].signature { attempts[place].signature = .logged(id) }
         }

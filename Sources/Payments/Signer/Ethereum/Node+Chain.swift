@@ -117,6 +117,8 @@ extension Node: EVMNode {
         }
     }
 
+    func unusedAddress() -> [UInt8] { (0..<20).map { _ in UInt8.random(in: 1...255) } }
+
     func receipt(of id: TransactionID) async throws(SignerError) -> NodeReceipt? {
         guard let found = try await call("eth_getTransactionReceipt", .list([.data(id)])) else { return nil }
         do {

@@ -125,6 +125,8 @@ extension SimulatedNode: EVMNode {
 
     func suggestedTip(over baseFee: Amount) -> Amount { Amount(chain.tip.suggested) }
 
+    func unusedAddress() -> [UInt8] { Array(repeating: 0xEE, count: 20) }
+
     func blobBaseFee() -> Amount { Amount(1) }
 
     func estimateGas(of transaction: EthereumTransaction, from sender: EthereumAddress) throws(SignerError) -> Amount {

@@ -19,8 +19,8 @@ import Wallets
 struct SignerAccessOptions: ParsableArguments {
     /// What a person vouches for with `payments confirm`.
     static let doubt =
-        "The signer reads the audit log first. Confirm only if no transaction that is missing from both that log and "
-        + "the journal has paid an ID that you might send again."
+        "The signer reads the audit log first. Confirm only if no transaction that it has no record of has "
+        + "paid an ID that you might send again."
 
     @OptionGroup var running: SignerURLOptions
 
