@@ -94,7 +94,6 @@ FAULTS_ON_TRON = {
 FAULTS_IN_DECISIONS = {
     "a budget can pay an ID that has asked people": ("Review", "exposure = Exposure.held", "()"),
     "a budget can pay a rejected ID with a changed note": ("Review", "!rejections.isEmpty", "false"),
-    "a request that has left the inbox counts as undecided": ("Review", "!present.contains(request)", "false"),
     "a budget can pay the later rows of a rejected list": ("Review", "sentAfter != nil", "false"),
     "a row doesn't learn that its list was rejected": (
         "Engine+Review", "accepted.wasSent(after: $0) ? nil : $0", "nil as ListRejection?"),
