@@ -51,9 +51,14 @@ extension SigningRules {
                     "The rules expire at \(after) instead of \(before)", permitsMore: validUntil > old.validUntil)
             ]
         }
+        return time + changesBesideExpiry(from: old, quote: quote)
+    }
+
+    /// The same, without a renewal.
+    package func changesBesideExpiry(from old: SigningRules, quote: Quoting) -> [RuleChange] {
         let recipients = RecipientChanges(from: old.names, to: names)
         let ofNames = nameChanges(from: old, recipients, quote: quote) + recipients.changes(quote: quote)
-        return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + walletChanges(from: old)
+        return callerChanges(from: old) + approverChanges(from: old, quote: quote) + walletChanges(from: old)
             + ofNames + trustChanges(from: old) + budgetChanges(from: old, quote: quote)
             + orderChanges(from: old, quote: quote) + ruleChanges(from: old, recipients, quote: quote)
     }

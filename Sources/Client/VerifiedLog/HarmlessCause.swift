@@ -21,8 +21,9 @@ package enum HarmlessCause: Sendable {
             Otherwise, the file has been truncated.
             """
         case .outdatedQuorumFile:
-            "After an upgrade or a change of machines, use the members' latest quorum file. If you're already "
-                + "using it, leave this log unchanged and compare it with your copies."
+            "After an upgrade or a change of machines, use the members' latest quorum file, or put the gateway's "
+                + "AUDIT_FILE.uploads beside this log. If that doesn't help, leave the log unchanged and compare it "
+                + "with your copies."
         }
     }
 }

@@ -75,6 +75,7 @@ package struct LogArchive {
             try Directory.make(StagedFile.directory(of: target))
             try log.copy(to: target)
         }
+        try LogCompanions(ofFiles: [auditFile]).copy(to: folder)
         if !moves.isEmpty { try checkpoint.save(beside: auditFile, owner: owner) }
         for (log, _) in moves { try log.remove() }
         return Outcome(cutoff: cutoff, moved: moves.map { ($0.log.path, $0.target) }, warnings: warnings)

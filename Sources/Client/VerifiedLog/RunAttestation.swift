@@ -9,35 +9,52 @@ import Session
 
 /// Verifies the attestation with which a run begins in an audit log.
 package struct RunAttestation: Sendable {
+    /// A run whose attestation is valid.
+    package struct Run: Sendable {
+        package let liveKey: QuorumPublicKey
+        package let manifest: CheckedManifest
+    }
+
     private let vouching: EnclaveVouching
     private let manifests: [CheckedManifest]
+    private let observe: @Sendable (Run) -> Void
 
-    /// - Parameter manifests: all that the members have stood behind, the present one last. Each names its own build.
-    package init(_ vouching: EnclaveVouching, under manifests: [CheckedManifest]) {
+    /// - Parameters:
+    ///   - manifests: those under which a run may have written the log. Each names its own build.
+    ///   - observe: is told of every run that is verified.
+    package init(
+        _ vouching: EnclaveVouching, under manifests: [CheckedManifest],
+        observe: @escaping @Sendable (Run) -> Void = { _ in }
+    ) {
         self.vouching = vouching
         self.manifests = manifests
+        self.observe = observe
     }
 
-    /// Of the present manifest.
+    /// All manifests have the same.
     package var quorumKey: QuorumPublicKey? { manifests.last?.quorumKey }
 
-    /// The live key in the entry's document; nil without one, or if it is not of this quorum.
-    package func liveKey(in entry: AuditEntry) async -> QuorumPublicKey? {
-        guard entry.hasSignature, let document = entry.event.document else { return nil }
-        for manifest in manifests {
-            // A run on a machine that was removed later is a part of the history too.
-            let machines = manifest.machines
-            let vouching = machines.isEmpty ? vouching : EnclaveVouching(machines: machines, clock: vouching.clock)
-            if let vouched = try? await vouching.liveKey(in: document, under: manifest) { return vouched.key }
-        }
-        return nil
+    /// The run that the entry's document attests; nil without one, or if it is not of this quorum.
+    package func run(in entry: AuditEntry) async -> Run? {
+        guard entry.hasSignature, let document = entry.event.document,
+            let claimed = (try? AttestationDocument(parsing: document))?.userData,
+            let manifest = manifests.first(where: { $0.hash == claimed })
+        else { return nil }
+        // A run on a machine that was removed later is a part of the history too.
+        let machines = manifest.machines
+        let vouching = machines.isEmpty ? vouching : EnclaveVouching(machines: machines, clock: vouching.clock)
+        guard let vouched = try? await vouching.liveKey(in: document, under: manifest) else { return nil }
+        let run = Run(liveKey: vouched.key, manifest: manifest)
+        observe(run)
+        return run
     }
+
+    /// The live key of that run.
+    package func liveKey(in entry: AuditEntry) async -> QuorumPublicKey? { await run(in: entry)?.liveKey }
 }
 
 /// Which runs a reader of the audit log trusts. That depends on the user's quorum file and options.
 package protocol LogTrust: Sendable {
-    /// Under the quorum file as it is saved.
-    func attestation() throws -> RunAttestation
-    /// Like ``RunAttestation/liveKey(in:)``, but also under the changes that the members have approved since.
-    func liveKey(in entry: AuditEntry, at gateway: GatewayClient) async throws -> QuorumPublicKey?
+    /// Under the saved quorum file, and the changes that are kept beside the log, here or at the gateway.
+    func attestation(beside companions: LogCompanions, at gateway: GatewayClient) async throws -> RunAttestation
 }

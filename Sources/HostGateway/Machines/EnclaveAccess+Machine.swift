@@ -19,20 +19,6 @@ extension EnclaveInfo {
     var machineStatus: MachineStatus? { machine.flatMap { try? MachineStatus(text: $0) } }
 }
 
-extension MachineStatus {
-    /// Why the server signs nothing, even with the key and valid rules.
-    var obstacle: RequestError? {
-        if isRemoved { return RequestError(.unlistedMachine, message: "The members have removed this machine.") }
-        if !isWritable {
-            return RequestError(.stateUnwritable, message: problem ?? "The enclave cannot write its state file.")
-        }
-        guard awaitsFloor else { return nil }
-        return RequestError(
-            .floorUnknown,
-            message: "The enclave has restarted and may have missed a freeze. Start a peer, or run renclave unlock.")
-    }
-}
-
 extension MachineStatus.Stored {
     /// Whether another machine knows newer rules, or an open freeze that this one doesn't.
     func isBehind(_ other: Self) -> Bool {

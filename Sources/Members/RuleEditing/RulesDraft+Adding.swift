@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Intent
-import Members
+package import Members
 import Networks
 import Quorum
 import QuotedText
@@ -22,6 +22,14 @@ extension RulesDraft {
         let chosen = try places(choice) { !$0.kind.allowed.contains(.export) && $0.receivers.payees != [] }
         try requireAlike(chosen, in: ["callers"], choice)
         add(name, to: "callers", of: chosen)
+    }
+
+    /// Gives a caller another key. Its rules and its rate limit stay.
+    package mutating func replaceKey(of caller: JoinedCaller) {
+        guard let path = text.entry(in: "callers", caller.name), let key = caller.entry.member("public_key") else {
+            return
+        }
+        text.set("public_key", to: key, in: path)
     }
 }
 

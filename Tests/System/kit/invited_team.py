@@ -125,5 +125,5 @@ class Team:
     def show_file(self, quorum):
         """The gateway has only this quorum file."""
         text = quorum if isinstance(quorum, str) else json.dumps(quorum)
-        others = [each for each in self.uploads() if each["kind"] != "quorum_file"]
+        others = [each for each in self.uploads() if each["kind"] not in ("quorum_file", "quorum_link")]
         self.show([*others, {"kind": "quorum_file", "name": "treasury", "content": text, "time_ms": 1}])

@@ -96,7 +96,7 @@ class ServerWorld(World):
     def answer(self, person, machine, text, has_named_files):
         if not ARE_ALL_GONE.search(text):
             return super().answer(person, machine, text, has_named_files)
-        assert "wiped with renclave server forget, or been off or locked for more than an hour?" in text
+        assert "locked for more than an hour?" in text or "such as a snapshot, ran in the last hour?" in text
         proven = "".join(re.findall(r"have confirmed that they have no other grant: (.*)", text))
         doubtful = [each for each in self.machines if json.dumps(each.name) not in proven and not each.is_gone]
         begun = [each for each in self.machines

@@ -174,7 +174,8 @@ def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(co
     assert "different manifest" in bob.run(company.first, *address, code=1).stderr
     log = newer.settings["AUDIT_FILE"]
     alice.run(newer, "audit", "verify", log, "--quorum", bob.file)
-    ran = alice.run(newer, "audit", "verify", log, "--quorum", "proposed.quorum", code=1)
+    alone = shutil.copy(log, alice.home)  # without the approvals that are kept beside it
+    ran = alice.run(newer, "audit", "verify", alone, "--quorum", "proposed.quorum", code=1)
     assert "is not from an enclave of this quorum" in ran.stderr
 
 

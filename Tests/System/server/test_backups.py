@@ -2,50 +2,25 @@
 # Copyright (c) the renclave authors
 """One folder from each of two members is all that a company needs to get its wallets back, and to pay again."""
 
-import json
 import pathlib
 import shutil
 
 import pytest
+from backed_up import DATA, agree, back_up, join_caller, start_paying
 from base_chain import NORTHWIND, USDC, base_node
 from evm import DOLLAR
 from imported_keys import ETHEREUM, SECRET
 from invited import Invited
-from invited_team import Team, words_option
+from invited_team import Team
 from payer import call_data
 from people import FILE
 
-DATA = ".local/share/renclave"
 SAMPLES = pathlib.Path(__file__).parents[2] / "Vectors/files/24"
-
-
-def join_caller(team, member, name="payouts"):
-    invitation = team.invitation("payouts") | {"name": name}
-    return json.loads(team.run("payouts", "join", "treasury", "--invitation", "-", "--json", "--words",
-                               team.quorum_words(member), given=json.dumps(invitation)))["words"]
-
-
-def agree(team, proposer, approver, *edit):
-    team.run(proposer, "rules", *edit, "--approve")
-    [proposal] = [each for each in team.call(approver, "/proposals")[1]["proposals"] if each["state"] == "waiting"]
-    team.run(approver, "inbox", "approve", proposal["proposal"], "--yes")
-
-
-def back_up(team, name, copy):
-    shutil.copytree(team.people[name].home / DATA, copy)
-    team.run(name, "check-backup", copy)
-    return copy
 
 
 @pytest.fixture
 def paying(team):
-    """Alice has proposed rules for the imported wallet, Bob has approved them, and Carol hasn't seen them."""
-    caller = join_caller(team, "alice")
-    team.run("payouts", "wallet", "import", "hot.wallet", "--key-file", "-", "--chain", "ethereum", given=SECRET.hex())
-    team.run("alice", "rules", "new", "--chain", "base", "--token", "USDC", "--daily", 20000, "--wallet", "hot",
-             "--to", f"Northwind={NORTHWIND}", *words_option(caller, ETHEREUM.address))
-    agree(team, "alice", "bob", "propose")
-    return team
+    return start_paying(team)
 
 
 def test_with_nothing_but_two_backups_members_recover_the_wallet_and_a_new_server_pays(paying, stack, monkeypatch):
@@ -69,7 +44,7 @@ def test_with_nothing_but_two_backups_members_recover_the_wallet_and_a_new_serve
         team.people[name].take(team.invitation(name), "treasury", "--quorum", team.file(name))
     team.approve(team.propose("alice", "machines", "--remove", "vault", "--add", team.instance.machine_file), "carol")
     for name in survivors:
-        unlocked = team.run(name, "unlock", "--machines-gone")
+        unlocked = team.run(name, "unlock", "--machines-gone", "--restore-rules")
     assert "Version 1 of the rules is active" in unlocked
     caller = join_caller(team, "carol", "second")
     agree(team, "carol", "alice", "add", "caller", "second", "--words", caller, "--propose")
@@ -86,12 +61,25 @@ def test_with_nothing_but_two_backups_members_recover_the_wallet_and_a_new_serve
         assert int.from_bytes(node.chain.call(USDC, call_data("balanceOf(address)", NORTHWIND)).output) == 25 * DOLLAR
 
 
-def test_status_asks_for_a_backup_after_a_new_wallet_or_share_and_after_no_other_change(paying, folder):
+def test_status_insists_on_a_backup_only_after_a_change_that_a_restore_must_not_lose(paying, folder):
     assert "haven't checked a backup" in paying.run("bob", "status")
     assert "not a copy" in paying.run("bob", "check-backup", DATA, code=1)
     first = back_up(paying, "bob", folder / "first")
-    agree(paying, "alice", "carol", "add", "receiver", "Other", ETHEREUM.address, "--propose")
+    agree(paying, "alice", "carol", "renew", "--days", 100, "--propose")
     assert "check-backup" not in paying.run("bob", "status")
+    agree(paying, "alice", "carol", "add", "receiver", "Other", ETHEREUM.address, "--propose")
+    assert "Note: Your last backup doesn't have version 3" in paying.run("bob", "status")
+    assert "When convenient" in paying.run("bob", "check-backup", first)
+
+    wider = back_up(paying, "bob", folder / "wider")
+    agree(paying, "alice", "carol", "remove", "receiver", "Other", "--propose")
+    assert "Warning: Your last backup doesn't have version 4 of the rules, which takes" in paying.run("bob", "status")
+    paying.run("bob", "check-backup", wider, code=1)
+    back_up(paying, "bob", folder / "narrower")
+    paying.run("alice", "freeze", "--yes")
+    assert "Warning: Your last backup doesn't have the freeze" in paying.run("bob", "status", code=None)
+    for name in "alice", "carol":
+        paying.run(name, "unfreeze", "--yes")
 
     agree(paying, "alice", "carol", "add", "wallet", "--name", "fees", "--type", "fees", "--data", 1, "--propose")
     assert 'doesn\'t have the wallet "fees"' in paying.run("bob", "status")
@@ -186,6 +174,6 @@ def test_the_files_of_format_24_open(folder):
     shutil.copytree(SAMPLES / "state", bob.home / ".local/state/renclave")
     own = bob.home / DATA / "treasury" / FILE
     drilled = bob.run("drill", own, "--days", 3660).stderr
-    assert "1 wallet" in drilled and "check-backup" not in drilled
+    assert "1 wallet" in drilled and "hasn't been checked for its rules and freezes" in drilled
     assert "Other branch" in bob.run("ceremony", "choose", own, code=1).stdout
     assert SECRET.hex() in bob.run("recover", "--backup", SAMPLES / "bob", SAMPLES / "dave").stdout

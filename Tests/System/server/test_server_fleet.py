@@ -68,6 +68,8 @@ def test_within_the_hour_members_unlock_any_machine_without_a_question(three):
 def test_a_holder_counts_as_gone_only_after_an_hour_and_then_returns_without_the_grant(three):
     world, first, second, _ = three(auto_unlock=True)
     first.end()
+    shown = " ".join(world.alice.run(second, "status", "--quorum", FILE).stdout.split())
+    assert 'Ready no No running enclave may spend the budgets. First start "i0"' in shown
     shown = world.grant(second, world.alice)
     assert 'NO PROOF from: "i0"' in shown and "The grant wasn't approved" in shown
     first.stay_off_for_an_hour()

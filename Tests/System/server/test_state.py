@@ -4,6 +4,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -102,7 +103,7 @@ def test_the_stored_key_is_erased_when_members_switch_auto_unlock_off(world):
     assert left(machine)[0] == "5 ETH"
 
 
-def test_an_old_quorum_file_verifies_no_run_of_a_new_build_and_says_to_use_the_newest(world):
+def test_an_old_quorum_file_verifies_a_run_of_a_new_build_only_with_the_changes_beside_the_log(world):
     machine = world.first
     machine.end(is_planned=True)
     machine.use_another_build()
@@ -112,8 +113,9 @@ def test_an_old_quorum_file_verifies_no_run_of_a_new_build_and_says_to_use_the_n
     machine.end(is_planned=True)
     machine.revive()
     assert "reason" not in world.pay(machine, ETHER)
-    verify = "audit", "verify", machine.log, "--quorum", FILE
+    verify = "audit", "verify", shutil.copy(machine.log, world.carol.home), "--quorum", FILE
     assert "latest quorum file" in world.carol.run(None, *verify, code=1).stderr
+    world.carol.run(None, "audit", "verify", machine.log, "--quorum", FILE)
     world.bob.run(None, *verify)
 
 

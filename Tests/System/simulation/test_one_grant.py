@@ -98,7 +98,9 @@ def test_two_holders_after_a_false_answer_are_reported(fleet):
     for options in [], ["--json"]:
         ran = fleet.carol.run(fleet.first, "budget", "show", "--quorum", FILE, *options, code=1)
         assert "2 enclaves hold a grant" in ran.stderr
-    assert "limits ARE NOT ENFORCED" in fleet.carol.run(fleet.first, "status", code=None).stdout
+    shown = " ".join(fleet.carol.run(fleet.first, "status", code=None).stdout.split())
+    assert "Ready no 2 enclaves hold a grant" in shown and "Kill these enclaves" in shown
+    assert "limits ARE NOT ENFORCED" in shown
 
 
 def test_a_new_grant_replaces_an_ended_one_so_that_no_old_renewal_revives_it(homes, stack):

@@ -149,7 +149,7 @@ def test_a_holder_that_returns_with_an_empty_disk_has_not_spent_nothing(single):
     single.first.end()
     single.first.log.unlink()
     crash_and_unlock_without_a_grant(single)
-    assert "had an earlier log" in single.alice.run(single.first, *GRANT, "--spent-from-gateway", code=1).stderr
+    assert "what the last grant spent" in single.alice.run(single.first, *GRANT, "--spent-from-gateway", code=1).stderr
     assert "Warning: The audit log at" in single.grant(single.first, single.alice)
 
 

@@ -1,62 +1,88 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import GatewayAccess
 import Intent
-import Primitives
 import Quorum
 import QuotedText
+import RuleAnalysis
 import Rules
-import Session
-import TextFormats
 
-/// The things without which members couldn't get their funds back, or pay again. It does no I/O.
+/// What a member's folder has at one time. A backup is current if its manifest, its rules and its freezes are.
 struct BackupContents: Sendable {
-    /// One of those things.
-    struct Item: Sendable {
-        let digest: [UInt8]
-        /// Completes "The backup doesn't have …".
-        let name: String
+    /// How a backup compares with the present. Each text completes "The backup doesn't have …".
+    enum Standing: Equatable {
+        case current
+        /// Members could repeat what it lacks.
+        case behind(String)
+        /// A restore would give back something that was taken away, or lose something for good.
+        case unsafe(String)
+    }
 
-        fileprivate init(_ parts: [String], name: String) {
-            digest = SHA256.digest(JSONValue.array(parts.map { .string($0) }).compact())
-            self.name = name
+    /// nil if it isn't in the present chain.
+    let manifest: CheckedManifest?
+    /// The last that were active; nil before the first.
+    let rules: SigningRules?
+    /// The IDs of the open freezes.
+    let freezes: Set<[UInt8]>
+
+    /// It does no I/O.
+    ///
+    /// - Parameter hasNewShares: whether the key was split again after this manifest.
+    func standing(against present: BackupContents, hasNewShares: Bool) -> Standing {
+        let gaps = [
+            hasNewShares ? Gap("your current key share", isUnsafe: true) : gap(toManifest: present.manifest),
+            gap(toRules: present.rules), gap(toFreezes: present.freezes),
+        ].compactMap(\.self)
+        let text = gaps.map(\.text).joined(separator: ", or ")
+        return gaps.isEmpty ? .current : gaps.contains(where: \.isUnsafe) ? .unsafe(text) : .behind(text)
+    }
+
+    private struct Gap {
+        let text: String
+        let isUnsafe: Bool
+
+        init(_ text: String, isUnsafe: Bool) {
+            self.text = text
+            self.isUnsafe = isUnsafe
         }
     }
 
-    private(set) var items: [Item]
-
-    /// - Parameter rules: only those that the present members have approved can be loaded into a new server.
-    init(shares: [ShareSet], rules: [ApprovedRules], under present: CheckedManifest) {
-        items = shares.map { Item(["shares", Hex.encode($0.identifier)], name: "your current key share") }
-        var seen: Set<[UInt8]> = []
-        for document in rules {
-            let isApproved = document.isComplete(under: present)
-            for wallet in document.rules.names.wallets {
-                let name = "the wallet \(wallet.name.quoted)"
-                let members = present.manifestSet.keys.map { Hex.encode($0.bytes) }
-                let approved = Item(wallet.identity + members, name: "the approved rules")
-                let found = [Item(wallet.identity, name: name)] + (isApproved ? [approved] : [])
-                items += found.filter { seen.insert($0.digest).inserted }
-            }
-        }
+    private func gap(toManifest present: CheckedManifest?) -> Gap? {
+        guard let manifest, let present else { return Gap("the current quorum file", isUnsafe: true) }
+        guard manifest.hash != present.hash else { return nil }
+        let removed = manifest.machines.except(present.machines)
+        guard removed.isEmpty else { return Gap("the removal of \(removed.names)", isUnsafe: true) }
+        return Gap("the latest release or machines", isUnsafe: false)
     }
 
-    /// Names what is missing from a backup with these digests; nil if nothing is.
-    func missing(from digests: Set<[UInt8]>) -> String? {
-        var seen: Set<String> = []
-        let names = items.filter { !digests.contains($0.digest) && seen.insert($0.name).inserted }.map(\.name)
-        guard !names.isEmpty else { return nil }
-        return names.prefix(4).joined(separator: ", ") + (names.count > 4 ? " and \(names.count - 4) more" : "")
+    private func gap(toRules present: SigningRules?) -> Gap? {
+        guard let present, present.version >= rules?.version ?? 0 else { return nil }
+        let known = rules?.names.wallets ?? []
+        if let wallet = present.names.wallets.first(where: { !known.contains(where: $0.isSameWallet) }) {
+            return Gap("the wallet \(wallet.name.quoted)", isUnsafe: true)
+        }
+        guard let rules else { return Gap("the rules", isUnsafe: false) }
+        // What a restore would change, apart from undoing a renewal.
+        let undone = rules.changesBesideExpiry(from: present, quote: \.quoted)
+        guard !undone.isEmpty else { return nil }
+        let takesAway = undone.contains(where: \.permitsMore)
+        return Gap(
+            "version \(present.version) of the rules\(takesAway ? ", which takes something away" : "")",
+            isUnsafe: takesAway)
+    }
+
+    private func gap(toFreezes present: Set<[UInt8]>) -> Gap? {
+        guard present != freezes else { return nil }
+        return present.isSubset(of: freezes)
+            ? Gap("the end of a freeze", isUnsafe: false) : Gap("the freeze", isUnsafe: true)
     }
 }
 
-extension Names.KnownWallet {
-    /// A renamed wallet needs no new backup.
-    fileprivate var identity: [String] {
-        switch source {
-        case .sealed(let text, _): ["sealed", text]
-        case .derived(let origin): ["derived", origin.type, origin.data, "\(origin.strength)"]
-        }
+extension FreezeLog {
+    /// A freeze in the released form has no ID, so its version stands in.
+    var openIdentifiers: Set<[UInt8]> {
+        Set(open.map(\.identifier) + [openVoidedVersion.map { Array("\($0)".utf8) }].compactMap(\.self))
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import GatewayAccess
 import Intent
 package import Quorum
@@ -83,6 +84,14 @@ package struct Backups: Sendable {
             }
         }
         rules = rules.filter { $0.rules.version >= active }.sorted { $0.rules.version < $1.rules.version }
+    }
+
+    /// What they know about freezes, together.
+    func freezes() throws(CommandFailure) -> FreezeLog {
+        let memory = FreezeMemory(quorumKey: quorum.head.checked.quorumKey.fingerprint, in: session)
+        var evidence: [SignedText] = []
+        for copy in copies { evidence += try memory.evidence(in: copy.folder) ?? [] }
+        return FreezeKnowledge(evidence: evidence, seenActive: rules.first?.rules.version ?? 0).log
     }
 
     /// The rules whose wallets may have funds. A proposal counts, because it may have been loaded after the backup.

@@ -39,7 +39,10 @@ struct RecordCopy {
         guard let record = own.folder else { return }
         try Directory.make(folder.path)
         let (copied, seen, highest) = try (rules.highestInForce, own.highestInForce, own.highestWithProposals)
-        if copied > seen || highest == 0 { try copy(rules.currentFiles(), from: folder, to: record) }
+        if copied > seen || highest == 0, case let files = try rules.currentFiles(), !files.isEmpty {
+            try own.markAsFromBackup()
+            try copy(files, from: folder, to: record)
+        }
         try copy(own.currentFiles(), from: record, to: folder)
         try FreezeMemory(quorumKey: quorumKey, in: session).reconcile(with: folder)
         for name in try Set(folder.names() + record.names()) where GrantMemory.isFile(name) {

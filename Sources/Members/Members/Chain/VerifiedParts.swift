@@ -22,6 +22,14 @@ struct VerifiedParts: Sendable {
         for (position, manifest) in manifests.enumerated() { positions[manifest.hash] = position }
     }
 
+    /// For a reader who has only manifests.
+    init(chain: [CheckedManifest]) {
+        manifests = chain.map(ApprovedManifest.init)
+        shareSets = []
+        pendingChanges = []
+        for (position, manifest) in manifests.enumerated() { positions[manifest.hash] = position }
+    }
+
     subscript(hash: [UInt8]) -> ApprovedManifest? { positions[hash].map { manifests[$0] } }
 
     /// For each change of members, the base that the quorum key has signed.

@@ -43,6 +43,7 @@ package struct ProvenRules: Sendable {
             RulesActivity(of: rules.mark, runs: runs, seen: seen) == .active
         }
         let known = try memory.approved(version: seen).flatMap { isActive($0.rules) ? $0 : nil }
+        if known != nil || runs.lastActive.version > seen { try memory.forgetRestore() }
         // A gateway may have withheld approvals, without which the rules can't be loaded again.
         if let known, known.isComplete(under: manifest) { return known.rules }
         guard let held = await ApprovedRules.held(at: address, in: session), isActive(held.rules),
@@ -98,7 +99,11 @@ package struct ProvenRules: Sendable {
         under manifest: CheckedManifest, in session: any ToolSession
     ) throws(CommandFailure) -> SigningRules {
         if let current { return current }
-        if let seen = try Self.lastSeen(under: manifest, in: session), seen.version + 1 >= lowestVersion { return seen }
+        if let seen = try Self.lastSeen(under: manifest, in: session) {
+            // After a restore, the member has been told that these are outdated, and the whole proposal is shown.
+            let restored = try RulesMemory(quorumKey: seen.quorumKey, in: session).lowestAfterRestore
+            if max(seen.version, restored) + 1 >= lowestVersion { return seen }
+        }
         throw .failed(
             "Can't verify which rules are active. Nothing was proposed.",
             hint: "Ask a member who approved the active rules to run this command. To create your first rules, run "

@@ -31,6 +31,7 @@ package struct MachineDelivery: Sendable {
         self.file = file
         let present = file.present.manifest.checked
         let isSent = present.level.isServer && file.manifest(before: present) != nil
+        await file.leaveChanges(at: address, in: session)
         let result = try await GatewayClient.withClients(of: [address], in: session) {
             clients -> (MachineRoll, CommandFailure?) in
             do throws(CommandFailure) {

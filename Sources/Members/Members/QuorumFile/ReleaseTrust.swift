@@ -7,7 +7,6 @@ package import GatewayAccess
 package import Quorum
 import QuotedText
 package import Session
-import VerifiedLog
 
 /// Which enclaves a command with a quorum file trusts.
 package struct ReleaseTrust: Sendable {
@@ -155,17 +154,5 @@ package struct ReleaseTrust: Sendable {
         let parts = tool.split(separator: "/").dropLast(2).map(String.init) + ["share", "renclave", file]
         let path = "/" + parts.joined(separator: "/")
         return MemberFiles.exists(path) ? path : nil
-    }
-}
-
-extension RunAttestation {
-    /// Trusts the runs of every release that the members have stood behind.
-    package init(
-        under manifests: [CheckedManifest], _ accepted: any AttestationChoices, isQuiet: Bool = false,
-        in session: any ToolSession
-    ) throws {
-        guard let newest = manifests.last else { throw CommandFailure.noQuorumFile }
-        let release = try ReleaseTrust(of: newest, accepted, in: session)
-        self.init((isQuiet ? release : release.remarked(on: session.reporter)).anyBuild(), under: manifests)
     }
 }

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
-import GatewayAccess
+package import GatewayAccess
 import Primitives
 package import Quorum
 import QuotedText
@@ -43,6 +43,16 @@ package struct RulesFile: Sendable {
             return try CommandFailure.explaining { try SigningRules(bytes) }
         }
         return try CommandFailure.explaining { try ApprovedRules(record).rules }
+    }
+
+    /// The same, with the approvals in it or beside it.
+    package static func withApprovals(
+        at path: String, in session: any ToolSession
+    ) throws(CommandFailure) -> ApprovedRules {
+        let body = try? JSONBody(bytes(of: path, in: session), RulesCalls.load.request)
+        if let body, body.has(RulesCalls.document) { return try CommandFailure.explaining { try ApprovedRules(body) } }
+        let file = try RulesFile(path, in: session)
+        return ApprovedRules(file.rules, approvals: try file.approvals(in: session))
     }
 
     /// Reads the file without parsing it.

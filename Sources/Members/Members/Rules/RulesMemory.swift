@@ -122,8 +122,11 @@ extension RulesMemory {
             hint: "Set the version to \(highest + 1). If the jump is intentional, add --allow-jump.")
     }
 
-    /// The lowest version that an enclave may take from this user's share: their highest, unless freezes require more.
-    func lowestAllowed() throws(CommandFailure) -> UInt64 { try max(highest, freezes.lowestVersion) }
+    /// The lowest version that an enclave may take from this user's share: their highest, unless freezes or a restore
+    /// require more.
+    func lowestAllowed() throws(CommandFailure) -> UInt64 {
+        try max(highest, freezes.lowestVersion, lowestAfterRestore)
+    }
 
     private var freezes: FreezeLog {
         get throws(CommandFailure) { try FreezeMemory(quorumKey: quorumKey, in: session).read().log }
@@ -131,7 +134,7 @@ extension RulesMemory {
 
     /// The version for new rules.
     package func nextVersion() throws(CommandFailure) -> UInt64 {
-        try max(highestWithProposals + 1, freezes.resumedUnder.version + 1, lowestAllowed())
+        try max(highestWithProposals + 1, freezes.resumedUnder.version + 1, lowestAllowed(), lowestAfterRestore + 1)
     }
 }
 

@@ -108,6 +108,11 @@ package struct RulesRestoring: Sendable {
     ) async throws(CommandFailure) -> FreezeLog {
         let memory = memory(of: manifest)
         let standing = try await EnclaveStanding.ask(client)
+        if standing.rulesVersion == nil, try memory.awaitsNewRules {
+            session.reporter.remark("Note: Nothing is signed until members load the latest rules, or approve new ones.")
+            session.reporter.suggest("To see your next step, run: renclave status")
+            return freezes
+        }
         // Offers outlive the enclave, and anyone may have left one. So they never decide the version.
         let version = try max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
         // Any higher version ends a freeze in the released form, so only one that has ended it before is loaded.

@@ -107,6 +107,15 @@ package struct LoggedFigures: Sendable {
         return "The audit log at \(instance) only goes back to \(Moment(milliseconds: first).text). \(advice)"
     }
 
+    /// A sentence if all logs are newer than the last grant, and so can only claim that nothing was spent.
+    func lossOfLogs(ofGrantSince approval: Int64) -> String? {
+        guard firstGrantAt == nil, charges.isEmpty, let first = sources.values.map(\.first).min(),
+            first > max(since, approval)
+        else { return nil }
+        return "The audit logs only begin at \(Moment(milliseconds: first).text), so they don't show what the last "
+            + "grant spent."
+    }
+
     /// Why a member must accept these figures explicitly; nil if no copy is cut or left out.
     package var doubtOfCopies: String? { (cutCopies + unusableCopies).first }
 

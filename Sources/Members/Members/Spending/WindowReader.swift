@@ -37,6 +37,10 @@ package struct WindowReader {
         figures.missing = missing.map(\.sentence)
         figures.unusableCopies = unusableCopies
         guard figures.flaws.isEmpty else { return figures }
+        if case .known(_, let since, let until) = lastGrant.identity, until > check.since {
+            figures.flaws += [figures.lossOfLogs(ofGrantSince: since)].compactMap(\.self)
+            guard figures.flaws.isEmpty else { return figures }
+        }
         let signs = check.signsOfMissingLogs(after: lastGrant)
         let late = sources.sorted { $0.key < $1.key }.compactMap { instance, files in
             figures.doubt(about: instance, withSources: check.withPredecessors(files))

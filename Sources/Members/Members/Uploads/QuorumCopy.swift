@@ -130,7 +130,7 @@ package struct QuorumCopy: Sendable {
     private func uploadLinks(with client: GatewayClient) async throws(CommandFailure) -> [ApprovedManifest] {
         let linked = file.linkedManifests
         guard !linked.isEmpty else { return [] }
-        for link in try await client.uploads().missingLinks(of: file) {
+        for link in try await client.uploads().missingLinks(linked, of: file) {
             do {
                 try await client.upload(.quorumLink, named: link.name, link.content)
             } catch {

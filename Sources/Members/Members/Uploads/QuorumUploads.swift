@@ -43,9 +43,8 @@ extension Uploads {
         }
     }
 
-    /// The links of a file that the gateway lacks.
-    func missingLinks(of file: QuorumFile) -> [(name: String, content: String)] {
-        let linked = file.linkedManifests
+    /// The links for some of a file's manifests that the gateway lacks.
+    func missingLinks(_ linked: [ApprovedManifest], of file: QuorumFile) -> [(name: String, content: String)] {
         guard !linked.isEmpty else { return [] }
         // A link's name proves nothing, because a departed member could have taken it.
         var uploaded = VerifiedParts(of: QuorumFile(file.genesis))

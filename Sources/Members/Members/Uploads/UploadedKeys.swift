@@ -68,6 +68,9 @@ package struct JoinedCaller: Sendable {
     /// The entry for `callers` in the rules, and the content of its upload.
     package var entry: JSONValue { .fields(["name": .string(name), "public_key": .hex(key)]) }
 
+    /// Whether a caller in the rules has this key.
+    package func hasKey(of caller: KnownCaller) -> Bool { P256.compressed(caller.point) == key }
+
     /// A plain hash is enough, as for a passkey: the program chooses the key, so a forger must match 88 given bits.
     package var words: SpokenWords {
         SpokenWords(digest: SHA256.digest(Array("renclave/caller-words/v1\0\(name)\0".utf8) + key))
@@ -160,5 +163,24 @@ extension SigningRules {
             rows.append(("Wallet \(wallet.name)", address ?? SpokenWords(digest: identifier).text))
         }
         return rows
+    }
+}
+
+extension Uploads {
+    /// The callers that have last joined with another key than these.
+    package func callers(differingFrom known: [KnownCaller]) -> [JoinedCaller] {
+        known.compactMap { caller in
+            let joined = upload(.callerKey, named: caller.name).flatMap { try? JoinedCaller($0) }
+            return joined?.hasKey(of: caller) == false ? joined : nil
+        }
+    }
+}
+
+extension RulesMemory {
+    /// Leaves out the keys that earlier rules had, which members have replaced on purpose.
+    package func unlisted(_ callers: [JoinedCaller]) throws(CommandFailure) -> [JoinedCaller] {
+        guard !callers.isEmpty else { return [] }
+        let earlier = try documents(since: 0).filter { [active = try highestInForce] in $0.rules.version < active }
+        return callers.filter { joined in !earlier.contains { $0.rules.callers.contains(where: joined.hasKey) } }
     }
 }

@@ -60,13 +60,20 @@ package struct PaymentLog: Sendable {
         return reading
     }
 
+    private func attestation() async throws -> RunAttestation {
+        try await trust.attestation(beside: LogCompanions(ofFiles: files, archives: archives), at: gateway)
+    }
+
     private func readFleet(
         after position: JSONValue?, upTo head: Receipt?, for log: LoggedPayments, into reading: inout LogReading,
         _ take: LogTail.Consumer
     ) async throws {
         // Without its place, the whole log is compared again.
-        var tail = LogTail(after: position.flatMap { LogPosition($0) } ?? LogPosition()) {
-            try await trust.liveKey(in: $0, at: gateway)
+        var known: RunAttestation?
+        var tail = LogTail(after: position.flatMap { LogPosition($0) } ?? LogPosition()) { entry in
+            // Most readings meet no new run.
+            if known == nil { known = try await attestation() }
+            return await known?.liveKey(in: entry)
         }
         try await tail.read(archives: archives, take)
         do {
@@ -89,7 +96,7 @@ package struct PaymentLog: Sendable {
 
     /// - Returns: why the files may lack signatures.
     private func readFiles(upTo head: Receipt?, into log: inout LoggedPayments) async throws -> [String] {
-        let attestation = try trust.attestation()
+        let attestation = try await attestation()
         var reader = AuditLogReader(attestation, expecting: head.map { [$0] } ?? [])
         for path in files {
             try await reader.read(file: path) { line in

@@ -57,7 +57,7 @@ package struct Examination {
             ("tls", tls(setup) ?? unknown), ("tokens", tokens), ("audit", setup?.audit.reported() ?? unknown),
             ("disk", setup?.disk.reported() ?? unknown), ("state", onServer(state)),
             ("webhook", setup?.webhook.reported() ?? unknown), ("rules", rules), ("limits", limits), ("grant", grant),
-            ("drill", drill), ("copies", copies),
+            ("drill", drill), ("copies", copies), ("members", formerMembers),
         ]
     }
 
@@ -182,6 +182,14 @@ package struct Examination {
     // MARK: The members
 
     private static let drillDays = 90
+
+    private var formerMembers: Finding {
+        guard let quorum else { return .unchecked("The quorum file lists them.", cure: Finding.quorumCure) }
+        guard let former = quorum.formerMembers(under: quorum.head.checked) else {
+            return .ok("Former members can't rebuild the key by themselves.")
+        }
+        return .failure(former.sentence, cure: FormerMembers.wayOut)
+    }
 
     private var drill: Finding {
         guard let quorum, let members = manifest?.shareSet else {

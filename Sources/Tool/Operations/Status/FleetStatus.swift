@@ -44,8 +44,15 @@ package struct FleetStatus: Sendable {
             }
             return try await group.reduce(into: [:]) { answers, answer in answers[answer.0] = answer.1 }
         }
+        // Two holders of a grant needn't be each other's peers.
+        func withOtherRuns(_ given: GatewayStatus) -> GatewayStatus {
+            var (status, seen) = (given, Set(given.runs.map(\.status.run)))
+            let alike = answers.values.compactMap { try? $0.get() }.filter { $0.enclave?.key == given.enclave?.key }
+            status.otherRuns = alike.flatMap(\.runs).filter { seen.insert($0.status.run).inserted }
+            return status
+        }
         var members = addresses.indices.compactMap { index in
-            answers[index].map { Member(address: addresses[index], answer: $0) }
+            answers[index].map { Member(address: addresses[index], answer: $0.map(withOtherRuns)) }
         }
         let areSame = expectation.isMet(by: members.map { $0.status?.enclave?.key })
         for index in members.indices { members[index].hasSameKey = areSame[index] }

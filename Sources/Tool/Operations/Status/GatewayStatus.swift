@@ -8,6 +8,7 @@ package import GatewayAccess
 package import Intent
 package import Members
 package import Quorum
+import Rules
 package import Session
 import TextFormats
 
@@ -28,6 +29,12 @@ package struct GatewayStatus: Sendable {
     package let runs: [ProvenRun]
     /// The server that has the grant, if no run shows it.
     var grantKeeper: GrantOnServer?
+    /// The runs with the same key that only the command's other gateways know.
+    var otherRuns: [ProvenRun] = []
+    /// The listed servers that haven't responded.
+    private(set) var silentMachines: [Machine] = []
+    /// The active rules, unverified; nil unless a budget is spent.
+    private(set) var rules: SigningRules?
     /// The unchanged answers to `/health` and `/enclave/info`, each on one line.
     private let healthJSON: String
     private let enclaveJSON: String?
@@ -35,8 +42,8 @@ package struct GatewayStatus: Sendable {
     /// What `/readyz` says, which the exit code and the JSON repeat.
     package var isReady: Bool { readiness.isReady }
 
-    /// What people are told. A gateway with expired rules can stay ready, so that members can reach it to renew them.
-    package var isUsable: Bool { isReady && enclave?.hasExpiredRules != true }
+    /// What people are told; nil if a permitted payment would be signed now.
+    package var obstacle: PaymentObstacle? { PaymentObstacle(in: self) }
 
     /// What the budgets have left, and where their grant is.
     package var budgetRows: [Statement] { runs.budgetRows(keeper: grantKeeper) }
@@ -59,7 +66,7 @@ package struct GatewayStatus: Sendable {
         let enclaveReport =
             enclave?.status == 200
             ? try enclave?.read(EnclaveInformation.call, from: client.address, EnclaveReport.init) : nil
-        return Self(
+        var status = Self(
             address: client.address,
             readiness: ReadinessReport(readiness),
             health: healthReport,
@@ -69,6 +76,11 @@ package struct GatewayStatus: Sendable {
             healthJSON: healthJSON,
             enclaveJSON: enclaveReport == nil ? nil : enclave?.json
         )
+        if status.runs.holder?.status.spentBudgets.isEmpty == false, let held = try? await client.call(RulesCalls.held)
+        {
+            status.rules = try? SigningRules.held(in: held.body, under: nil)
+        }
+        return status
     }
 
     /// Compares the enclave's machine and level with the user's manifests, unless it holds another key.
@@ -82,6 +94,7 @@ package struct GatewayStatus: Sendable {
         // A token may lack the role for this call. The machine then stays unverified.
         guard let roll = try? await client.machines(of: own, in: session) else { return }
         machine = roll.proven.first { $0.machine.root == enclave.place.root }
+        silentMachines = own.machines.except(roll.proven.map(\.machine))
         if machine == nil { placeDifference = .unlistedMachine(beside: own.machines) }
     }
 
@@ -104,17 +117,21 @@ package struct GatewayStatus: Sendable {
 
     /// One JSON object; the two answers in it are unchanged.
     package var json: String {
-        Self.json(of: address, ready: isReady, health: healthJSON, enclave: enclaveJSON)
+        Self.json(of: address, ready: isReady, obstacle: obstacle, health: healthJSON, enclave: enclaveJSON)
     }
 
     /// The same object for a gateway that gave no answer.
     static func unknownJSON(of address: GatewayAddress) -> String {
-        json(of: address, ready: false, health: nil, enclave: nil)
+        json(of: address, ready: false, obstacle: .gateway, health: nil, enclave: nil)
     }
 
-    private static func json(of address: GatewayAddress, ready: Bool, health: String?, enclave: String?) -> String {
+    private static func json(
+        of address: GatewayAddress, ready: Bool, obstacle: PaymentObstacle?, health: String?, enclave: String?
+    ) -> String {
+        let cause = obstacle.map { #""\#($0.name)""# } ?? "null"
         // An address contains no characters that JSON escapes.
-        #"{"url":"\#(address.text)","ready":\#(ready),"health":\#(health ?? "null"),"enclave":\#(enclave ?? "null")}"#
+        return #"{"url":"\#(address.text)","ready":\#(ready),"health":\#(health ?? "null"),"#
+            + #""enclave":\#(enclave ?? "null"),"obstacle":\#(cause)}"#
     }
 }
 

@@ -59,12 +59,15 @@ package struct NextSteps: Equatable, Sendable {
     /// Whether the enclave has no rules because the last ones have expired.
     package let awaitsRenewal: Bool
     private let needsBackup: Bool
+    /// Whether the page names a step beside the cause of an obstacle.
+    private let hasFirstStep: Bool
 
     /// Decides without any I/O.
     package init(in situation: Situation) {
         lacksNewShares = situation.lacksNewShares
         awaitsRenewal = situation.enclave.lacksRules && situation.expiredRules != nil
         needsBackup = situation.reminders.needsBackup
+        hasFirstStep = situation.obstacle?.firstStep != nil
         let tasks = situation.recordTasks + situation.openTasks
         own = tasks.filter { $0.isFor(situation.user) }
         others = tasks.filter { !$0.isFor(situation.user) }
@@ -76,6 +79,7 @@ package struct NextSteps: Equatable, Sendable {
     /// The labels and texts on a screen.
     package var rows: [(label: String, text: String)] {
         guard !isEmpty else {
+            if hasFirstStep { return [] }
             return [("Next", needsBackup ? "Nothing to do, apart from your backup." : "Nothing to do.")]
         }
         return own.flatMap(\.rows) + others.map { ("Waiting", "for \($0.awaited) to \($0.action)") }

@@ -140,6 +140,13 @@ extension Situation {
         let present = quorum.present.manifest
         guard present.missing == 0 || quorum.manifests.count > 1 else { return [] }
         let members = present.checked.memberNames
+        let listed = present.checked.machines
+        if enclave.place.isServer, !listed.isEmpty, !listed.contains(where: { $0.root == enclave.place.root }) {
+            guard changes.isEmpty else { return [] }
+            let note = "Get that file from the administrator. For each lost server, add: --remove NAME"
+            let command = "renclave ceremony machines --add NAME.machine"
+            return [OpenTask(.member(among: members), "add this server to the quorum", command, note: note)]
+        }
         if let build = enclave.applicationHash, quorum.manifest(forApplication: build) == nil {
             guard changes.isEmpty else { return [] }
             return [OpenTask(.member(among: members), "propose the installed release", "renclave ceremony update")]

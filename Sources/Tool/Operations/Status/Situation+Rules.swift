@@ -49,6 +49,11 @@ extension Situation {
         }
         // Whether to load, renew or propose rules depends on the damaged record.
         guard rulesDamage == nil else { return urgent }
+        guard !awaitsNewRules else {
+            let action = "replace the rules from the backups, which are outdated"
+            let note = RulesMemory.howToReplaceOutdatedRules
+            return [OpenTask(.member(among: members), action, "renclave rules get --force", note: note)]
+        }
         guard !needsNewApprovals(under: quorum) else {
             let action = "propose the rules again for the new members"
             return urgent + [OpenTask(.member(among: members), action, "renclave rules propose --new-members")]
@@ -157,13 +162,21 @@ extension Situation {
         }
         var tasks =
             RulesEnding(validUntil: rules.validUntil, now: now) == nil ? [] : [change("renew the rules", "renew")]
-        if lacksGrant, enclave.freeze == nil {
-            tasks.append(OpenTask(.people(members), "activate the budgets on an enclave", "renclave budget grant"))
+        if case .noGrant(nil, let silent) = obstacle {
+            let condition = silent.isEmpty ? "" : ", if \(silent.names) can't come back"
+            let action = "activate the budgets on an enclave\(condition)"
+            tasks.append(OpenTask(.people(members), action, "renclave budget grant"))
         }
         let offered = passkeys.filter { offer in !rules.approvers.contains { $0.passkey == offer.passkey } }
         // A name that begins with a dash would be taken for an option.
         for name in Set(offered.map(\.name)).sorted() where !name.hasPrefix("-") {
-            tasks.append(change("add the passkey of \(name.quoted) to the rules", "add approver \(name.shellWord)"))
+            let option = rules.approvers.contains { $0.isNamed(name) } ? " --new-passkey" : ""
+            tasks.append(
+                change("add the passkey of \(name.quoted) to the rules", "add approver \(name.shellWord)\(option)"))
+        }
+        for caller in rejoinedCallers {
+            let edit = "add caller \(caller.name.shellWord) --replace"
+            tasks.append(change("replace the key of \(caller.name), which has joined again", edit))
         }
         let lastChange = max(proposals.compactMap(\.loadedAt).max() ?? 0, now.milliseconds - Self.uploadPatience)
         for upload in uploads.all where upload.time > lastChange {

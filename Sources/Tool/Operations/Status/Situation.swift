@@ -52,8 +52,11 @@ package struct Situation: Sendable {
     let payments: [InboxEntry]
     /// Those that were created in the console. Only a member's token may read them.
     private(set) var passkeys: [NamedPasskey] = []
-    /// Whether the rules have budgets that no enclave may spend.
-    let lacksGrant: Bool
+    /// Those whose last key isn't the one in the rules, and wasn't in earlier rules either.
+    private(set) var rejoinedCallers: [JoinedCaller] = []
+    let obstacle: PaymentObstacle?
+    /// Whether a restore has found the user's rules outdated.
+    private(set) var awaitsNewRules = false
     /// Whether the current directory has a `rules.json`.
     let hasDraft: Bool
     let installation: ServerInstallation
@@ -92,13 +95,15 @@ package struct Situation: Sendable {
             (try await $0.proposals(), try await $0.inbox())
         }
         (proposals, payments) = inbox ?? ([], [])
-        lacksGrant = status.runs.contains { !$0.status.budgets.isEmpty } && status.runs.holder?.status.custody != .held
+        obstacle = status.obstacle
         hasDraft = MemberFiles.exists("rules.json")
         if let key = own?.file.head.checked.quorumKey {
             let memory = RulesMemory(quorumKey: key.fingerprint, in: session)
             let offers = try? await GatewayClient.withClient(of: address, in: session) { try await $0.passkeys() }
             do {
                 if rules == nil { rememberedRules = try memory.approved(version: memory.highestInForce) }
+                if rules == nil { awaitsNewRules = try memory.awaitsNewRules }
+                rejoinedCallers = try memory.unlisted(uploads.callers(differingFrom: rules?.rules.callers ?? []))
                 if let offers, !offers.isEmpty { passkeys = try memory.unlisted(offers) }
             } catch {
                 rulesDamage = error

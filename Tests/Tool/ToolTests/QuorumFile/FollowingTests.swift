@@ -168,13 +168,13 @@ struct FollowingTests {
         for nonce in 2...101 { change = try trial.update(change, nonce: nonce) }
         let file = file(after: change)
         let end = file.upload(without: file.linkedManifests)
-        let links = Uploads(all: [], invited: [], user: nil).missingLinks(of: file)
+        let links = Uploads(all: [], invited: [], user: nil).missingLinks(file.linkedManifests, of: file)
         let all = links.map { Upload(.quorumLink, name: $0.name, content: $0.content, sender: "alice", time: 1) }
         let uploads = Uploads(
             all: all + [Upload(.quorumFile, name: "trial", content: end, sender: "alice", time: 2)], invited: [],
             user: nil)
         #expect(names.count * end.utf8.count < 1 << 19 && links.map(\.content.utf8.count).reduce(0, +) < 1 << 20)
-        #expect(uploads.has(file) && uploads.missingLinks(of: file).isEmpty)
+        #expect(uploads.has(file) && uploads.missingLinks(file.linkedManifests, of: file).isEmpty)
         #expect(uploads.unconfirmedFiles.map(\.confirmed.count) == [102])
         #expect(try QuorumFile(Array(end.utf8)).head.checked == change.manifest)
     }

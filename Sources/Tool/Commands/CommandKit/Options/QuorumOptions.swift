@@ -2,10 +2,11 @@
 // Copyright (c) the renclave authors
 
 package import ArgumentParser
-import GatewayAccess
+package import GatewayAccess
 package import Members
 package import Quorum
 package import Session
+package import VerifiedLog
 
 /// The user's own copy of the quorum file, with which a command compares what it is told.
 package struct QuorumOptions: ParsableArguments {
@@ -34,6 +35,18 @@ package struct QuorumOptions: ParsableArguments {
     package func manifests(in session: CommandSession) async throws(CommandFailure) -> [CheckedManifest] {
         await synchronize(in: session)
         return try savedManifests(in: session)
+    }
+
+    /// Synchronizes, and returns the manifests with which a log is read.
+    ///
+    /// - Parameter address: nil unless the log is fetched.
+    package func logManifests(
+        beside companions: LogCompanions, at address: GatewayAddress?, in session: CommandSession
+    ) async throws(CommandFailure) -> LogManifests {
+        let own = try await manifests(in: session)
+        guard !own.isEmpty else { throw Self.missing }
+        return await LogManifests(
+            own: own, file: savedFile(in: session)?.file, beside: companions, at: address, in: session)
     }
 
     /// The last of ``savedManifests(in:)``.

@@ -6,6 +6,7 @@ package import GatewayAccess
 package import Members
 package import Quorum
 import QuotedText
+import Rules
 package import Session
 import TextFormats
 
@@ -70,6 +71,7 @@ package struct QuorumPage {
         try rows.addPlace(file.history(through: checked), against: memory)
         try rows.addCreators(file.doubtfulFirstMachines(beside: checked, reader: reader))
         addMembers(to: &rows)
+        addGrant(to: &rows)
         addChange(to: &rows)
         rows.add("Recovery key", recoveryKey)
         rows.add(
@@ -95,6 +97,12 @@ package struct QuorumPage {
         addNames(of: deciding, to: &rows)
     }
 
+    private func addGrant(to rows: inout LabelledLines) {
+        let needed = manifest.checked.manifestSet.neededForGrant
+        guard needed > manifest.checked.shareSet.threshold else { return }
+        rows.add("Budgets", "need a grant from \(needed) members, so paying after a restore takes \(needed) backups")
+    }
+
     private func addNames(of members: CheckedMembers, to rows: inout LabelledLines) {
         for member in members.set.members {
             rows.addBelow("\(member.alias.quoted)\(member.alias == reader ? " (you)" : "")")
@@ -110,6 +118,9 @@ package struct QuorumPage {
         guard file.pendingChange != nil else { return }
         rows.addBelow(
             "Any \(before.shareSet.threshold) of the old keys can restore the quorum key until they are destroyed")
+        if let former = file.formerMembers(under: manifest.checked) {
+            rows.add("WARNING", all: [former.sentence, FormerMembers.wayOut])
+        }
     }
 
     private var recoveryKey: String {

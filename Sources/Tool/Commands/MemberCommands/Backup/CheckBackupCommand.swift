@@ -15,9 +15,9 @@ struct CheckBackupCommand: ToolCommand {
         commandName: "check-backup",
         abstract: "Check that a copy of your folder has your key, your share and the wallets.",
         discussion: """
-            Opens the share in the copy with the key in the copy, and compares its rules with the latest that you \
-            know. It shows no secret, and doesn't change the copy. Afterward, renclave status tells you when you \
-            need a new one.
+            Opens the share in the copy with the key in the copy, and compares its quorum file, rules and freezes \
+            with the latest that you know. It shows no secret, and doesn't change the copy. Afterward, renclave status \
+            tells you when you need a new one.
             """,
         examples: ["renclave check-backup /media/usb/renclave"])
 
@@ -54,7 +54,7 @@ struct CheckBackupCommand: ToolCommand {
                 session.output.remark("Note: Your key stays on its hardware token, so a recovery also needs the token.")
             }
         }
-        if let warning = try record.warning(aboutRulesIn: backup) { session.output.remark(warning) }
+        if let reminder = record.reminder { session.output.remark(reminder) }
         for path in backup.oldKeys {
             session.output.remark("Note: \(path.quoted) is an old key. Delete it once you've run renclave key retire.")
         }

@@ -76,11 +76,18 @@ struct GrantDialogue: GrantQuestions {
         }
         output.remark(
             "Any enclave that you overlook can spend one extra budget in every window, until its grant expires.")
-        let question =
-            hasServers
-            ? "Have they all been wiped with renclave server forget, or been off or locked for more than an hour?"
-            : "Are all the other enclaves stopped now?"
+        let question = hasServers ? question(about: proof) : "Are all the other enclaves stopped now?"
         return (try? Confirmation.ask(question, isGiven: lost.machinesGone, in: session)) != nil
+    }
+
+    private func question(about proof: GrantProof) -> String {
+        let gone = "been wiped with renclave server forget, or been off or locked for more than an hour?"
+        switch (proof.machines.count, proof.unprovenMachines.count) {
+        case (1, 0):
+            return "Are you sure that no copy of \(proof.machines.names), such as a snapshot, ran in the last hour?"
+        case (_, 1): return "Has \(proof.unprovenMachines.names), and any copy of a machine, \(gone)"
+        default: return "Have they all \(gone)"
+        }
     }
 
     private func remarkOnServers(_ proof: GrantProof) {

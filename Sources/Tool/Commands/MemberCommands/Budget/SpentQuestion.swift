@@ -94,16 +94,21 @@ struct SpentQuestion {
         }
     }
 
-    private func reader() throws -> WindowReader {
-        let attestation = try RunAttestation(under: exchange.manifests, accepted, in: session)
-        return WindowReader(window: window, after: lastGrant, attestation, in: session)
+    private func figures(from files: [String], fetches: Bool) async throws -> LoggedFigures {
+        let own = (try? QuorumOptions.ownPath(in: session)).flatMap { try? QuorumFile.read($0, in: session) }
+        let manifests = await LogManifests(
+            own: exchange.manifests, file: own, beside: LogCompanions(ofFiles: files), at: exchange.address, in: session
+        )
+        let attestation = try RunAttestation(
+            under: manifests, accepted, isQuiet: !files.isEmpty && !options.areGiven, in: session)
+        var reader = WindowReader(window: window, after: lastGrant, attestation, in: session)
+        for file in files { try await reader.read(file: file) }
+        if fetches { await reader.fetch(from: exchange.address, in: session) }
+        return reader.figures
     }
 
     private func named() async throws -> GrantTerms.Loss {
-        var reader = try reader()
-        for file in options.spent { try await reader.read(file: file) }
-        if options.usesGateway { await reader.fetch(from: exchange.address, in: session) }
-        let figures = reader.figures
+        let figures = try await figures(from: options.spent, fetches: options.usesGateway)
         switch figures.verdict(hasOwnFiles: !options.spent.isEmpty, acceptsCopies: options.spentFromCopies) {
         case .usable:
             show(figures)
@@ -124,9 +129,7 @@ struct SpentQuestion {
 
     private func ask(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
         output.remark("Fetching the audit logs through the gateway.")
-        var fetched = try reader()
-        await fetched.fetch(from: exchange.address, in: session)
-        var figures = fetched.figures
+        var figures = try await figures(from: [], fetches: true)
         while true {
             show(figures)
             let words = answer(to: figures)
@@ -136,9 +139,7 @@ struct SpentQuestion {
             if word == "yes", figures.obstacle == nil { continue }
             if ["", "no", "yes"].contains(word) { break }
             do {
-                var reader = fetched
-                for file in words { try await reader.read(file: file) }
-                figures = reader.figures
+                figures = try await self.figures(from: words, fetches: true)
             } catch let failure as CommandFailure {
                 output.remark("Warning: \(failure.sentence)")
             }
@@ -148,6 +149,9 @@ struct SpentQuestion {
             Without figures from the logs, the following counts as spent, no matter what the other members answer: \
             \(assumed.words).
             """)
+        output.remark(
+            "Approvals don't get past a ceiling, which counts as spent too. To pay sooner, members can raise a limit "
+                + "afterward, and renclave status shows how.")
         let question = "Block all payments that use a budget for up to one budget window?"
         guard (try? Confirmation.ask(question, isGiven: false, in: session)) != nil else { return nil }
         output.remark(Self.repair)

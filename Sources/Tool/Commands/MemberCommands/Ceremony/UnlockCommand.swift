@@ -26,7 +26,7 @@ struct UnlockCommand: ToolCommand {
 
             Once the enclave has the key, the command loads the rules that you most recently approved or saw. If they \
             have budgets and the grant was lost, it asks two questions and approves a new grant. It never lifts a \
-            freeze.
+            freeze. On a restore from backups, it first compares them with the audit log, and asks.
 
             With --from, the key comes from another enclave that already has it, and no shares are needed.
             """,
@@ -40,6 +40,7 @@ struct UnlockCommand: ToolCommand {
     @OptionGroup var additions: AdditionOptions
     @OptionGroup var lost: LostGrantOptions
     @OptionGroup var proposals: OpenProposalOptions
+    @OptionGroup var restore: RestoreOptions
 
     @Option(help: ArgumentHelp("Get the key from the enclave behind this gateway.", valueName: "url"))
     var from: String?
@@ -83,6 +84,7 @@ struct UnlockCommand: ToolCommand {
             // The gateway gets this member's freezes, and a damaged record stops the command, before the key moves.
             try await rules.offer(under: quorum.present.manifest.checked)
             try await forward(quorum, from: from, to: address, in: session)
+            try await checkRestore(of: quorum, at: address, in: session)
             await rules.load(under: quorum.present.manifest.checked)
             return .done
         }
@@ -97,6 +99,7 @@ struct UnlockCommand: ToolCommand {
         let member = hasChoice ? try own.find(for: quorum.head.checked.shareSet, in: session) : nil
         switch try await unlocking.prepare(quorum, opening: member.flatMap { try quorum.checkShare(of: $0) }) {
         case .loaded(let report):
+            try await checkRestore(of: quorum, at: address, in: session)
             try say(report, to: session.output)
             _ = try await OpenProposals(at: address, under: quorum.present.manifest.checked, in: session)
             if !added.isEmpty {
@@ -126,6 +129,7 @@ struct UnlockCommand: ToolCommand {
             try await FreezeExchange(at: rules.address, under: place.manifest.checked, in: session).learn()
             try await proposals.settle(at: rules.address, under: place.manifest.checked, in: session)
         }
+        try await checkRestore(of: place.quorum, at: rules.address, in: session)
         let shares = try place.shares(of: member, beside: added, nonces, in: session)
         try await rules.offer(under: place.manifest.checked, with: added)
         let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
@@ -147,6 +151,7 @@ struct UnlockCommand: ToolCommand {
         let member = try own.read(for: place.manifest.checked.shareSet, in: session)
         try confirm(place, in: session)
         try await proposals.settle(at: nil, under: place.manifest.checked, in: session)
+        try await checkRestore(of: place.quorum, at: nil, in: session)
         guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { return }
         let approval = await grant.approval(by: member, setupKey: place.key, attestedAt: place.attestedAt)
         session.output.remark("Can't reach the gateway. Send this line to the member who sent you the file:")
@@ -155,6 +160,14 @@ struct UnlockCommand: ToolCommand {
         remote.grant = approval
         remote.freeze = try FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).read().releasedFreeze
         try session.output.lines([MemberMessage.share(remote).line])
+    }
+
+    /// Also leaves the quorum's changes beside the log, for the next restore.
+    private func checkRestore(
+        of quorum: QuorumFile, at address: GatewayAddress?, in session: CommandSession
+    ) async throws {
+        try await restore.settle(quorum, at: address, logs: lost.logs.spent, accepted, in: session)
+        if let address { await quorum.leaveChanges(at: address, in: session) }
     }
 
     /// Saves new approvals, and the document of an enclave that still waits.

@@ -52,6 +52,7 @@ struct DailyLimitOptions: ParsableArguments {
         if let ceiling { try DailyAssetOptions.requireOneReading(of: ceiling, in: "--ceiling") }
         terms.ceiling = ceiling
         if let word = wallets.first, !MemberFiles.exists(word), let known = names.wallet(named: word) {
+            try await asset.sources(in: session).requireSameWallet(as: known)
             terms.wallet = known
         } else if let word = wallets.first {
             let new = try await asset.sources(in: session).wallet(word, name: nil)

@@ -5,6 +5,7 @@ import ArgumentParser
 import CommandKit
 import GatewayAccess
 import Members
+import Primitives
 import Quorum
 import QuotedText
 import RuleEditing
@@ -69,6 +70,9 @@ struct RulesAddApproverCommand: ToolCommand {
         }
         if let passkeyLists { try draft.setPasskeyLists(passkeyLists, of: name, in: rules.choice) }
         if let mayFreeze { try draft.setMayFreeze(mayFreeze, of: name) }
+        if case .known = credential, key == nil, !draft.isChanged {
+            try await requireNoNewPasskey(under: draft.before, in: session)
+        }
         if case .passkey(let new) = credential {
             let origins = draft.before.approvers.compactMap(\.passkey?.origin)
             if !origins.isEmpty, !origins.contains(new.passkey.origin) {
@@ -91,21 +95,44 @@ struct RulesAddApproverCommand: ToolCommand {
 
     private func credential(under rules: SigningRules, in session: CommandSession) async throws -> RulesDraft.Credential
     {
-        let hasEntry = rules.approvers.contains { $0.isNamed(name) }
-        if let key {
-            guard !hasEntry else {
-                throw CommandFailure.failed(
-                    "The rules already have a key for \(name.quoted).",
-                    hint: "Leave out the file, or remove that approver first.")
-            }
-            return .entry(try entry(from: key, in: session))
-        }
+        let known = rules.approvers.first { $0.isNamed(name) }
         if !asksForPasskey {
-            let members = try edit.proposing.own.savedManifest(in: session)?.manifestSet.people.map(\.0) ?? []
-            if hasEntry || members.contains(name) { return .known }
-            if MemberFiles.exists("\(name).pub") { return .entry(try entry(from: "\(name).pub", in: session)) }
+            let members = try edit.proposing.own.savedManifest(in: session)?.manifestSet.people ?? []
+            let own = known?.key ?? members.first { $0.0 == name }?.1
+            let file = key ?? (MemberFiles.exists("\(name).pub") ? "\(name).pub" : nil)
+            let isNew = known == nil && (own == nil || key != nil)
+            if let file, isNew { return .entry(try entry(from: file, in: session)) }
+            if !isNew {
+                if let file { try requireKey(own, or: known?.passkey, in: file, session) }
+                return .known
+            }
         }
         return .passkey(try await offeredPasskey(under: rules, in: session))
+    }
+
+    private func requireKey(
+        _ own: QuorumPublicKey?, or passkey: Passkey?, in file: String, _ session: CommandSession
+    ) throws {
+        let entry = try entry(from: file, in: session)
+        let given = [entry.text("public_key"), entry.member("passkey")?.text("public_key")].compactMap(\.self)
+        let known = [own?.bytes, passkey?.point, passkey.map { P256.compressed($0.point) }].compactMap(\.self)
+        guard given.isEmpty || !given.allSatisfy({ Hex.decode($0).map(known.contains) == true }) else { return }
+        throw CommandFailure.failed(
+            "\(name.quoted) already has a different key than \(file.quoted). Nothing was changed.",
+            hint: "To replace it, first run: renclave rules remove approver \(name.shellWord)")
+    }
+
+    /// A repeated name must not pass for success while that person's new passkey waits.
+    private func requireNoNewPasskey(under rules: SigningRules, in session: CommandSession) async throws {
+        guard let address = try Profiles(in: session).invitedAddress() else { return }
+        let offers = try? await GatewayClient.withClients(of: [address], in: session) {
+            try await $0[0].passkeys(of: name)
+        }
+        guard offers?.contains(where: { offer in !rules.approvers.contains { $0.passkey == offer.passkey } }) == true
+        else { return }
+        throw CommandFailure.failed(
+            "\(name.quoted) has created a passkey that the rules don't have. Nothing was changed.",
+            hint: "To add it in place of any earlier one, add --new-passkey.")
     }
 
     private func entry(from path: String, in session: CommandSession) throws -> JSONValue {

@@ -35,7 +35,7 @@ struct RulesAddCallerCommand: ToolCommand {
             Uses the key in NAME.pem, or the key that the caller joined with; otherwise creates NAME.pem. To add the \
             caller to an export rule, pass --rule.
             """,
-        examples: ["renclave rules add caller refunds"])
+        examples: ["renclave rules add caller refunds", "renclave rules add caller payouts --replace --propose"])
 
     @Argument(help: "The caller's name.")
     var name: String
@@ -43,6 +43,9 @@ struct RulesAddCallerCommand: ToolCommand {
     @Option(
         help: ArgumentHelp("The public key printed by renclave caller create, instead of NAME.pem.", valueName: "hex"))
     var publicKey: String?
+
+    @Flag(help: "Replace the key of an existing caller. Its rules stay as they are.")
+    var replace = false
 
     @OptionGroup var comparison: ComparisonOptions
 
@@ -52,18 +55,19 @@ struct RulesAddCallerCommand: ToolCommand {
     func validate() throws {
         guard name.isPlainName else { throw ValidationError("The name must have \(String.plainNameRule).") }
         guard !name.hasSuffix(".pem") else { throw ValidationError("Specify the caller's name without .pem.") }
+        guard !replace || rules.choice == .fitting else {
+            throw ValidationError("--replace can't be combined with --rule or --no-rule.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var draft = try await edit.draft(in: session)
         if let known = draft.before.callers.first(where: { $0.name == name }) {
-            guard publicKey.map({ Hex.decode($0).flatMap { P256.uncompressed($0) } == known.point }) ?? true else {
-                throw CommandFailure.failed(
-                    "The caller \(name.quoted) already exists with a different key.",
-                    hint: "Use a new caller name for the new key.")
-            }
-            try draft.addCaller(name, entry: nil, to: rules.choice)
+            try await change(known, in: &draft, session)
             return try await edit.finish(draft, in: session)
+        }
+        guard !replace else {
+            throw CommandFailure.failed("The rules have no caller \(name.quoted).", hint: "Leave out --replace.")
         }
         let key =
             publicKey == nil
@@ -71,6 +75,23 @@ struct RulesAddCallerCommand: ToolCommand {
         let given = JSONValue.fields(["name": .string(name), "public_key": publicKey.map(JSONValue.string)])
         try draft.addCaller(name, entry: key?.entry ?? given, to: rules.choice)
         return try await edit.finish(draft, with: key, in: session)
+    }
+
+    private func change(_ known: KnownCaller, in draft: inout RulesDraft, _ session: CommandSession) async throws {
+        let sources = RulesSources(comparison: comparison, session: session)
+        let other = try await sources.key(otherThan: known, given: publicKey)
+        guard !replace else {
+            if let other { return draft.replaceKey(of: try sources.confirmed(other)) }
+            guard publicKey == nil, comparison.words.isEmpty else { return }
+            throw CommandFailure.failed(
+                "There is no new key for \(name.quoted), here or at the gateway. Nothing was changed.",
+                hint: "Run renclave join on a clean machine first, or pass --public-key.")
+        }
+        try draft.addCaller(name, entry: nil, to: rules.choice)
+        guard let other else { return }
+        let isMeant = publicKey != nil || !comparison.words.isEmpty || !draft.isChanged
+        guard !isMeant else { throw other.conflict }
+        session.output.remark(other.warning)
     }
 }
 
@@ -181,6 +202,9 @@ struct RulesAddLimitCommand: ToolCommand {
         let subject = try DailyRules(terms).subject
         let name = name ?? (required == nil ? "\(limit.caller) pays \(subject)" : "approved \(subject)")
         let isKnown = draft.before.callers.contains { $0.name == limit.caller }
+        for known in draft.before.callers where known.name == limit.caller {
+            try await limit.asset.sources(in: session).requireSameKey(as: known)
+        }
         let key = isKnown ? nil : try await limit.asset.sources(in: session).caller(limit.caller)
         let daily = try DailyRules(terms, label: name)
         try draft.addLimit(daily, named: name, caller: limit.caller, entry: key?.entry, approvals: required)

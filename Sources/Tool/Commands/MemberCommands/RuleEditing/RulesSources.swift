@@ -59,10 +59,101 @@ struct RulesSources {
             return try CallerKeyFile(name, in: session)
         }
         let caller = try JoinedCaller(upload)
-        try comparison.confirm(
-            caller.words, of: "the caller \(name.quoted)", source: "renclave join showed on the caller's machine",
-            in: session)
+        try confirm(caller)
         return CallerKeyFile(entry: caller.entry)
+    }
+
+    /// A key for a caller that differs from the one in the rules.
+    struct OtherKey {
+        let caller: JoinedCaller
+        let isUploaded: Bool
+        fileprivate let source: String
+        /// Whether it's from a file, although the caller has joined with another. The file may be the stolen key.
+        fileprivate var hasRival = false
+
+        private var sentence: String {
+            "The caller \(caller.name.quoted) already exists with a different key than \(source)."
+        }
+
+        private var wayOut: String {
+            "To replace it, run: renclave rules add caller \(caller.name.shellWord) --replace --propose"
+        }
+
+        var conflict: CommandFailure { .failed("\(sentence) Nothing was changed.", hint: wayOut) }
+        var warning: String { "Warning: \(sentence) \(wayOut)" }
+    }
+
+    /// The given key, or else the one in `NAME.pem`, or else the one that the caller last joined with.
+    ///
+    /// - Returns: nil if that is the key in the rules, or if `--words` are those of that key.
+    func key(otherThan known: KnownCaller, given: String?, isBesideWallet: Bool = false) async throws -> OtherKey? {
+        let (name, file) = (known.name, "\(known.name).pem")
+        func other(_ caller: JoinedCaller, _ source: String, isUploaded: Bool = false) -> OtherKey? {
+            caller.hasKey(of: known) ? nil : OtherKey(caller: caller, isUploaded: isUploaded, source: source)
+        }
+        if let given {
+            guard let point = Hex.decode(given).flatMap({ P256.uncompressed($0) }) else {
+                throw CommandFailure.misuse("--public-key must be the key that renclave caller create printed.")
+            }
+            return other(JoinedCaller(name: name, point: point), "--public-key")
+        }
+        if comparison.words.contains(where: JoinedCaller(name: name, point: known.point).words.match) { return nil }
+        let hasWords = !comparison.words.isEmpty && !isBesideWallet
+        // Editing a file works offline, unless words must be compared.
+        let upload = (hasWords ? try await uploads() : try? await uploads())?.upload(.callerKey, named: name)
+        if !hasWords, MemberFiles.exists(file) {
+            let point = try CommandFailure.explaining { try CallerKey(file: file, in: session).point() }
+            if var found = other(JoinedCaller(name: name, point: point), file) {
+                found.hasRival = try upload.map(JoinedCaller.init).map { $0.entry != found.caller.entry } ?? false
+                return found
+            }
+        }
+        if let upload, let found = other(try JoinedCaller(upload), "the one that it last joined with", isUploaded: true) {
+            return found
+        }
+        guard hasWords else { return nil }
+        throw CommandFailure.failed(
+            "--words doesn't match the key of \(name.quoted) in the rules, and the gateway has no other. Nothing was "
+                + "changed.", hint: "Check the words, or run renclave join on the caller's machine first.")
+    }
+
+    /// A key from the gateway must be compared with its owner.
+    func confirmed(_ key: OtherKey) throws(CommandFailure) -> JoinedCaller {
+        guard !key.hasRival else {
+            throw .failed(
+                "\(key.source) isn't the key that \(key.caller.name.quoted) last joined with. Nothing was changed.",
+                hint: "Say which key you mean, with --words or --public-key.")
+        }
+        if key.isUploaded { try confirm(key.caller) }
+        return key.caller
+    }
+
+    private func confirm(_ caller: JoinedCaller) throws(CommandFailure) {
+        try comparison.confirm(
+            caller.words, of: "the caller \(caller.name.quoted)",
+            source: "renclave join showed on the caller's machine", in: session)
+    }
+
+    /// Fails if `--words` mean another key for this caller, and warns if it only has one.
+    func requireSameKey(as known: KnownCaller) async throws {
+        guard let other = try await key(otherThan: known, given: nil, isBesideWallet: true) else { return }
+        guard !comparison.words.contains(where: other.caller.words.match) else { throw other.conflict }
+        session.output.remark(other.warning)
+    }
+
+    /// The same for a wallet whose name the rules already have.
+    func requireSameWallet(as known: Names.KnownWallet) async throws {
+        guard let upload = (try? await uploads())?.upload(.wallet, named: known.name),
+            let other = try? UploadedWallet(upload), !other.known.isSameWallet(as: known)
+        else { return }
+        let sentence = "The rules already have a different wallet named \(known.name.quoted) than the gateway has."
+        let wayOut =
+            "To use the gateway's, add it under another name: renclave rules add wallet \(known.name) --name NAME"
+        let isMeant = comparison.words.contains {
+            other.words.match($0) || $0.lowercased() == other.address?.lowercased()
+        }
+        guard !isMeant else { throw CommandFailure.failed("\(sentence) Nothing was changed.", hint: wayOut) }
+        session.output.remark("Warning: \(sentence) \(wayOut)")
     }
 
     /// The sealed wallet in a file, or else the uploaded one with that name.

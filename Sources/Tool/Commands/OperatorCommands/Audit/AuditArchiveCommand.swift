@@ -16,9 +16,9 @@ struct AuditArchiveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "archive", abstract: "Verify a gateway's old log files, and move them to an archive.",
         discussion: """
-            Run it on the gateway's machine, which can keep running. It also moves old copies of peers' logs, and \
-            leaves a checkpoint from which other commands start. It never moves the current file, or one within the \
-            longest budget window. If it's interrupted, run it again.
+            Run it on the gateway's machine, which can keep running. It also moves old copies of peers' logs, \
+            copies the rules and the quorum's changes, and leaves a checkpoint from which other commands start. It \
+            never moves the current file, or one within the longest budget window. If it's interrupted, run it again.
             """,
         examples: ["renclave audit archive /var/log/renclave/audit.jsonl --to /mnt/archive"])
 
@@ -42,8 +42,7 @@ struct AuditArchiveCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let manifests = try await own.manifests(in: session)
-        guard !manifests.isEmpty else { throw QuorumOptions.missing }
+        let manifests = try await own.logManifests(beside: LogCompanions(ofFiles: [file]), at: nil, in: session)
         var archive = LogArchive(of: file, in: to, try RunAttestation(under: manifests, accepted, in: session))
         let now = session.clock().milliseconds
         let wanted = before?.milliseconds ?? now - LogArchive.keptMilliseconds

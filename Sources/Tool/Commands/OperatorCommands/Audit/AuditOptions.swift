@@ -44,15 +44,28 @@ struct AuditOptions: ParsableArguments {
         var checksAllCopies = false
     }
 
+    var companions: LogCompanions { LogCompanions(ofFiles: files, archives: archive) }
+
+    func manifests(in session: CommandSession) async throws -> LogManifests {
+        let address = files.isEmpty ? try gateway.address(in: session) : nil
+        return try await own.logManifests(beside: companions, at: address, in: session)
+    }
+
     /// Checks each line, and passes it on.
     ///
     /// - Parameter take: also gets the entries of checkpoints, as ``AuditLine/archived``, before all others.
     func read(
         _ scope: Scope, in session: CommandSession, _ take: (AuditLine) throws -> Void
     ) async throws -> (check: AuditCheck, gaps: LogGaps) {
-        let manifests = try await own.manifests(in: session)
-        guard !manifests.isEmpty else { throw QuorumOptions.missing }
-        let attestation = try RunAttestation(under: manifests, accepted, in: session)
+        try await read(
+            scope, with: RunAttestation(under: manifests(in: session), accepted, in: session), in: session, take)
+    }
+
+    /// The same for a command that needs the attestation too.
+    func read(
+        _ scope: Scope, with attestation: RunAttestation, in session: CommandSession,
+        _ take: (AuditLine) throws -> Void
+    ) async throws -> (check: AuditCheck, gaps: LogGaps) {
         var history = LogHistory(
             AuditLogReader(attestation, expecting: scope.receipts, period: scope.period), since: scope.since)
         guard !files.isEmpty else {

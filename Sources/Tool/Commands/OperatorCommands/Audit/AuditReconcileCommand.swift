@@ -16,6 +16,7 @@ import QuotedText
 import Session
 import Signer
 import TextFormats
+import VerifiedLog
 
 /// `renclave audit reconcile`
 struct AuditReconcileCommand: ToolCommand {
@@ -54,8 +55,8 @@ struct AuditReconcileCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (nodes, manifests) = (try node.readers(in: session), try await log.own.manifests(in: session))
-        guard let manifest = manifests.last else { throw QuorumOptions.missing }
+        let (nodes, manifests) = (try node.readers(in: session), try await log.manifests(in: session))
+        guard let manifest = manifests.own.last else { throw QuorumOptions.missing }
         guard !nodes.isEmpty else { throw CommandFailure.misuse("Add --node CHAIN=URL for each chain.") }
         let chat = try notice.chat(in: session)
         var terms = try scope.terms(quorumKey: manifest.quorumKey.fingerprint, in: session)
@@ -64,10 +65,15 @@ struct AuditReconcileCommand: ToolCommand {
             output.remark($0)
         }
         terms.repeatsFindings = outputs.evidence != nil
-        let files = try outputs.prepare(manifests: manifests)
+        let files = try outputs.prepare(manifests: manifests.all)
+        if let evidence = outputs.evidence, manifests.all.count > manifests.own.count {
+            try LogCompanions.save(manifests.uploads, in: evidence)
+        }
         var result = await Reconciliation(terms, nodes: nodes)
         let sources = ReconcileSources(
-            log: log, scope: scope, manifests: manifests, evidence: files.evidence, session: session)
+            log: log, scope: scope, manifests: manifests,
+            attestation: try RunAttestation(under: manifests, log.accepted, in: session), evidence: files.evidence,
+            session: session)
         let reach = try await sources.add(to: &result)
         await result.run(withLogsUntil: reach)
         try show(result, on: session.output)

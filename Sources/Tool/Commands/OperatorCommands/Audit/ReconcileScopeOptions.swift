@@ -44,7 +44,8 @@ struct ReconcileScopeOptions: ParsableArguments {
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
-            "The rules versions to use, each with FILE.approvals in the same directory.", valueName: "file"),
+            "More versions of the rules: a file with FILE.approvals beside it, or VERSION.json from a member's folder.",
+            valueName: "file"),
         completion: .file())
     var rules: [String] = []
 

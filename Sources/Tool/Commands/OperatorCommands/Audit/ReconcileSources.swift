@@ -23,22 +23,19 @@ import VerifiedLog
 /// Gives a reconciliation the logs, the rules and the scope. A gateway that withholds them can't make the
 /// result clean, and can't keep it from being reported.
 struct ReconcileSources {
-    /// Far more than a change each day for ten years. It ends a gateway that never stops.
-    private static let mostVersions = 10_000
-
     let log: AuditOptions
     let scope: ReconcileScopeOptions
-    let manifests: [CheckedManifest]
+    let manifests: LogManifests
+    let attestation: RunAttestation
     let evidence: EvidenceFolder?
     let session: CommandSession
 
     func add(to result: inout Reconciliation) async throws -> Reconciliation.Reach {
         try scope.add(to: &result, in: session)
-        result.scope.isTrial = manifests.contains { $0.level == .trial }
+        result.scope.isTrial = manifests.own.contains { $0.level == .trial }
         let scopeFiles = try scope.wallets.scopeFiles(forLogs: log.files)
         for path in scope.rules {
-            let file = try RulesFile(path, in: session)
-            guard try add(ApprovedRules(file.rules, approvals: file.approvals(in: session)), to: &result) else {
+            guard try add(RulesFile.withApprovals(at: path, in: session), to: &result) else {
                 throw CommandFailure.failed(
                     "\(path.quoted) doesn't have your members' approvals, or belongs to a different quorum.",
                     hint: """
@@ -47,6 +44,8 @@ struct ReconcileSources {
                         """)
             }
         }
+        // These can also have the rules of an earlier quorum.
+        try log.companions.forEachRules { _ = try add($0, to: &result) }
         let reach: Reconciliation.Reach
         if log.files.isEmpty {
             reach = try await addFetched(to: &result, with: scopeFiles)
@@ -70,7 +69,7 @@ struct ReconcileSources {
             let logs = try await addEntries(to: &result)
             reach = logs.reach
             try await GatewayClient.withClients(of: [log.gateway.address(in: session)], in: session) { clients in
-                try await addVersions(at: clients[0], to: &result)
+                try await clients[0].forEachKeptRules { _ = try add($0, to: &result) }
                 try await add(scopeFiles, provenBy: logs.attestations, to: &result)
                 try await addAddresses(at: clients[0], to: &result)
             }
@@ -83,7 +82,6 @@ struct ReconcileSources {
     private func add(_ files: [ScopeFile], provenBy entries: [AuditEntry], to result: inout Reconciliation) async throws
     {
         guard !files.isEmpty else { return }
-        let attestation = try RunAttestation(under: manifests, log.accepted, isQuiet: true, in: session)
         var keys: [QuorumPublicKey] = []
         for entry in entries {
             if let key = await attestation.liveKey(in: entry) { keys.append(key) }
@@ -97,7 +95,7 @@ struct ReconcileSources {
         var attestations: [AuditEntry] = []
         // Every file is fetched, because any of them can name an address that must still be watched.
         let scope = AuditOptions.Scope(since: evidence == nil ? result.requestedStart : nil)
-        let (_, gaps) = try await log.read(scope, in: session) { line in
+        let (_, gaps) = try await log.read(scope, with: attestation, in: session) { line in
             if let archived = line.archived { result.log.add(archived: archived) }
             if let entry = line.entry ?? line.archived, entry.event.document != nil { attestations.append(entry) }
             if let flaw = line.flaw {
@@ -121,7 +119,7 @@ struct ReconcileSources {
 
     /// - Returns: false unless enough members of one manifest have approved them.
     private func add(_ approved: ApprovedRules, to result: inout Reconciliation) throws -> Bool {
-        guard let manifest = manifests.last(where: approved.isComplete),
+        guard let manifest = manifests.all.last(where: approved.isComplete),
             approved.rules.quorumKey == manifest.quorumKey.fingerprint
         else { return false }
         result.add(approved.rules)
@@ -130,9 +128,9 @@ struct ReconcileSources {
     }
 
     private func addAddresses(at gateway: GatewayClient, to result: inout Reconciliation) async throws {
-        guard let manifest = manifests.last else { return }
+        guard let manifest = manifests.own.last else { return }
         let release = try ReleaseTrust(of: manifest, log.accepted, in: session)
-        let trust = EnclaveTrust(release.vouchingForCallers(log.accepted), manifest: manifest, confirmed: manifests)
+        let trust = EnclaveTrust(release.vouchingForCallers(log.accepted), manifest: manifest, confirmed: manifests.own)
         let rules = try await gateway.rulesInForce(under: manifest, in: session)
         result.add(rules)
         result.lateStart?.activeRules = rules.hash
@@ -150,21 +148,6 @@ struct ReconcileSources {
             try await result.scope.prove(others, on: served, namedIn: nil, at: caller)
         } catch let failure as CommandFailure {
             result.report(Finding(.interrupted, "Can't get addresses with the caller's key. \(failure.sentence)"))
-        }
-    }
-
-    private func addVersions(at client: GatewayClient, to result: inout Reconciliation) async throws {
-        for index in 0..<Self.mostVersions {
-            let answer = try await client.call(AuditCalls.rules, option: true, value: "\(index)")
-            // A gateway of an earlier release has kept none.
-            guard answer.status != 404 else { return }
-            let kept = try answer.read(AuditCalls.rules, from: client.address) { body throws(RequestError) in
-                try body[AuditCalls.version]
-            }
-            guard let kept else { return }
-            // Its file can also have the rules of an earlier quorum.
-            guard let approved = try? ApprovedRules(JSONBody(answer: kept, RulesCalls.held)) else { continue }
-            _ = try add(approved, to: &result)
         }
     }
 }

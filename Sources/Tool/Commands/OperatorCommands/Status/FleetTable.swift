@@ -42,10 +42,10 @@ struct FleetTable {
         }
         let address = status.address.text
         guard let enclave = status.enclave else {
-            return [address, status.isReady ? "yes" : "no", Self.cut(status.health.enclave)]
+            return [address, "no", Self.cut(status.health.enclave)]
                 + Array(repeating: "-", count: 4) + [Self.cut(status.health.version), "-", ""]
         }
-        return [address, status.isUsable ? "yes" : "no"] + Self.cells(of: enclave) + [mark(of: member)]
+        return [address, status.obstacle == nil ? "yes" : "no"] + Self.cells(of: enclave) + [mark(of: member)]
     }
 
     /// The enclave's state, key, key check, manifest, shares, version and attestation.
@@ -104,7 +104,10 @@ struct FleetTable {
                 return ["\(member.address.text): \(failure.sentence)"]
             }
             let problem = [member.status?.enclave?.machine?.problem].compactMap(\.self)
-            return ((member.status?.readiness.shortcomings ?? []) + problem).map { "\(member.address.text): \($0)" }
+            let causes = member.status?.readiness.shortcomings ?? []
+            let obstacle = causes.isEmpty ? member.status?.obstacle : nil
+            let advice = [obstacle?.sentence, obstacle?.firstStep].compactMap(\.self)
+            return (causes + advice + problem).map { "\(member.address.text): \($0)" }
         }
     }
 }

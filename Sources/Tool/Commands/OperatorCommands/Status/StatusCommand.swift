@@ -23,7 +23,8 @@ struct StatusCommand: ToolCommand {
             from the expected key or, if you expect none, from the first enclave's key. With your quorum file, it also \
             flags enclaves that have different members, a different level or an unlisted machine.
 
-            The exit status is 0 if every gateway is ready and no enclave is flagged, and 1 otherwise.
+            "Ready" means that a permitted payment would be signed now. The exit status is 0 if every gateway's \
+            /readyz succeeds and no enclave is flagged, and 1 otherwise.
             """,
         examples: ["renclave status", "renclave status http://10.0.0.1:3000 http://10.0.0.2:3000 --watch 5"]
     )
@@ -50,7 +51,10 @@ struct StatusCommand: ToolCommand {
     @Flag(help: "Show only the eight words of your quorum file, for a new caller to compare.")
     var words = false
 
-    @Flag(help: "Print one JSON object per gateway: url, ready, health, enclave; for several also same_key and error.")
+    @Flag(
+        help: ArgumentHelp(
+            "Print one JSON object per gateway: url, ready, health, enclave, obstacle (null if a payment would be "
+                + "signed); for several also same_key and error."))
     var json = false
 
     @OptionGroup var gateway: GatewayOptions
@@ -113,9 +117,8 @@ struct StatusCommand: ToolCommand {
             let delivery = await Synchronization.exchangeRecords(with: address, under: present, in: session)
             reminders.freezeDeliveries.append(delivery)
         }
-        let backup = (copy?.file ?? own.savedFile(in: session)?.file).flatMap {
-            BackupRecord(for: $0, in: session).reminder
-        }
+        let file = copy?.file ?? own.savedFile(in: session)?.file
+        let backup = file.flatMap { BackupRecord(for: $0, in: session).reminder }
         reminders.needsBackup = backup != nil
         let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: history, in: session)
         // A damaged record is reported after the status.
@@ -138,6 +141,9 @@ struct StatusCommand: ToolCommand {
         let ends = fleet.members.compactMap { $0.status?.enclave?.rulesValidUntil }
         if let end = ends.max() { session.warnIfRulesEnd(at: end) }
         try recording.get()
+        if let file, let former = file.formerMembers(under: file.head.checked) {
+            session.output.remark("Warning: \(former.sentence) \(FormerMembers.wayOut)")
+        }
         if let backup { session.output.remark(backup) }
         return fleet.isSound && reminders.freezeDeliveries.allSatisfy { $0 == .complete } ? .done : .failed
     }

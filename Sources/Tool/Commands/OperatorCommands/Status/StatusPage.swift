@@ -54,15 +54,19 @@ struct StatusPage {
         return rows
     }
 
-    private func isReady(with steps: NextSteps?) -> Bool {
-        status.isUsable && status.enclave?.freeze == nil && steps?.awaitsRenewal != true
+    private func addReadiness(with steps: NextSteps?, to rows: inout LabelledLines) {
+        let obstacle = steps?.awaitsRenewal == true ? .expiredRules : status.obstacle
+        rows.add("Ready", obstacle == nil ? "yes" : "no")
+        guard let obstacle else { return }
+        for line in [obstacle.sentence, obstacle.firstStep].compactMap(\.self) { rows.addBelow(line) }
     }
 
     /// The everyday page: whether it can pay, and who must act.
     func summary(with steps: NextSteps) -> [String] {
         var rows = head
         let enclave = status.enclave
-        rows.add("Ready", isReady(with: steps) && enclave?.key != nil ? "yes" : "no")
+        addReadiness(with: steps, to: &rows)
+        if case .gateway = status.obstacle { rows.add("", all: status.readiness.shortcomings.map { "- \($0)" }) }
         if enclave?.place.level == .trial { rows.addBelow("TRIAL: do not use it for real money") }
         if let freeze = enclave?.freeze { rows.add("Frozen", freeze) }
         if let problem = enclave?.machine?.problem { rows.add("Stored state", problem) }
@@ -82,8 +86,7 @@ struct StatusPage {
     func lines(with steps: NextSteps?) -> [String] {
         var rows = head
         rows.add("Version", status.health.version + uptime)
-        let hasKey = status.enclave.map { $0.key != nil || $0.state == "ApplicationReady" } ?? true
-        rows.add("Ready", isReady(with: steps) ? hasKey ? "yes" : "yes, without a quorum key" : "no")
+        addReadiness(with: steps, to: &rows)
         for shortcoming in status.readiness.shortcomings {
             rows.addBelow("- \(shortcoming)")
         }

@@ -53,7 +53,7 @@ struct PaymentsRecoverCommand: ToolCommand {
         let access = signer.access
         let manifests = try access.own.savedManifests(in: session)
         guard !manifests.isEmpty else { throw QuorumOptions.missing }
-        _ = try RunAttestation(under: manifests, access.accepted, in: session)
+        _ = try RunAttestation(under: LogManifests(own: manifests), access.accepted, in: session)
         for path in files + archive where !MemberFiles.isStandardInput(path) && !MemberFiles.exists(path) {
             throw CommandFailure.failed("The audit log \(path.quoted) does not exist.")
         }

@@ -13,20 +13,13 @@ struct CallerLogTrust: LogTrust {
     let access: WalletClientOptions
     let session: CommandSession
 
-    func attestation() throws -> RunAttestation { try attestation(under: access.own.savedManifests(in: session)) }
-
-    /// A signer outlives its quorum file, so it also follows the changes that the members have approved.
-    func liveKey(in entry: AuditEntry, at gateway: GatewayClient) async throws -> QuorumPublicKey? {
-        let manifests = try access.own.savedManifests(in: session)
-        if let key = try await attestation(under: manifests).liveKey(in: entry) { return key }
-        guard let present = manifests.last,
-            let follower = try access.own.follower(accepting: access.accepted, in: session),
-            let later = await follower.file(after: present, at: gateway, where: { _ in true })
-        else { return nil }
-        return try await attestation(under: later.confirmed.map(\.checked)).liveKey(in: entry)
-    }
-
-    private func attestation(under manifests: [CheckedManifest]) throws -> RunAttestation {
-        try RunAttestation(under: manifests, access.accepted, isQuiet: true, in: session)
+    /// A signer outlives its quorum file, so this reads it again.
+    func attestation(beside companions: LogCompanions, at gateway: GatewayClient) async throws -> RunAttestation {
+        // A gateway that lists nothing is like one that hides a change: its later runs stay unverified.
+        let uploads = companions.uploads + ((try? await gateway.uploads().all) ?? [])
+        let manifests = try LogManifests(
+            own: access.own.savedManifests(in: session), file: access.own.savedFile(in: session)?.file, uploads: uploads
+        )
+        return try RunAttestation(under: manifests, access.accepted, isQuiet: true, in: session)
     }
 }
