@@ -177,3 +177,11 @@ def test_the_files_of_format_24_open(folder):
     assert "1 wallet" in drilled and "hasn't been checked for its rules and freezes" in drilled
     assert "Other branch" in bob.run("ceremony", "choose", own, code=1).stdout
     assert SECRET.hex() in bob.run("recover", "--backup", SAMPLES / "bob", SAMPLES / "dave").stdout
+
+
+def test_the_files_of_format_32_open(folder):
+    samples, alice = SAMPLES.with_name("32"), Invited(folder / "alice")
+    shutil.copytree(samples / "alice", alice.home / DATA / "treasury")
+    shutil.copytree(samples / "state", alice.home / ".local/state/renclave")
+    assert "backup" not in alice.run("drill", alice.home / DATA / "treasury" / FILE, "--days", 3660).stderr
+    Invited(folder / "eve").run("audit", "verify", samples / "archive/audit.jsonl", "--quorum", samples / "old.quorum")

@@ -11,6 +11,7 @@ import RuleEditing
 import Rules
 import Session
 import Testing
+import TextFormats
 import VectorKit
 
 @testable import QuotedText
@@ -211,5 +212,19 @@ struct OlderFileTests {
         }
         #expect(throws: CommandFailure.self) { try RulesHistory(quorumKey: old.quorumKey, in: desk.session) }
         #expect(throws: CommandFailure.self) { try RulesAncestry(of: old, in: desk.session) }
+    }
+
+    @Test("after the restore in format 32, both a member's answer and the log still keep old rules out")
+    func version32() throws {
+        let (desk, samples) = (try Desk(), Vectors.ownFolder.appending(path: "files/32/state").path)
+        try FileManager.default.copyItem(atPath: samples, toPath: desk.home.file("renclave"))
+        let floors = try FileManager.default.subpathsOfDirectory(atPath: samples).filter { $0.contains(".lowest-by-") }
+        let key = try #require(Hex.decode(String(floors[0].dropFirst("rules-".count).prefix { $0 != "/" })))
+        #expect(floors.count == 2)
+        for floor in floors {
+            #expect(try RulesMemory(quorumKey: key, in: desk.session).awaitsNewRules)
+            try FileManager.default.removeItem(atPath: desk.home.file("renclave/\(floor)"))
+        }
+        #expect(try !RulesMemory(quorumKey: key, in: desk.session).awaitsNewRules)
     }
 }
