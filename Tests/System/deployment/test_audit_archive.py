@@ -71,7 +71,7 @@ def test_readers_start_after_archived_files_and_fail_if_they_need_them(trial, st
     for _as_after_a_crash in range(2):
         oldest.write_bytes(whole)
         trial.run("", f"{archive} --before {times[1]}")
-        assert [each.read_bytes() for each in (trial.home / "old").iterdir()] == [whole] and not oldest.exists()
+        assert [each.read_bytes() for each in trial.home.glob("old/*.jsonl")] == [whole] and not oldest.exists()
     second = log.with_suffix(".jsonl.2")
     aside = second.rename(trial.home / "aside")
     assert "between the checkpoint and" in trial.run("", f"{archive} --before 2100-01-01", 1).stderr
@@ -81,7 +81,7 @@ def test_readers_start_after_archived_files_and_fail_if_they_need_them(trial, st
         os.chown(log, -1, 4242)
     assert trial.run("", f"{archive} --before 2100-01-01").stdout.count("moved it") == 2
     assert os.stat(f"{log}.checkpoint").st_gid == log.stat().st_gid
-    earliest = min((trial.home / "old").iterdir())
+    earliest = min(trial.home.glob("old/*.jsonl"))
     earliest.rename(aside)
     assert "Restore the missing files" in report("--archive old", 1)[1]
     assert report(f"--archive old --since {times[1]}")[0] == "123"

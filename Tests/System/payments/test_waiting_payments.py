@@ -175,6 +175,7 @@ def test_a_dry_run_names_the_request_that_waits_and_its_progress(own_payer):
 
 
 def test_a_quorum_file_from_before_a_change_of_members_fails_the_health_check_with_that_cause(own_payer):
+    own_payer.gateway.changes["/uploads"] = lambda answer: answer | {"uploads": []}  # or it would follow the change
     run(own_payer, "cp trial.quorum old.quorum; renclave join trial --name dave --no-passphrase")
     payer, office = own_payer.start("--quorum", "old.quorum"), own_payer.office
     assert payer.signer.ask("healthcheck")[0] == 200

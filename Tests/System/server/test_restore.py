@@ -193,7 +193,8 @@ def test_an_archive_takes_along_the_rules_and_changes_that_an_old_backup_lacks(s
     quorum, log, bare = safe / "alice/treasury/treasury.quorum", safe / "log/audit.jsonl", safe / "archive/audit.jsonl"
     team.run("eve", "audit", "archive", log, "--to", bare.parent, "--quorum", quorum)
     shutil.copy(log, bare)
-    assert "not from an enclave" in team.run("eve", "audit", "verify", shutil.copy(log, safe), "--quorum", quorum, code=1)
+    alone = shutil.copy(log, safe)
+    assert "not from an enclave" in team.run("eve", "audit", "verify", alone, "--quorum", quorum, code=1)
     assert "given up" not in team.run("eve", "audit", "verify", bare, "--quorum", quorum)
     books = team.run("eve", "audit", "reconcile", bare, "--quorum", quorum, "--node", f"base={node.url}", "--evidence",
                      safe / "evidence", code=None)

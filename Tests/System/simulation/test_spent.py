@@ -150,7 +150,7 @@ def test_a_holder_that_returns_with_an_empty_disk_has_not_spent_nothing(single):
     single.first.log.unlink()
     crash_and_unlock_without_a_grant(single)
     assert "what the last grant spent" in single.alice.run(single.first, *GRANT, "--spent-from-gateway", code=1).stderr
-    assert "Warning: The audit log at" in single.grant(single.first, single.alice)
+    assert "what the last grant spent" in single.grant(single.first, single.alice)
 
 
 def test_figures_for_the_shorter_window_of_older_rules_are_not_enough(homes, stack):

@@ -69,7 +69,8 @@ package struct Restore: Sendable {
         let manifests = await LogManifests(
             own: file.confirmed.map(\.checked), file: file, beside: companions, at: address, in: session)
         let log = await reader.changes(
-            verifiedBy: try RunAttestation(under: manifests, accepted, isQuiet: true, in: session), since: file.genesis.manifest)
+            verifiedBy: try RunAttestation(under: manifests, accepted, isQuiet: true, in: session),
+            since: file.genesis.manifest)
         let freezes = try FreezeMemory(quorumKey: present.quorumKey.fingerprint, in: session).read().log
         let backup = RestoreVerdict.Backup(file: file, rules: try memory.newest(), freezes: freezes)
         var verdict = RestoreVerdict(backup, log: log, kept: kept, among: manifests)
@@ -141,7 +142,9 @@ extension RulesMemory {
 
     /// The lowest version that a restore has left permitted; 0 without one.
     var lowestAfterRestore: UInt64 {
-        get throws(CommandFailure) { try (versions(Refusal.log.rawValue) + versions(Refusal.answer.rawValue)).max() ?? 0 }
+        get throws(CommandFailure) {
+            try (versions(Refusal.log.rawValue) + versions(Refusal.answer.rawValue)).max() ?? 0
+        }
     }
 
     /// Whether a restore has found all rules in the record outdated.

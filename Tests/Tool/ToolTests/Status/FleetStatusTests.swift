@@ -173,11 +173,11 @@ struct FleetStatusTests {
             #expect(
                 run.output == """
                     {"url":"\(urls[0])","ready":true,"health":\(Self.health),\
-                    "enclave":\(Self.holding(Self.key).line),"same_key":true,"error":null}
-                    {"url":"\(gone)","ready":false,"health":null,"enclave":null,"same_key":null,\
+                    "enclave":\(Self.holding(Self.key).line),"obstacle":null,"same_key":true,"error":null}
+                    {"url":"\(gone)","ready":false,"health":null,"enclave":null,"obstacle":"gateway","same_key":null,\
                     "error":"The gateway at \(gone) cannot be reached: connection refused."}
                     {"url":"\(urls[1])","ready":true,"health":\(Self.health),\
-                    "enclave":\(Self.holding(Self.otherKey).line),"same_key":false,"error":null}
+                    "enclave":\(Self.holding(Self.otherKey).line),"obstacle":null,"same_key":false,"error":null}
 
                     """)
         }

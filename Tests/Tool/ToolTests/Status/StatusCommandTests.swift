@@ -54,7 +54,8 @@ struct StatusCommandTests {
             let run = await RecordedSession.run(["status", "--json", "--url", url])
             #expect(run.status == .done)
             #expect(
-                run.output == #"{"url":"\#(url)","ready":true,"health":\#(Answer.health),"enclave":\#(Answer.enclave)}"#
+                run.output == #"{"url":"\#(url)","ready":true,"health":\#(Answer.health),"enclave":\#(Answer.enclave),"#
+                    + #""obstacle":null}"#
                     + "\n"
             )
         }
@@ -89,7 +90,9 @@ struct StatusCommandTests {
             )
             let json = await RecordedSession.run(["status", "--json", "--url", url])
             #expect(json.status == .failed)
-            #expect(json.output == #"{"url":"\#(url)","ready":false,"health":\#(unhealthy),"enclave":null}"# + "\n")
+            #expect(
+                json.output == #"{"url":"\#(url)","ready":false,"health":\#(unhealthy),"enclave":null,"#
+                    + #""obstacle":"gateway"}"# + "\n")
         }
     }
 
@@ -113,7 +116,9 @@ struct StatusCommandTests {
         try await StubGateway.with([:]) { _, url in
             let run = await RecordedSession.run(["status", "--json", "--url", url])
             #expect(run.status == .failed)
-            #expect(run.output == #"{"url":"\#(url)","ready":false,"health":null,"enclave":null}"# + "\n")
+            #expect(
+                run.output == #"{"url":"\#(url)","ready":false,"health":null,"enclave":null,"#
+                    + #""obstacle":"gateway"}"# + "\n")
             #expect(run.errors == "Error: There is no such path.\n  reason: not_found\n")
         }
     }

@@ -108,7 +108,8 @@ struct RulesSources {
                 return found
             }
         }
-        if let upload, let found = other(try JoinedCaller(upload), "the one that it last joined with", isUploaded: true) {
+        if let upload, let found = other(try JoinedCaller(upload), "the one that it last joined with", isUploaded: true)
+        {
             return found
         }
         guard hasWords else { return nil }

@@ -105,7 +105,9 @@ struct FleetTable {
             }
             let problem = [member.status?.enclave?.machine?.problem].compactMap(\.self)
             let causes = member.status?.readiness.shortcomings ?? []
-            let obstacle = causes.isEmpty ? member.status?.obstacle : nil
+            var obstacle = causes.isEmpty ? member.status?.obstacle : nil
+            // Its row shows that.
+            if case .locked = obstacle { obstacle = nil }
             let advice = [obstacle?.sentence, obstacle?.firstStep].compactMap(\.self)
             return (causes + advice + problem).map { "\(member.address.text): \($0)" }
         }

@@ -58,6 +58,8 @@ struct StatusPage {
         let obstacle = steps?.awaitsRenewal == true ? .expiredRules : status.obstacle
         rows.add("Ready", obstacle == nil ? "yes" : "no")
         guard let obstacle else { return }
+        // The gateway's own checks follow.
+        if case .gateway = obstacle { return }
         for line in [obstacle.sentence, obstacle.firstStep].compactMap(\.self) { rows.addBelow(line) }
     }
 
