@@ -231,8 +231,8 @@ let payments: [Target] = [
     .module(
         "Payments/PaymentLists",
         [
-            "ChainNaming", "Intent", "Networks", "Primitives", "QuotedText", "RuleAnalysis", "Session", "SignerAPI",
-            "Tables", "TextFormats",
+            "ChainNaming", "InboxLists", "Intent", "Networks", "Primitives", "Protocol", "QuotedText", "RuleAnalysis",
+            "Session", "SignerAPI", "Tables", "TextFormats",
         ]),
     .module("Payments/NodeCache", ["SignerAPI", "TextFormats"], optimized: .keepingActorHops),
     .module(

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// The unit in the heading of a column of amounts, such as `Amount ($)`. The signer never converts an amount.
+/// The unit in a heading such as `Amount ($)`, or in a formatted cell such as `$5.00`. The signer never converts an
+/// amount.
 package struct AmountUnit {
     private static let fiat: Set<String> = [
         "USD", "EUR", "GBP", "JPY", "CHF", "CAD", "AUD", "SGD", "HKD", "CNY", "INR", "BRL", "MXN",
@@ -26,6 +27,12 @@ package struct AmountUnit {
         } else {
             return nil
         }
+    }
+
+    /// nil unless it is the code of a national currency, such as `USD`.
+    package init?(fiat code: String) {
+        guard Self.fiat.contains(code) else { return nil }
+        self.code = code
     }
 
     /// Whether it counts this asset. Dollars also count a dollar stablecoin, such as USDC.

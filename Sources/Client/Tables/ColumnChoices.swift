@@ -7,7 +7,7 @@ package import Session
 /// What a person has said about the columns of a table, with `--ignore` and `--column`.
 package struct ColumnChoices: Sendable {
     /// What to do with one column.
-    package enum Choice: Equatable {
+    package enum Choice: Equatable, Sendable {
         case ignored
         /// In lower case, without punctuation.
         case meaning(String)
@@ -29,9 +29,22 @@ package struct ColumnChoices: Sendable {
 
     package var isEmpty: Bool { choices.isEmpty }
 
+    /// As they can be pasted into a command.
+    var options: [String] { choices.map { Self.option($0.choice, for: $0.heading) } }
+
+    /// An option, ready to paste.
+    package static func option(_ choice: Choice, for heading: String) -> String {
+        // Punctuation is optional, so a heading with a line break can be typed without it.
+        let typed = heading.quoted == "\"\(heading)\"" && !heading.hasPrefix("-") ? heading : heading.lettersAndDigits
+        return switch choice {
+        case .ignored: "--ignore \(typed.shellWord)"
+        case .meaning(let meaning): "--column \("\(typed)=\(meaning)".shellWord)"
+        }
+    }
+
     /// How options and messages name each column. One without a heading is, for example, `column 4`.
     package static func names(in header: SavedTable.Row) -> [String] {
-        header.cells.enumerated().map { $1.isEmpty ? "column \($0 + 1)" : $1 }
+        header.cells.enumerated().map { $1.isEmpty || $1.allSatisfy { $0 == "-" } ? "column \($0 + 1)" : $1 }
     }
 
     /// By the place of the column.

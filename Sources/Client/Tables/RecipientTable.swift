@@ -33,8 +33,8 @@ package struct RecipientTable {
         }
     }
 
-    /// A column of assets suggests that a recipient accepts only one, which an allowlist entry can't enforce.
-    private static let decidingKinds: [UnknownColumn.Kind] = [.state, .memo, .chain, .symbol, .wallet]
+    /// Far more than the rules can hold.
+    private static let mostRows = 10_000
 
     package private(set) var rows: [Row] = []
     /// If there is any, no one may be added.
@@ -43,18 +43,16 @@ package struct RecipientTable {
     private let places: [Column: Int]
 
     /// - Parameter chain: for rows that don't name one. A row that names another is a fault.
-    /// - Throws: if the file has no clear header, or no rows.
+    /// - Throws: if the file has no clear header, an unclear column, or no rows.
     package init(file: [UInt8], choices: ColumnChoices, chain: ChainWord?) throws(CommandFailure) {
         (start, places) = try Self.header(in: SavedTable.utf8(of: file), choices: choices)
         for row in start.above where row.cells.contains(where: Self.resemblesAddress) {
             faults.append(.init(row: row.number, "This row looks like a recipient, but it is above the header."))
         }
-        let written = Array(start.table)
+        let written = Array(start.table.prefix(Self.mostRows + 1))
         guard !written.isEmpty else { throw .failed("The table has no recipients below its header.") }
-        let doubts = doubts(in: written, choices: choices)
-        faults += doubts.map { .init(row: $0.row, "\($0.finding) \(Self.advice(for: $0))") }
-        // Until the columns are clear, each row could repeat the same fault.
-        guard doubts.isEmpty else { return }
+        guard written.count <= Self.mostRows else { throw .failed("The table has more than \(Self.mostRows) rows.") }
+        try requireClearColumns(in: written, choices: choices)
         let namesChains = written.contains {
             cell(.chain, in: $0) != nil && cell(.address, in: $0)?.hasPrefix("0x") == true
         }
@@ -106,27 +104,20 @@ package struct RecipientTable {
                 + "--column HEADING=address.")
     }
 
-    private func doubts(in rows: [SavedTable.Row], choices: ColumnChoices) -> [UnknownColumn.Doubt] {
-        let (names, applied) = (ColumnChoices.names(in: start.header), choices.applied(to: start.header))
-        let sound = rows.filter { start.flaw(of: $0) == nil }
-        return names.indices.filter { applied[$0] == nil && !places.values.contains($0) }.compactMap { place in
-            let column = UnknownColumn(names[place], at: place, in: sound) { text, row in
-                Column.allCases.contains { cell($0, in: row) == text }
+    private func requireClearColumns(in rows: [SavedTable.Row], choices: ColumnChoices) throws(CommandFailure) {
+        var unread = UnreadColumn.all(in: start.header, read: places.values, choices: choices)
+        for row in rows where start.flaw(of: row) == nil { unread.record(row) }
+        let step =
+            "Every row is added, for any asset of its rules, so first delete any that must not be. Name a memo that "
+            + "payments need with --column HEADING=memo."
+        let failure = unread.failure("No one was added.", before: step, choices: choices) { column in
+            if column.values.allSatisfy(\.isPayableAddress) {
+                return "If that is the address, use \(column.option(meaning: "address"))"
             }
-            return column.doubt(among: Self.decidingKinds)
+            let areChains = column.values.allSatisfy { !$0.allSatisfy(\.isDigit) && Self.chain(named: $0) != nil }
+            return areChains ? "If that is the chain, use \(column.option(meaning: "chain"))" : nil
         }
-    }
-
-    private static func advice(for doubt: UnknownColumn.Doubt) -> String {
-        let otherwise = "If it doesn't affect who is paid, add \(doubt.ignoreOption)"
-        return switch doubt.kind {
-        case .state: "Delete the rows that must not be added, then add \(doubt.ignoreOption)"
-        case .memo: "To store it with the name, add \(doubt.option(meaning: "memo")). \(otherwise)"
-        case .chain: "To use it, add \(doubt.option(meaning: "chain")). \(otherwise)"
-        case .wallet: "To use it, add \(doubt.option(meaning: "address")). \(otherwise)"
-        case .symbol: "A recipient can be paid in any asset of its rules. To accept that, add \(doubt.ignoreOption)"
-        case .hash, .setting: otherwise
-        }
+        if let failure { throw failure }
     }
 
     // MARK: Rows

@@ -56,6 +56,8 @@ package struct SavedTable: Sequence, IteratorProtocol {
     private static let mostCells = 256
     /// Far more than any id, name or note has. After a stray quotation mark, the rest of the file would be one cell.
     private static let mostCellBytes = 16_384
+    /// A failed download leaves a login page, whose lines would all be valid seed data.
+    private static let documentOpenings = ["<", "%pdf-", "{\\rtf"]
     private static let quote = UInt8(ascii: "\"")
 
     let separator: UInt8
@@ -72,7 +74,10 @@ package struct SavedTable: Sequence, IteratorProtocol {
     /// find, which knows its row.
     package static func utf8(of file: [UInt8]) throws(CommandFailure) -> [UInt8] {
         guard !file.starts(with: [0x50, 0x4B, 3, 4]), !file.starts(with: [0xD0, 0xCF, 0x11, 0xE0]) else {
-            throw .failed("The list is a spreadsheet file, not a CSV file.", hint: "Save it as \"CSV UTF-8\".")
+            throw .failed(
+                "The list is a spreadsheet file, not a CSV file.",
+                hint: "Save it as \"CSV UTF-8\", and check the result: hidden and filtered rows are saved too, and "
+                    + "rounded cells are saved as shown.")
         }
         var text = file
         if SavedText.isUTF16(file.span) {
@@ -83,7 +88,15 @@ package struct SavedTable: Sequence, IteratorProtocol {
             }
             text = Array(String(decoding: units, as: UTF16.self).utf8)
         }
-        return Array(text.dropFirst(SavedText.markLength(text.span)))
+        text.removeFirst(SavedText.markLength(text.span))
+        let opening = String(decoding: text.drop(while: SavedText.isWhiteSpace).prefix(80), as: UTF8.self).lowercased()
+        let isEmailAddress = opening.prefix { $0 != ">" && !$0.isWhitespace }.contains("@")
+        guard isEmailAddress || !documentOpenings.contains(where: opening.hasPrefix) else {
+            throw .failed(
+                "The file is a web page or a document, not a list.",
+                hint: "Export or download the list again, as \"CSV UTF-8\".")
+        }
+        return text
     }
 
     /// The first rows of a text, with each of the separators. The right one is that with which a header is found.
@@ -134,7 +147,12 @@ package struct SavedTable: Sequence, IteratorProtocol {
             row.flaw = "This row has a cell longer than \(Self.mostCellBytes) bytes."
         }
         if row.cells.count < Self.mostCells {
-            row.innerLines += text.drop { !$0.isNewline }.split(maxSplits: Self.mostCells, whereSeparator: \.isNewline)
+            let lines = text.drop { !$0.isNewline }.split(maxSplits: Self.mostCells, whereSeparator: \.isNewline)
+            if row.innerLines.count + lines.count > Self.mostCells {
+                row.flaw = row.flaw ?? Self.mergedRows
+            } else {
+                row.innerLines += lines
+            }
             if isQuoted { row.quotedPlaces.insert(row.cells.count) }
             row.cells.append(text.trimmed)
         } else if !text.isEmpty {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Protocol
 import QuotedText
 package import Session
 package import Tables
@@ -11,12 +12,21 @@ package struct DepositList: Sendable {
     private static let encodedHeadings = ["seeddatabase64", "database64"]
     private static let headings =
         ["seeddata", "data", "customer", "customerid", "customernumber", "userid"] + encodedHeadings
-    /// A deposit's own address, transaction or memo changes nothing about its sweep.
-    private static let decidingKinds: [UnknownColumn.Kind] = [.state, .chain, .symbol, .setting]
+    /// A deposit's own amount, transaction, note or sender changes nothing about its sweep.
+    private static let harmlessHeadings =
+        ["id", "balance", "amount", "transaction", "transactionid", "txid", "txhash", "hash", "memo", "note", "notes"]
+        + ["address", "wallet", "walletaddress", "from", "fromaddress", "sender", "senderaddress", "refundaddress"]
+    /// These are harmless where they repeat the sweep's terms.
+    private static let headingsOfTerms = [
+        "asset", "currency", "symbol", "token", "coin", "chain", "chainid", "network", "type", "seedtype",
+    ]
+    /// A sweep keeps a result for each in memory.
+    private static let mostRows = 250_000
 
     package private(set) var deposits: [Deposit] = []
     /// Of the column with the seed data; nil if the file has no header.
     package private(set) var heading: String?
+    private var addressColumns: [AddressColumn] = []
 
     /// - Parameter terms: the sweep's symbol, chain and seed type, which other columns may repeat.
     package init(file: [UInt8], choices: ColumnChoices = ColumnChoices(), terms: [String] = []) throws(CommandFailure) {
@@ -34,6 +44,24 @@ package struct DepositList: Sendable {
                 "The list has no header with a column for the seed data.",
                 hint: "Name the column with --column HEADING=data.")
         }
+    }
+
+    /// Whether there is a column for ``confirmation(by:)`` to compare.
+    package var hasAddresses: Bool { !addressColumns.isEmpty }
+
+    /// How far a file's own addresses confirm its seed data.
+    package enum Confirmation: Equatable, Sendable {
+        case everyRow, noRow
+        case someRows(firstUnchecked: Int)
+    }
+
+    /// - Parameter derived: the addresses of the wallet with this seed data.
+    /// - Throws: if the address in a row isn't that of its seed data.
+    package func confirmation(by derived: (String) -> [String]) throws(CommandFailure) -> Confirmation {
+        var confirming: [AddressColumn] = []
+        for column in addressColumns where try column.confirms(derived) { confirming.append(column) }
+        guard confirming.allSatisfy({ $0.firstEmptyRow != nil }) else { return .everyRow }
+        return confirming.first?.firstEmptyRow.map(Confirmation.someRows) ?? .noRow
     }
 
     /// The columns that could have the seed data.
@@ -76,26 +104,30 @@ package struct DepositList: Sendable {
         for row in start.above where !row[place].isEmpty && !row[place].contains(" ") && !row[0].hasPrefix("sep=") {
             throw Self.failure(in: row.number, "This row may be a deposit, but it is above the header.")
         }
-        let rows = Array(start.table)
-        for row in rows {
+        var unread = UnreadColumn.all(in: start.header, read: [place], choices: choices) { heading, _ in
+            if (Self.harmlessHeadings + Self.headings).contains(heading) { return HarmlessHeadings.anyCell }
+            guard Self.headingsOfTerms.contains(heading) else { return nil }
+            return { cell, _ in cell.isEmpty || terms.contains(cell.lettersAndDigits) }
+        }
+        addressColumns = unread.map { AddressColumn(place: $0.place, heading: $0.heading) }
+        for row in start.table {
+            guard deposits.count < Self.mostRows else { throw Self.tooLong }
             if let flaw = start.flaw(of: row) { throw Self.failure(in: row.number, flaw) }
             if row[place].contains(where: \.isNewline)
                 || row.innerLines.contains(where: { $0.contains(start.separator) })
             {
                 throw Self.failure(in: row.number, SavedTable.mergedRows)
             }
-            deposits.append(try Self.deposit(in: row, at: place, isEncoded: Self.encodedHeadings.contains(meaning)))
+            let deposit = try Self.deposit(in: row, at: place, isEncoded: Self.encodedHeadings.contains(meaning))
+            deposits.append(deposit)
+            unread.record(row)
+            for index in addressColumns.indices { addressColumns[index].record(row, data: deposit.data) }
         }
-        let applied = choices.applied(to: start.header)
-        for other in names.indices where other != place && applied[other] == nil {
-            let column = UnknownColumn(names[other], at: other, in: rows) { text, _ in
-                terms.contains(text.lettersAndDigits)
-            }
-            guard let doubt = column.doubt(among: Self.decidingKinds) else { continue }
-            throw Self.failure(
-                in: doubt.row, doubt.finding,
-                hint: "Delete the rows that don't belong to this sweep, then add \(doubt.ignoreOption)")
-        }
+        for index in unread.indices { addressColumns[index].isHarmless = !unread[index].needsDecision }
+        addressColumns.removeAll { !$0.isCandidate }
+        unread.removeAll { column in addressColumns.contains { $0.place == column.place } }
+        let step = "Every row is used, so first delete any that must not be."
+        if let failure = unread.failure("No wallet was read.", before: step, choices: choices) { throw failure }
     }
 
     private static func deposit(
@@ -117,7 +149,12 @@ package struct DepositList: Sendable {
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw .failed("The list is not UTF-8 text.", hint: "Save it as \"CSV UTF-8\".")
         }
-        let lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }.map(String.init)
+        let all = text.split(maxSplits: mostRows, whereSeparator: \.isNewline)
+        guard all.dropFirst(mostRows).joined().allSatisfy(\.isWhitespace) else { throw tooLong }
+        let lines = all.filter { !$0.allSatisfy(\.isWhitespace) }.map(String.init)
+        if let long = lines.first(where: { $0.utf8.count > Limits.seedDataBytes.upperBound }) {
+            throw .failed("The line \(long.shown) is too long to be seed data.")
+        }
         // The space would name another wallet, which is empty.
         for line in lines where line.first?.isWhitespace == true || line.last?.isWhitespace == true {
             throw .failed(
@@ -127,7 +164,11 @@ package struct DepositList: Sendable {
         return lines
     }
 
-    private static func failure(in row: Int, _ sentence: String, hint: String? = nil) -> CommandFailure {
-        .failed("Row \(row): \(sentence)", hint: hint)
+    private static var tooLong: CommandFailure {
+        .failed("The list has more than \(String(mostRows).withThousands) rows.", hint: "Split it into several files.")
+    }
+
+    private static func failure(in row: Int, _ sentence: String) -> CommandFailure {
+        .failed("Row \(row): \(sentence)")
     }
 }

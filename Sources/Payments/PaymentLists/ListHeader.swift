@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ChainNaming
+import InboxLists
 import QuotedText
 import Session
 import SignerAPI
@@ -130,19 +132,65 @@ struct ListHeader {
 
     var others: [String] { unreadPlaces.map { headings[$0] }.filter { !$0.isEmpty } }
 
-    /// One for each column that isn't read, but could decide a payment.
-    func doubts(in rows: [SavedTable.Row]) -> [UnknownColumn.Doubt] {
-        let names = ColumnChoices.names(in: start.header)
+    /// The heading of the IDs, if it only suggests them. In many exports, a reference repeats every month.
+    var guessedIDHeading: String? {
+        guard let place = places[.id], choices[place] == nil else { return nil }
+        return ["reference", "ref"].contains(headings[place].lettersAndDigits) ? headings[place] : nil
+    }
+
+    /// The columns that are neither read nor named in an option.
+    func unreadColumns(in rows: [SavedTable.Row], choices: ColumnChoices) -> [UnreadColumn] {
+        let read = places.values + [placeOfTokenType].compactMap(\.self)
+        var columns = UnreadColumn.all(in: start.header, read: read, choices: choices, test: test(for:at:))
         // The cells of a flawed row may be in the wrong columns. It is refused anyway.
-        let rows = rows.filter { start.flaw(of: $0) == nil }
-        return unreadPlaces.filter { choices[$0] == nil }.compactMap { place in
-            let column = UnknownColumn(names[place], at: place, in: rows) { text, row in
-                [Column.to, .network, .currency].contains { cell($0, in: row.cells) == text }
-                    || cell(.amount, in: row.cells).hasSuffix(" \(text)")
+        for row in rows where start.flaw(of: row) == nil { columns.record(row) }
+        return columns
+    }
+
+    /// For the headings that are harmless only in a list of payments.
+    private func test(for heading: String, at place: Int) -> HarmlessHeadings.Test? {
+        let isFurtherText = (Column.id.headings + Column.note.headings).contains(heading)
+        if isFurtherText || candidates[.to, default: []].contains(place) { return HarmlessHeadings.anyCell }
+        // An option has chosen another amount, which is probably in the same currency as this one.
+        if Column.amount.headings.contains(heading), places[.amount].flatMap({ choices[$0] }) != nil {
+            return { cell, row in
+                let symbol = (try? TypedAmount(amount(in: row.cells), pointIsDecimal: true))?.symbol
+                return [headings[place], cell].allSatisfy { text in
+                    symbol.flatMap { AmountUnit(heading: text)?.counts($0) } ?? true
+                }
             }
-            let yieldsToOwnHeading = candidates[.to, default: []].contains(place)
-            return column.doubt(among: UnknownColumn.Kind.allCases.filter { $0 != .wallet || !yieldsToOwnHeading })
         }
+        switch heading {
+        case "invoicecurrency": return { cell, row in cell.isEmpty || amount(in: row.cells).hasSuffix(" \(cell)") }
+        // A lower one may be what is still owed.
+        case "balance":
+            return { cell, row in
+                guard let balance = Self.number(in: cell) else { return false }
+                return Self.number(in: self.cell(.amount, in: row.cells)).map { $0 <= balance } ?? false
+            }
+        default: return nil
+        }
+    }
+
+    private static func number(in cell: String) -> DecimalAmount? {
+        let text = FormattedAmount(cell).text
+        let amount = try? TypedAmount(text.contains(where: \.isLetter) ? text : "\(text) USD", pointIsDecimal: true)
+        return amount.flatMap { DecimalAmount($0.text.prefix { $0 != " " }) }
+    }
+
+    /// Offers the meaning that the samples of a column suggest.
+    func advice(for column: UnreadColumn) -> String? {
+        if ["memo", "remarks", "verwendungszweck", "libellé", "concepto"].contains(column.heading.lettersAndDigits) {
+            return "Payments can't carry a memo. To show it to approvers, use \(column.option(meaning: "note"))"
+        }
+        let kinds: [(meaning: String, noun: String, fits: (String) -> Bool)] = [
+            ("amount", "amount that you still owe", { Self.number(in: $0) != nil && $0.first?.isLetter != true }),
+            ("to", "recipient", \.isPayableAddress),
+            ("currency", "asset", { AmountUnit.symbols.contains($0.uppercased()) }),
+            ("chain", "chain", { ChainName($0) != nil }),
+        ]
+        return kinds.first { column.values.allSatisfy($0.fits) }
+            .map { "If that is the \($0.noun), use \(column.option(meaning: $0.meaning))" }
     }
 
     // MARK: Rows
@@ -173,14 +221,14 @@ struct ListHeader {
 
     /// With its symbol, which can stand in a column of its own.
     func amount(in cells: [String]) -> String {
-        let (amount, currency) = (cell(.amount, in: cells), cell(.currency, in: cells))
+        let (amount, currency) = (FormattedAmount(cell(.amount, in: cells)).text, cell(.currency, in: cells))
         let hasSymbol = amount.contains(where: \.isWhitespace) && amount.contains(where: \.isLetter)
         return hasSymbol || currency.isEmpty ? amount : "\(amount) \(currency)"
     }
 
     /// Whether cells that are not read as a payment have the form of one, so that it would be left out unnoticed.
     func holdsPayment(_ cells: [String]) -> Bool {
-        let amount = cell(.amount, in: cells).drop { $0 == "\"" }
+        let amount = FormattedAmount(String(cell(.amount, in: cells).drop { $0 == "\"" })).text
         guard !cell(.to, in: cells).isEmpty else { return false }
         if !cell(.id, in: cells).isEmpty, amount.first?.isNumber == true { return true }
         // A title such as `May 2027` also reads as a symbol and a number.
@@ -210,27 +258,10 @@ struct ListHeader {
         }
         let identifier = cell(.id, in: row.cells)
         if let flaw = PaymentList.flaw(ofID: identifier) { throw fault(flaw) }
-        let amount: TypedAmount
-        do {
-            amount = try TypedAmount(self.amount(in: row.cells), pointIsDecimal: pointIsDecimal)
-        } catch {
-            let advice =
-                error == .malformed && places[.token] != nil && optional(.currency) == nil
-                ? " Add a currency column." : ""
-            throw fault("The amount \(self.amount(in: row.cells).shown) \(error.words).\(advice)")
-        }
-        if let unit, !unit.counts(amount.symbol) {
-            throw fault(
-                "The amount is under the heading \(cell(.amount, in: headings).shown), but this row would pay "
-                    + "\(amount.text.shown). Amounts aren't converted. Write each one in its own asset, under the "
-                    + "heading \"amount\".")
-        }
-        if let currency = optional(.currency), amount.symbol.lowercased() != currency.lowercased() {
-            throw fault("The amount \(amount.text.shown) doesn't match the currency \(currency.shown).")
-        }
+        let amount = try readAmount(in: row, pointIsDecimal: pointIsDecimal)
         let note = cell(.note, in: row.cells).split { $0.isNewline || $0 == "\t" }.joined(separator: " ")
         var read = PaymentList.Row(
-            number: row.number, id: PaymentID(identifier).text, to: cell(.to, in: row.cells), amount: amount.text,
+            number: row.number, id: PaymentID(identifier).text, to: cell(.to, in: row.cells), amount: amount,
             note: note.isEmpty ? nil : note)
         read.network = optional(.network)
         read.sender = optional(.from)
@@ -238,5 +269,43 @@ struct ListHeader {
         read.token = places[.token] == nil ? nil : cell(.token, in: row.cells)
         try read.readChainPrefixes()
         return read
+    }
+
+    /// As the signer takes it.
+    private func readAmount(in row: SavedTable.Row, pointIsDecimal: Bool) throws(PaymentList.Fault) -> String {
+        let (written, currency) = (cell(.amount, in: row.cells), cell(.currency, in: row.cells))
+        let formatted = FormattedAmount(written)
+        func fault(_ sentence: String) -> PaymentList.Fault { PaymentList.Fault(row: row.number, sentence) }
+        let typed: TypedAmount
+        do {
+            typed = try TypedAmount(amount(in: row.cells), pointIsDecimal: pointIsDecimal)
+        } catch .malformed where formatted.isNegative {
+            throw fault(
+                "The amount \(written.shown) is negative. Subtract a credit from its bill, and delete this row.")
+        } catch {
+            let lacksAsset = error == .malformed && currency.isEmpty && (places[.token] != nil || formatted.sign != nil)
+            let advice = lacksAsset ? " Add a currency column." : ""
+            throw fault("The amount \(amount(in: row.cells).shown) \(error.words).\(advice)")
+        }
+        var symbol = typed.symbol
+        if !currency.isEmpty, symbol.lowercased() != currency.lowercased() {
+            guard AmountUnit(fiat: symbol)?.counts(currency) == true else {
+                throw fault("The amount \(typed.text.shown) doesn't match the currency \(currency.shown).")
+            }
+            symbol = currency
+        }
+        let amount = "\(typed.text.prefix { $0 != " " }) \(symbol)"
+        if let unit, !unit.counts(symbol) {
+            throw fault(
+                "The amount is under the heading \(cell(.amount, in: headings).shown), but this row would pay "
+                    + "\(amount.shown). Amounts aren't converted. Write each one in its own asset, under the "
+                    + "heading \"amount\".")
+        }
+        if let sign = formatted.sign, AmountUnit(heading: sign)?.counts(symbol) != true {
+            throw fault(
+                "The amount \(written.shown) has the sign \(sign.shown), but this row would pay \(amount.shown). "
+                    + "Amounts aren't converted.")
+        }
+        return amount
     }
 }

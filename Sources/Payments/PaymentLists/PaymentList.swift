@@ -46,6 +46,10 @@ package struct PaymentList: Sendable {
     package private(set) var faults: [Fault] = []
     /// The headings of the columns that are not read. None of them decides a payment.
     package private(set) var otherColumns: [String] = []
+    /// One message for the faults that are about whole columns. No row is read then.
+    package private(set) var unclearColumns: CommandFailure?
+    /// The heading of the IDs, if it is one such as `Reference`, and no option has confirmed it.
+    package private(set) var guessedIDHeading: String?
     /// By row number. Only the journal can tell whether these may be paid.
     package private(set) var markedRows: [Int: MarkedRow] = [:]
 
@@ -86,8 +90,11 @@ package struct PaymentList: Sendable {
 
     /// Reads a file.
     ///
+    /// - Parameter isToCancel: other columns then don't matter.
     /// - Throws: if it has no header, no payments, or too many.
-    package init(file: [UInt8], choices: ColumnChoices = ColumnChoices()) throws(CommandFailure) {
+    package init(
+        file: [UInt8], choices: ColumnChoices = ColumnChoices(), isToCancel: Bool = false
+    ) throws(CommandFailure) {
         let header = try ListHeader.find(in: SavedTable.utf8(of: file), choices: choices)
         otherColumns = header.others
         for row in header.start.above where header.holdsPayment(row.cells) || header.hidesPayment(row) {
@@ -98,25 +105,16 @@ package struct PaymentList: Sendable {
             throw .failed("The list has more than \(Self.mostRows) payments.", hint: "Split it into several files.")
         }
         guard !written.isEmpty else { throw .failed("The list has no payments below its header.") }
-        let doubts = header.doubts(in: written)
-        faults += doubts.map { Fault(row: $0.row, "\($0.finding) \(Self.advice(for: $0))") }
-        // Until the columns are clear, each row could repeat the same fault.
-        if doubts.isEmpty { read(written, under: header) }
-    }
-
-    private static func advice(for doubt: UnknownColumn.Doubt) -> String {
-        let otherwise = "If it doesn't affect the payments, add \(doubt.ignoreOption)"
-        return switch doubt.kind {
-        case .hash, .state: "Delete the rows that must not be paid, then add \(doubt.ignoreOption)"
-        case .memo:
-            "A name in the rules can carry a memo; pay such a recipient with renclave wallet sign. If the column is "
-                + "only for your records, add \(doubt.option(meaning: "note")) or \(doubt.ignoreOption)"
-        case .chain: "To use it, add \(doubt.option(meaning: "chain")). \(otherwise)"
-        case .symbol: "To use it, add \(doubt.option(meaning: "currency")). \(otherwise)"
-        case .wallet:
-            "To use its addresses, add \(doubt.option(meaning: "to")) or \(doubt.option(meaning: "from")). \(otherwise)"
-        case .setting: otherwise
+        guessedIDHeading = header.guessedIDHeading
+        let unread = isToCancel ? [] : header.unreadColumns(in: written, choices: choices)
+        unclearColumns = unread.failure(
+            "Nothing was paid.", before: "Every row is paid, so first delete any that must not be.", choices: choices,
+            advice: header.advice)
+        faults += unread.filter(\.needsDecision).map {
+            Fault(row: $0.row, "The column \($0.heading.shown) needs --column or --ignore. It has \($0.shownSamples).")
         }
+        // Until the columns are clear, each row could repeat the same fault.
+        if unclearColumns == nil { read(written, under: header) }
     }
 
     private mutating func read(_ written: [SavedTable.Row], under header: ListHeader) {

@@ -36,15 +36,23 @@ struct SplitAmounts {
             case .other: hasFraction ? !hasOwnNumbers : !isNumeric
             }
         }
-        return Set(split.map(\.number))
+        return Set((split + filled.filter(isSplitAfterSign)).map(\.number))
+    }
+
+    /// A currency format has thousands separators, whatever follows them.
+    private func isSplitAfterSign(_ row: SavedTable.Row) -> Bool {
+        let start = FormattedAmount(row[place])
+        return start.sign != nil && start.text.count <= 3 && start.text.allSatisfy(\.isDigit)
+            && row[place + 1].prefix(while: \.isDigit).count == 3
+            && row.quotedPlaces.isDisjoint(with: [place, place + 1])
     }
 
     private func isNumber(_ cell: String) -> Bool { cell.allSatisfy { $0.isNumber || ".,-".contains($0) } }
 
     private func canBeJoined(_ row: SavedTable.Row) -> Bool {
         guard row.quotedPlaces.isDisjoint(with: [place, place + 1]) else { return false }
-        let rest = row[place + 1].split(separator: " ")
-        guard let start = row[place].split(separator: " ").last, let end = rest.first,
+        let rest = FormattedAmount(row[place + 1]).text.split(separator: " ")
+        guard let start = FormattedAmount(row[place]).text.split(separator: " ").last, let end = rest.first,
             rest.dropFirst().allSatisfy({ AmountUnit.symbols.contains(String($0)) || row.cells.contains(String($0)) })
         else { return false }
         // A longer number is more likely a year or an order than the digits after a decimal comma.

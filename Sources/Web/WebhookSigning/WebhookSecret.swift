@@ -14,6 +14,8 @@ package struct WebhookSecret: Sendable, CustomReflectable {
         """
 
     private let keys: [[UInt8]]
+    /// False for URL-safe or unpadded base64, which the libraries of Standard Webhooks refuse or read as another key.
+    package let isStandardBase64: Bool
 
     /// nil if the file breaks ``rule``.
     package init?(file: [UInt8]) {
@@ -24,6 +26,9 @@ package struct WebhookSecret: Sendable, CustomReflectable {
         }
         guard keys.count == words.count, (1...2).contains(keys.count), keys.allSatisfy({ (24...64).contains($0.count) })
         else { return nil }
+        isStandardBase64 = zip(words, keys).allSatisfy {
+            $0.trimmingPrefix("whsec_".utf8).elementsEqual(Base64.encode($1).utf8)
+        }
     }
 
     /// The value of the header `webhook-signature`; nil if there was no memory to compute it.

@@ -160,6 +160,17 @@ def test_a_file_of_deposits_is_topped_up_by_the_running_signer_of_the_gas_wallet
     assert ledger.count() == before + 2 * DEPOSITS
 
 
+def test_a_sweep_compares_its_file_with_the_addresses_in_it_and_warns_if_no_wallet_was_ever_used(on_evm):
+    address, sweep = on_evm.deposit_address("0042"), on_evm.sweep_command("--file list.csv")
+    on_evm.ledger.deposit(address, dollars=50, coins=1)
+    on_evm.trial.write("list.csv", f"customer,deposit_address\n42,{address}\n")
+    assert 'Row 2: The seed data "42" has the address' in on_evm.run(sweep, 1).stderr
+    assert "Warning: Row 2" in on_evm.run(f"renclave balance --deposits list.csv {on_evm.node} {PAYOUTS}").stderr
+    assert "Warning: No wallet" in on_evm.run(f"{sweep} --ignore deposit_address").stderr
+    on_evm.trial.write("list.csv", f"customer,Adresse\n0042,{address.lower()}\n")
+    assert states(on_evm.sweep("--file list.csv")) == {"0042": "swept"}
+
+
 def test_a_sweep_that_cannot_begin_names_the_cause_and_pays_nothing(on_evm, subtests):
     on_evm.ledger.deposit(on_evm.deposit_address(1), dollars=5)
     on_evm.trial.write("spaced.txt", "1\n2 \n")

@@ -145,7 +145,11 @@ def test_the_tool_imports_a_phrase_and_shows_its_addresses(trial, instance):
 
     wallet = sealed(instance)
     trial.write("phrase", "\ufeff" + "\r\n".join(f"{n}. {word}" for n, word in enumerate(PHRASE.split(), 1)))
-    assert wallet.fingerprint.hex() in run("wallet import old.wallet --phrase-file phrase").stdout
+    imported = run("wallet import old.wallet --phrase-file phrase --chain solana")
+    assert wallet.fingerprint.hex() in imported.stdout
+    assert wallet.call("/derive-address", chain="solana")["address"] in imported.stderr
+    trial.write("electrum", "true flame title cute mind divert fix enter garlic impulse crowd pig")
+    assert "Electrum" in run("wallet import other.wallet --phrase-file electrum", 1).stderr
     assert "already exists" in run("wallet new old.wallet", 1).stderr
     assert "not a sealed wallet" in run("wallet address phrase --chain tron", 1).stderr
     assert run("wallet address old.wallet --chain tron").stdout.strip() == \

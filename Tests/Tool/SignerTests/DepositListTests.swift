@@ -46,7 +46,8 @@ struct DepositListTests {
         arguments: [
             "customer,balance\n,50", "customer\n1,042", "1041,50\ncustomer,balance\n1042,50", "customer,data\n1,2",
             "customer,chain\n1,Tron", "customer,status\n1,frozen", "customer,name\n1,\"a\n2,b\"", "data_base64\n/w==",
-            "customer,seed_type\n1,other", "PK\u{3}\u{4}",
+            "customer,seed_type\n1,other", "PK\u{3}\u{4}", "customer,Gesperrt\n1,ja", "<div>\nLog in\n</div>",
+            "\n<!DOCTYPE html>\n<p>Log in</p>",
         ])
     func refused(text: String) {
         #expect(throws: CommandFailure.self) { try read(text) }
@@ -63,6 +64,22 @@ struct DepositListTests {
         ])
     func oddities(line: String, oddity: Deposit.Oddity?) throws {
         #expect(try read(line).map(\.oddity) == [oddity])
+    }
+
+    @Test(
+        "a column confirms the wallets if each of its addresses is that of its row, and must if one is",
+        arguments: [
+            ("deposit_address|1|2", DepositList.Confirmation?.some(.everyRow)),
+            ("Adresse|1|", .someRows(firstUnchecked: 3)), ("address|3|4", .noRow), ("notes|3|hello", .noRow),
+            ("deposit_address|3|4", nil), ("address|1|3", nil), ("Adresse|3|4", nil), ("Adresse|1|#N/A", nil),
+            ("Deposit address|1.2E+47|", nil),
+        ])
+    func addresses(column: String, expected: DepositList.Confirmation?) throws {
+        func address(_ digit: String) -> String { "0xAb" + String(repeating: digit, count: 38) }
+        let cells = column.split(separator: "|", omittingEmptySubsequences: false)
+            .map { $0.count == 1 ? "base:" + address(String($0)).lowercased() : String($0) }
+        let list = try DepositList(file: Array("customer,\(cells[0])\n1,\(cells[1])\n2,\(cells[2])".utf8))
+        #expect((try? list.confirmation { [address($0)] }) == expected)
     }
 
     @Test("odd seed data fails only if no wallet of its kind is in use")

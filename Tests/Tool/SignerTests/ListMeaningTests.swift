@@ -25,24 +25,88 @@ private func list(with column: String) -> String {
 @Suite("What could decide a payment in a list")
 struct ListMeaningTests {
     @Test(
-        "a column that could decide a payment stops the list until it is ignored",
+        "a column that isn't known to be harmless stops the list until it is ignored",
         arguments: [
-            ("Status|Paid|Cancelled", UnknownColumn.Kind.state), ("PaymentStatus|3|4", .state),
-            ("Status|Approved|", .state), ("Remarks|rent|already paid on 3 May", .state),
-            ("Paid on||2027-01-01", .state),
-            ("Freigabe|x|", .state), ("Approved|no|no", .state), ("Approved by|Dora|", .state), ("memo|104577|", .memo),
-            ("Destination Tag|1|2", .memo), ("Payout network|a|b", .chain), ("Rail|Base|Linea", .chain),
-            ("Via|TRC-20|TRC-20", .chain), ("Pay in|USDC|EUR", .symbol), ("Ccy|a|b", .symbol),
-            ("Proof||https://example.com/tx/\(hash)", .hash), ("TransactionId|7|", .hash),
-            ("Wallet|refunds|hot", .wallet), ("New details||\(address)", .wallet), ("gas_limit|1|2", .setting),
+            "Status|Paid|Cancelled", "PaymentStatus|3|4", "Status|Approved|", "Remarks|rent|already paid on 3 May",
+            "Paid on||2027-01-01", "Freigabe|x|", "Approved|no|no", "Approved by|Dora|", "memo|104577|",
+            "Destination Tag|1|2", "Payout network|a|b", "Rail|Base|Linea", "Via|TRC-20|TRC-20", "Pay in|USDC|EUR",
+            "Ccy|a|b", "Proof||https://example.com/tx/\(hash)", "TransactionId|7|", "Wallet|refunds|hot",
+            "New details||\(address)", "gas_limit|1|2", "Open Balance|1.00|0.50", "Balance|1.00|0.50", "Value|3.0|4.0",
+            "Type|Bill|Credit Note", "State|open|paid", "Invoice currency|USDC|EUR", "残高|1.0|1.0", "Payee|\(address)|",
         ])
-    func deciding(column: String, kind: UnknownColumn.Kind) throws {
-        let text = list(with: column)
-        let header = try ListHeader.find(in: Array(text.utf8), choices: ColumnChoices())
-        #expect(header.doubts(in: Array(header.start.table)).map(\.kind) == [kind])
-        #expect(try read(text).faults.count == 1)
-        let ignored = try read(text, ignoring: header.others)
-        #expect(ignored.faults.isEmpty && ignored.rows.count == 2 && ignored.otherColumns == header.others)
+    func deciding(column: String) throws {
+        let (text, heading) = (list(with: column), String(column.prefix { $0 != "|" }))
+        let stopped = try read(text)
+        #expect(stopped.rows.isEmpty && stopped.faults.count == 1)
+        #expect(stopped.unclearColumns?.details.first?.label == "\"\(heading)\"")
+        let ignored = try read(text, ignoring: [heading])
+        #expect(ignored.faults.isEmpty && ignored.rows.count == 2 && ignored.otherColumns == [heading])
+    }
+
+    @Test("one message has every unclear column, its rare values, and all options")
+    func oneMessage() throws {
+        let bills = (1...999).map { "\n\($0),Ann,9.00 USDC,Bill,9.00,Sales" }.joined()
+        let list = try read(
+            "id,Payee,amount,Type,Open Balance,Team\(bills)\ncn,Ann,2 USDC,Credit Note,,Sales", meanings: ["Payee=to"])
+        #expect(
+            list.unclearColumns?.details.map(\.text) == [
+                #""Bill" (row 2), "Credit Note" (row 1001)"#,
+                #""9.00" (row 2), empty (row 1001). If that is the amount that you still owe, use "#
+                    + "--column 'Open Balance=amount'",
+                "Every row is paid, so first delete any that must not be. To ignore them, use: --column Payee=to "
+                    + "--ignore Type --ignore 'Open Balance'",
+            ])
+    }
+
+    @Test(
+        "an accounting program's export pays nothing until its open amount is chosen, and never pays its credit",
+        arguments: [
+            (
+                "Invoice,Vendor,Address,Bill Date,Due Date,Amount,Open Balance,Currency\n"
+                    + "B-1,Acme,Ann,01/02/2027,02/01/2027,\"$1,600.00\",\"$1,400.50\",USDC\n"
+                    + "C-1,Acme,Ann,01/03/2027,,($200.00),($200.00),USDC", ["Open Balance"], [String]()
+            ),
+            (
+                "Beleg;Lieferant;Wallet;Belegdatum;Fällig am;Betrag;Offen;Währung\n"
+                    + "B-1;Acme;Ann;02.01.2027;01.02.2027;1.600,00 $;1.400,50 $;USDC\n"
+                    + "C-1;Acme;Ann;03.01.2027;;-200,00 $;-200,00 $;USDC", ["Offen", "Betrag"],
+                ["Beleg=id", "Wallet=to", "Währung=currency"]
+            ),
+            (
+                "Pièce;Fournisseur;Compte;Date de facture;Échéance;Montant;Reste dû;Devise\n"
+                    + "B-1;Acme;Ann;02/01/2027;01/02/2027;1\u{202F}600,00\u{A0}$US;1\u{202F}400,50\u{A0}$US;USDC\n"
+                    + "C-1;Acme;Ann;03/01/2027;;200,00-;200,00-;USDC", ["Reste dû", "Montant"],
+                ["Pièce=id", "Compte=to", "Devise=currency"]
+            ),
+        ])
+    func exports(text: String, amounts: [String], meanings: [String]) throws {
+        let gross = try read(text, meanings: meanings + amounts.dropFirst().map { "\($0)=amount" })
+        #expect(gross.rows.isEmpty && gross.unclearColumns?.details.dropLast().map(\.label) == ["\"\(amounts[0])\""])
+        let open = try read(text, ignoring: Array(amounts.dropFirst()), meanings: meanings + ["\(amounts[0])=amount"])
+        #expect(open.rows.map(\.amount) == ["1400.50 USDC"])
+        #expect(open.faults.map(\.row) == [3] && open.faults[0].sentence.contains("is negative"))
+    }
+
+    @Test(
+        "a currency or accounting format is read if it agrees with the asset",
+        arguments: [
+            "$1,200.50", " $   1,200.50 ", "US$1,200.50", "1.200,50 $", "1200.50$", "1 200,50 $ US", "USD 1,200.50",
+            "$1,200.50 USDC",
+        ])
+    func formats(cell: String) throws {
+        let list = try read("id;to;amount;currency\na;Ann;\(cell);USDC\nb;Ann;\(cell);ETH")
+        #expect(list.rows.map(\.amount) == ["1200.50 USDC"] && list.faults.map(\.row) == [3])
+    }
+
+    @Test(
+        "a credit, or another currency, is refused in any format",
+        arguments: [
+            "-$5.00", "$-5.00", "($5.00)", "$ (5.00)", "$5.00-", "5.00 CR", "−5,00 $", "$ -", "€5.00", "5,00 €",
+            "A$5.00",
+            "R$ 5,00", "5,00 $ CA", "$5.00 €", "EUR 5.00", "$1,200",
+        ])
+    func refusedFormats(cell: String) throws {
+        #expect(try read("id;to;amount;currency\na;Ann;\(cell);USDC").faults.map(\.row) == [2])
     }
 
     @Test(
@@ -62,6 +126,15 @@ struct ListMeaningTests {
         let text = "id,,to,amount\na,paid,Ann,1 ETH"
         #expect(try read(text).faults.map(\.row) == [2])
         #expect(try read(text, ignoring: ["column 2"]).faults.isEmpty)
+    }
+
+    @Test(
+        "an amount that replaces one in another currency, or a balance below an amount with three decimals, stops a list"
+    )
+    func secondAmounts() throws {
+        let euros = "id,to,Amount (€),Open,currency\na,Ann,6.00,4.00,USDC"
+        #expect(try read(euros, meanings: ["Open=amount"]).unclearColumns != nil)
+        #expect(try read("id,to,amount,Balance\na,Ann,12.125 ETH,0.00\nb,Ann,6.5 ETH,6.5").unclearColumns != nil)
     }
 
     @Test("a column's given meaning wins over the usual headings")
@@ -92,7 +165,9 @@ struct ListMeaningTests {
         "an amount that a comma may have split is refused",
         arguments: [
             "note\na,Ann,USDC,1,250.50", "note\na,Ann,USDC,1,250", "note\na,Ann,USDC,12,5", "team\na,Ann,USDC,1,250,",
-            "note\na,Ann,USDC,USDC 1,250.50", "note\na,Ann,USDC,1,250.50 USDC", "team\na,Ann,USDC,1,250.50",
+            "note\na,Ann,USDC,$1,250.50", "team\na,Ann,USDC,$1,250", "note\na,Ann,USDC,$1,250.50-",
+            "note\na,Ann,USDC,12,50 $", "note\na,Ann,USDC,USDC 1,250.50",
+            "note\na,Ann,USDC,1,250.50 USDC", "team\na,Ann,USDC,1,250.50",
             "team\na,Ann,USDC,1,250\nb,Ann,USDC,5,Sales", "team,note\na,Ann,USDC,1,250,410\nb,Ann,USDC,5.5,410",
         ])
     func split(rest: String) throws {

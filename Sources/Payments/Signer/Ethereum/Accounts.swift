@@ -33,6 +33,14 @@ struct Accounts: Sendable {
 
     /// Asks the enclave for the addresses.
     init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
+        if let other = Network.importable.first(where: { $0 != Self.network && $0.coinType == options.path?.coinType })
+        {
+            throw CommandFailure.failed(
+                "--path applies only to EVM chains. On \(other.name), only a wallet's first address pays, which is "
+                    + "at \(other.defaultPath).",
+                hint: "Export the private key of any other address from your wallet app, and import it: renclave "
+                    + "wallet import NAME.wallet --key-file FILE --chain \(other.name)")
+        }
         let paths = try CommandFailure.explaining {
             let first = options.path ?? Self.network.defaultPath
             try Self.network.requireOwn(first)

@@ -78,6 +78,11 @@ extension Node: EVMNode {
     }
 
     func hasCode(_ address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> Bool {
+        try await code(of: address, at: block) != "0x"
+    }
+
+    /// In hexadecimal.
+    func code(of address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> String {
         let result: JSONNode?
         do {
             result = try await call("eth_getCode", .list([address.json, block.json]))
@@ -88,7 +93,7 @@ extension Node: EVMNode {
         guard let code = try? result?.string() else {
             throw unavailable("did not return a contract's code")
         }
-        return code != "0x"
+        return code
     }
 
     func gasPrice() async throws(SignerError) -> Amount { try await number("eth_gasPrice", bits: Self.priceBits) }

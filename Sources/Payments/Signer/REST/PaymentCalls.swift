@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Intent
 import Contract
+import Intent
 import NIOHTTP1
+import Networks
 import NodeAccess
 import PaymentEngine
 import PaymentJournal
@@ -58,7 +59,14 @@ struct PaymentCalls: PaymentService {
             }
         }
         if let inUse, confirmed.isEmpty { throw inUse }
-        return ConfirmedAddresses { $0.confirmed = confirmed }
+        var warnings: [String] = []
+        for (chain, payer) in payments.accounts where payer.network == .ethereum {
+            if let warning = await chain.context.nodes.warning(ofDelegated: payer.address) { warnings.append(warning) }
+        }
+        return ConfirmedAddresses {
+            $0.confirmed = confirmed
+            $0.warnings = warnings.isEmpty ? nil : warnings
+        }
     }
 }
 

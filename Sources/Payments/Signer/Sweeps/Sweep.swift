@@ -111,6 +111,7 @@ package struct SweepRun {
         isOnePass = patience.timeLeft <= .zero
         let isOneBatch = deposits.count <= Self.batchSize
         var results: [SweepResult] = []
+        results.reserveCapacity(deposits.count)
         var open: [(place: Int, rank: SweepRank)] = []
         for some in deposits.pages(of: Self.batchSize) {
             var ended: [SweepResult] = []
@@ -185,5 +186,13 @@ extension Deposit {
             }
             return problem(at: first) + (places.count > 1 ? " The same applies to \(places.count - 1) more." : "")
         }
+    }
+}
+
+extension DepositList {
+    /// Whether it has wallets, and none of them shows a sign of use.
+    package func isUnused(in results: [SweepResult]) -> Bool {
+        let others = Set(results.lazy.filter { !$0.isUnused }.map(\.data))
+        return !deposits.isEmpty && !deposits.contains { others.contains($0.data) }
     }
 }

@@ -28,11 +28,15 @@ package struct ConfirmedAddresses: APIObject {
     package static var name: String? { "Confirmed" }
 
     package var confirmed: [ConfirmedAddress] = []
+    package var warnings: [String]?
 
     package static let members: [Member<Self>] = [
         Member(
             \.confirmed, "confirmed", List(Nested<ConfirmedAddress>()),
-            "The confirmed addresses. Empty if none needed confirmation.")
+            "The confirmed addresses. Empty if none needed confirmation."),
+        Member(
+            \.warnings, "warnings", List(Text()).optional,
+            "One for each address that is or may be delegated to a contract (EIP-7702)."),
     ]
 
     package init() {}

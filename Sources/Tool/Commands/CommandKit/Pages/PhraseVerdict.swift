@@ -12,6 +12,10 @@ package enum PhraseVerdict: Equatable {
     /// The position counts from 0.
     case invalid(wordCount: Int, reason: String, position: Int?, hint: String?)
 
+    /// Electrum uses the same words, with another checksum.
+    private static let otherKinds =
+        "Only BIP39 phrases are read, and Electrum's own phrases aren't BIP39. Send their money to a new wallet instead."
+
     package var isValid: Bool {
         switch self {
         case .valid: true
@@ -33,7 +37,8 @@ package enum PhraseVerdict: Equatable {
             ]
         case .invalid(let wordCount, let reason, let position, let hint):
             let flaw = Self.flaw(reason, wordCount: wordCount, position: position)
-            return ["not valid: \(flaw)"] + (hint.map { ["hint: \($0)"] } ?? [])
+            return ["not valid: \(flaw)"]
+                + [hint, reason == "bad_checksum" ? Self.otherKinds : nil].compactMap { $0.map { "hint: \($0)" } }
         }
     }
 

@@ -86,7 +86,8 @@ struct BalanceCommand: ToolCommand {
             do { return try await signer.balances() } catch let refusal as SignerRefusal { throw refusal.failure }
         }
         let rules = try await access.rulesInForce(in: session)
-        let wallets = try await depositWallets(under: rules, on: chains, in: session)
+        let list = try await depositList(under: rules, on: chains, in: session)
+        let wallets = try wallets(of: list?.deposits ?? [], in: session)
         let location = try JournalOptions.location(named: source.state, in: session)
         // A machine without a signer has no journal in the usual place.
         let journal = try location.flatMap {
@@ -102,21 +103,36 @@ struct BalanceCommand: ToolCommand {
                     progress.show($0, of: $1, on: session.output)
                 }
             }
-            return BalanceList(balances)
+            let reported = BalanceList(balances)
+            if let list, list.hasAddresses { compare(list, with: reported.balances, on: session.output) }
+            return reported
         }
     }
 
-    /// Each once, by its bytes.
-    private func depositWallets(
+    private var type: String { depositType ?? "deposit" }
+
+    private func depositList(
         under rules: SigningRules, on chains: [ChainReader], in session: CommandSession
-    ) async throws -> [WalletSource] {
-        guard let deposits else { return [] }
-        let type = depositType ?? "deposit"
+    ) async throws -> DepositList? {
+        guard let deposits else { return nil }
         var terms = [type] + rules.names.assets.map(\.symbol)
         for chain in chains {
             if let name = try? await chain.name() { terms += [name.word, name.id, name.description] }
         }
-        let all = try table.deposits(in: deposits, terms: terms, in: session)
+        return try table.deposits(in: deposits, terms: terms, in: session)
+    }
+
+    private func compare(_ list: DepositList, with balances: [ReportedBalance], on output: CommandOutput) {
+        let byData = Dictionary(grouping: balances, by: \.seedData)
+        do {
+            _ = try list.confirmation { Set(byData[$0, default: []].map(\.address)).sorted() }
+        } catch {
+            output.remark("Warning: \(error.sentence) \(error.hint ?? "")")
+        }
+    }
+
+    /// Each once, by its bytes.
+    private func wallets(of all: [Deposit], in session: CommandSession) throws -> [WalletSource] {
         for each in all { try WalletOptions.validate(type: type, data: each.data) }
         if let doubt = all.lazy.compactMap(\.doubt).first { session.output.remark("Warning: \(doubt)") }
         var seen: Set<[UInt8]> = []

@@ -207,7 +207,9 @@ extension SignerClient {
         var hasRemarked = false
         while true {
             do {
-                return try await confirm(lacking: lacking, accepting: gaps)
+                let answer = try await confirm(lacking: lacking, accepting: gaps)
+                for warning in answer.warnings ?? [] { output.remark("Warning: \(warning)") }
+                return answer
             } catch let refusal as SignerRefusal where refusal.awaitsExpiry {
                 if !exchange(&hasRemarked, with: true) { output.remark(RecoveryRun.expiryRemark) }
                 try await Task.sleep(for: .seconds(1))

@@ -132,6 +132,10 @@ struct SendCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var list = try list(in: session)
+        if let unclear = list.unclearColumns {
+            try report(list.faults, in: session)
+            throw unclear
+        }
         if let chain { list.require(chain: chain) }
         do {
             return try await signer.withClient(waiting: .total(.seconds(timeout)), in: session) {
@@ -162,13 +166,16 @@ struct SendCommand: ToolCommand {
         let terms = ListTerms(name: name, requiresApprovals: hold, sendsAgain: again)
         guard !cancel else { return try await cancelRest(under: terms, with: planner, in: session) }
         var plan = try await planner.plan(under: terms, isNamed: listName != nil, isToCancel: false)
-        if plan.faults.isEmpty { plan = try await planner.offeringChoices(for: plan) }
+        let earlier = EarlierRows(in: plan, name: name)
+        let doubts = list.guessedIDHeading.map(earlier.faults) ?? []
+        if plan.faults.isEmpty, doubts.isEmpty { plan = try await planner.offeringChoices(for: plan) }
         let names = Set([plan.terms.name, plan.existingName].compactMap(\.self))
-        guard plan.faults.isEmpty else {
+        guard plan.faults.isEmpty, doubts.isEmpty else {
             var open = 0
             for name in names { open += try await client.waitingPayments(ofList: name).count }
-            throw BadRows(faults: plan.faults, openCount: open)
+            throw BadRows(faults: (plan.faults + doubts).sorted { $0.row < $1.row }, openCount: open)
         }
+        for line in earlier.lines { session.output.remark(line) }
         try await planner.settle(missing: planner.missingRows(in: names))
         guard !dryRun else { return try await show(plan, through: client, in: session) }
         return try await pay(plan, through: client, in: session)
@@ -277,13 +284,15 @@ struct SendCommand: ToolCommand {
         _ = try await client.confirm(remarkingOn: session.output)
     }
 
+    private func report(_ faults: [PaymentList.Fault], in session: CommandSession) throws {
+        if json { try session.output.json(JSONValue.fields(["errors": .array(faults.map(\.json))]).line) }
+    }
+
     /// Names every bad row.
     private func failure(
         of faults: [PaymentList.Fault], besideOpen open: Int = 0, in session: CommandSession
     ) throws -> CommandFailure {
-        if json {
-            try session.output.json(JSONValue.fields(["errors": .array(faults.map(\.json))]).line)
-        }
+        try report(faults, in: session)
         guard file != nil else { return .failed("\(faults.map(\.sentence).joined(separator: " ")) Nothing was paid.") }
         for fault in faults { session.output.remark("Row \(fault.row): \(fault.sentence)") }
         let count = Set(faults.map(\.row)).count
@@ -293,7 +302,10 @@ struct SendCommand: ToolCommand {
     }
 
     private func list(in session: CommandSession) throws(CommandFailure) -> PaymentList {
-        if let file { return try PaymentList(file: table.contents(of: file, in: session), choices: table.choices()) }
+        if let file {
+            return try PaymentList(
+                file: table.contents(of: file, in: session), choices: table.choices(), isToCancel: cancel)
+        }
         let written = amount.joined(separator: " ")
         do {
             let amount = try TypedAmount(written).text

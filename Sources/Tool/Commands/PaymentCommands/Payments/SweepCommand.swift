@@ -101,12 +101,19 @@ struct SweepCommand: ToolCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let patience = session.patience(.deadline(.now + .seconds(timeout)))
         var options = try options(waiting: patience.waiting, in: session)
-        let given = try deposits(on: options.chains[0].chain, in: session)
+        let chain = options.chains[0].chain
+        let terms = [symbol, type] + (chain.map { [$0.word, $0.id, $0.description] } ?? [])
+        let list = try file.map { try table.deposits(in: $0, terms: terms, in: session) }
+        let given = try deposits(and: list)
+        var confirmation = DepositList.Confirmation.noRow
         let (deposits, rules) = (given.map(\.data), try await access.rulesInForce(in: session))
         let logger = try SignerAccessOptions.logger(in: session)
         var results = try await access.withClient(in: session) { client in
             let order = try await order(
                 under: rules, of: deposits, client: client, options: &options, patience: patience, in: session)
+            if let list, list.hasAddresses {
+                confirmation = try await confirm(list, on: chain?.network ?? .ethereum, client, in: session)
+            }
             var run = SweepRun(order, options: options, client: client, logger: logger, patience: patience)
             var progress = WalletProgress()
             return try await run.sweep(deposits) {
@@ -118,6 +125,14 @@ struct SweepCommand: ToolCommand {
         }
         let misreadings = exact ? [] : Deposit.failMisread(given, in: &results)
         try report(results, on: session.output)
+        if case .someRows(let row) = confirmation {
+            session.output.remark("Warning: Rows without an address, such as row \(row), couldn't be checked.")
+        }
+        if let list, confirmation == .noRow, misreadings.isEmpty, list.isUnused(in: results) {
+            session.output.remark(
+                "Warning: No wallet in the file holds \(symbol) or was swept before. If customers have paid, the seed "
+                    + "data may be wrong. To have it checked, add a deposit_address column.")
+        }
         for sentence in misreadings { session.output.failure(.failed(sentence)) }
         return results.contains { [.failed, .pending].contains($0.state) } ? .failed : .done
     }
@@ -125,15 +140,25 @@ struct SweepCommand: ToolCommand {
     // MARK: The input
 
     /// Each once, by its bytes.
-    private func deposits(on chain: ChainName?, in session: CommandSession) throws -> [Deposit] {
-        var all = data.map { Deposit(typed: $0) } + encodedData.map { Deposit(exact: $0.text) }
-        if let file {
-            let terms = [symbol, type] + (chain.map { [$0.word, $0.id, $0.description] } ?? [])
-            all += try table.deposits(in: file, terms: terms, in: session)
-        }
+    private func deposits(and list: DepositList?) throws -> [Deposit] {
+        let all = data.map { Deposit(typed: $0) } + encodedData.map { Deposit(exact: $0.text) } + (list?.deposits ?? [])
         for each in all { try WalletOptions.validate(type: type, data: each.data) }
         var seen: Set<[UInt8]> = []
         return all.filter { seen.insert(Array($0.data.utf8)).inserted }
+    }
+
+    /// Compares the file's addresses with the enclave's, before anything is swept.
+    private func confirm(
+        _ list: DepositList, on network: Network, _ client: WalletClient, in session: CommandSession
+    ) async throws -> DepositList.Confirmation {
+        var addresses: [[UInt8]: [String]] = [:]
+        var progress = WalletProgress()
+        for (count, deposit) in list.deposits.enumerated() where addresses[Array(deposit.data.utf8)] == nil {
+            let wallet = WalletSource(seedType: type, seedData: deposit.data, strength: nil)
+            addresses[Array(deposit.data.utf8)] = [try await client.firstAddress(of: wallet, on: network)]
+            progress.show(count + 1, of: list.deposits.count, on: session.output)
+        }
+        return try list.confirmation { addresses[Array($0.utf8)] ?? [] }
     }
 
     /// A mistyped type names other wallets, which are all empty.
@@ -269,10 +294,10 @@ extension TableOptions {
     /// Reads a file of deposit wallets.
     ///
     /// - Parameter terms: what other columns may repeat.
-    func deposits(in file: String, terms: [String], in session: CommandSession) throws(CommandFailure) -> [Deposit] {
+    func deposits(in file: String, terms: [String], in session: CommandSession) throws(CommandFailure) -> DepositList {
         let list = try DepositList(file: contents(of: file, in: session), choices: choices(), terms: terms)
         if let heading = list.heading { session.output.remark("Reading seed data from the column \(heading.shown).") }
         if list.deposits.isEmpty { session.output.remark("Warning: \(file.quoted) lists no deposits.") }
-        return list.deposits
+        return list
     }
 }

@@ -22,7 +22,9 @@ struct KeyFileOptions: ParsableArguments {
 
     /// A text, so that an unknown name gets the list of importable chains.
     @Option(
-        help: "The key's chain: tron, solana, or an EVM chain such as base. An EVM key signs for all EVM chains.",
+        help: ArgumentHelp(
+            "A single key's chain: tron, solana, or an EVM chain such as base. For a phrase, the chain whose first "
+                + "address to show."),
         completion: .list(Network.importable.map(\.name)))
     var chain: String?
 
@@ -35,14 +37,18 @@ struct KeyFileOptions: ParsableArguments {
     var passwordFile: String?
 
     func validate() throws {
-        guard keyFile != nil || chain == nil && passwordFile == nil else {
-            throw ValidationError(
-                "--chain and --password-file require --key-file. A seed phrase has keys for all chains.")
+        guard keyFile != nil || passwordFile == nil else {
+            throw ValidationError("--password-file requires --key-file.")
         }
-        guard !secretSeed || chain.flatMap({ ChainWord($0) })?.network.family.curve == .ed25519 else {
+        guard keyFile != nil || chain == nil || namedNetwork != nil else {
+            throw ValidationError("--chain must be the name of a chain, such as base, solana or bitcoin.")
+        }
+        guard !secretSeed || keyFile != nil && namedNetwork?.family.curve == .ed25519 else {
             throw ValidationError("--secret-seed requires --key-file and --chain solana.")
         }
     }
+
+    var namedNetwork: Network? { chain.flatMap { ChainWord($0)?.network } }
 
     /// Reads and decrypts the key; nil without `--key-file`.
     func read(in session: CommandSession) throws -> PlainKey? {
@@ -69,7 +75,7 @@ struct KeyFileOptions: ParsableArguments {
     }
 
     private func network() throws(CommandFailure) -> Network {
-        let network = chain.flatMap { ChainWord($0)?.network }
+        let network = namedNetwork
         if let network, Network.importable.contains(network) { return network }
         if let network { throw .failed("A single key for \(network) cannot be imported.", hint: KeyFault.sweeping) }
         throw .misuse(

@@ -59,7 +59,7 @@ struct WalletImportCommand: ToolCommand {
             all chains. A single key, from --key-file, keeps its address and signs only for --chain.
             """,
         examples: [
-            "renclave wallet import old.wallet",
+            "renclave wallet import old.wallet --chain solana",
             "renclave wallet import old.wallet --key-file keystore.json --chain ethereum",
         ])
 
@@ -111,8 +111,27 @@ struct WalletImportCommand: ToolCommand {
             let created = try await create(source, client, field: WalletCalls.request.sealedPhrase) { live in
                 try Self.envelope(of: phrase.json, to: live)
             }
-            return try await target.save(
+            let status = try await target.save(
                 created, source.passphrase, client, expecting: phrase.names, json: format.json, in: session)
+            let sealed = WalletSource(sealed: try created[WalletCalls.answer.wallet], passphrase: source.passphrase)
+            await showFirstAddress(of: sealed, client, on: session.output)
+            return status
+        }
+    }
+
+    /// Any phrase gives a wallet, so only its address shows that it's the one with the money.
+    private func showFirstAddress(of wallet: WalletSource, _ client: WalletClient, on output: CommandOutput) async {
+        guard let network = single.namedNetwork else {
+            return output.remark(
+                "To compare its first address with your wallet app, run: renclave wallet address "
+                    + "\(target.file.shellWord) --chain CHAIN")
+        }
+        do {
+            let address = try await client.firstAddress(of: wallet, on: network)
+            output.remark("The first address on \(network.name) is \(address), at \(network.defaultPath).")
+            output.remark("If your wallet app shows another address, it uses another path or passphrase.")
+        } catch {
+            output.remark("Warning: The first address couldn't be read. \((error as? CommandFailure)?.sentence ?? "")")
         }
     }
 
@@ -176,7 +195,9 @@ private final class ImportedPhrase: Sendable {
                 position: verdict.position.map(Int.init),
                 hint: nil
             ).lines(looksShortened: written.looksShortened)
-            throw CommandFailure.failed("The phrase is \(lines[0]). Nothing was sent.")
+            throw CommandFailure.failed(
+                "The phrase is \(lines[0]). Nothing was sent.",
+                hint: lines.dropFirst().first.map { String($0.trimmingPrefix("hint: ")) })
         }
         let words = try Mnemonic(strength: strength, arena: arena) { entropy in
             validation.withEntropy { known in entropy.withMutableBytes { $0.copy(known, at: 0) } }
