@@ -23,6 +23,7 @@ sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name)
              for name in ("Tests/System/kit", "scripts/machine")]
 import bench_calls
 import bench_ceremony
+import bench_database
 import bench_failover
 import bench_fleet
 import bench_forwarding
@@ -58,6 +59,7 @@ PARTS = {
     "sandbox": ("a first payment in the sandbox", bench_sandbox.measure),
     "failover": ("catching up after a database failover", bench_failover.measure),
     "journal": ("a signer's reading of the audit log", bench_journal.measure),
+    "database": ("the round trips of payments to PostgreSQL", bench_database.measure),
     "scrape": ("the database round trips of a signer's scrape", bench_scrape.measure),
     "ceremony": ("ceremonies", bench_ceremony.measure),
     "forwarding": ("the start, and key forwarding", bench_forwarding.measure),
@@ -126,6 +128,12 @@ GOALS = (
     ("a sweep of a new deposit with ten times the log", "≤ 1.5", "tenfold_sweep_ratio"),
     ("a new journal's reading of 100,000 entries, over audit verify", "≤ 3", "new_journal_ratio"),
     ("its memory, MB", "< 200", "new_journal_memory_mb"),
+    ("database round trips for each row of 1,000, until it is final", "≤ 3", "local_row_trips"),
+    ("the same with 20 ms added to each", "≤ 3", "distant_row_trips"),
+    ("the time of that list with a local database, s", "reported", "local_list_seconds"),
+    ("the same with 20 ms added, s", "reported", "distant_list_seconds"),
+    ("database round trips for one POST payments", "≤ 10", "payment_trips"),
+    ("database round trips of an idle signer with a webhook, in a second", "≤ 2", "idle_trips"),
     ("database round trips for a scrape of 100 wallets", "reported", "scrape_round_trips"),
     ("the same with ten times the wallets, over that", "≤ 1", "tenfold_scrape_ratio"),
     ("signatures a second with TLS, over without", "≥ 0.75", "tls_ratio"),

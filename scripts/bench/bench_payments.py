@@ -49,9 +49,9 @@ class Sender:
         node.set_balance(self.address, 10**24)
 
     @contextlib.contextmanager
-    def running(self) -> Iterator[None]:
+    def running(self, *options: str) -> Iterator[None]:
         with running_signer(self.payouts.trial, self.payouts.instance.url, "--type", "hot", "--data", "0", "--caller",
-                            "payouts.pem", "--node", self.node.url,
+                            "payouts.pem", "--node", self.node.url, *options,
                             RENCLAVE_SIGNER_STATE=str(self.state)) as self.signer, self.node.mining(BLOCK_SECONDS):
             yield
         self.node.mine()
@@ -110,14 +110,14 @@ def copy_payments(journal: sqlite3.Connection, size: int) -> None:
 
 @contextlib.contextmanager
 def sender(folder: pathlib.Path, journal: int = 0, database: str = "",
-           chain: type[Payouts] = NodePayouts) -> Iterator[Sender]:
+           chain: type[Payouts] = NodePayouts, options: tuple[str, ...] = ()) -> Iterator[Sender]:
     """Its journal is on the disk or in this database, and begins with this many payments."""
     with production(folder, chain=chain) as payouts, GethNode().running() as node, \
             tempfile.TemporaryDirectory(dir=ROOT / ".build", prefix="bench-") as disk:
         own = Sender(payouts, node, database or pathlib.Path(disk))
         if journal:
             own.fill_journal(journal)
-        with own.running():
+        with own.running(*options):
             yield own
 
 
