@@ -139,7 +139,8 @@ extension JSONNode {
 extension JSONNode {
     /// A text as the value of a field, for the readers that name that field in their errors.
     package init(text: String, named name: String) throws(RequestError) {
-        guard let node = try? JSONNode(parsing: JSONValue.string(text).compact(), name: name) else {
+        // The copy has no spare capacity, which the rows of a long list would all keep.
+        guard let node = try? JSONNode(parsing: JSONValue.string(text).compact().map(\.self), name: name) else {
             throw RequestError(.badEncoding, name, "is not valid text")
         }
         self = node

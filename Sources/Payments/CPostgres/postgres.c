@@ -10,7 +10,8 @@
 #include <time.h>
 
 // From libpq-fe.h, whose ABI is fixed for libpq.so.5. Declaring them here spares every build that package.
-enum { CONNECTION_OK = 0, PGRES_COMMAND_OK = 1, PGRES_TUPLES_OK = 2, DIAG_SQLSTATE = 'C', DIAG_MESSAGE = 'M' };
+enum { CONNECTION_OK = 0, PGRES_COMMAND_OK = 1, PGRES_TUPLES_OK = 2, PGRES_PIPELINE_SYNC = 10 };
+enum { DIAG_SQLSTATE = 'C', DIAG_MESSAGE = 'M' };
 
 #define FUNCTIONS(F)                                                                                                   \
     F(void *, PQconninfoParse, (const char *, char **))                                                                \
@@ -26,6 +27,9 @@ enum { CONNECTION_OK = 0, PGRES_COMMAND_OK = 1, PGRES_TUPLES_OK = 2, DIAG_SQLSTA
     F(int, PQsendQuery, (void *, const char *))                                                                        \
     F(int, PQsendPrepare, (void *, const char *, const char *, int, const unsigned *))                                 \
     F(int, PQsendQueryPrepared, (void *, const char *, int, const char *const *, const int *, const int *, int))       \
+    F(int, PQenterPipelineMode, (void *))                                                                              \
+    F(int, PQpipelineSync, (void *))                                                                                   \
+    F(int, PQexitPipelineMode, (void *))                                                                               \
     F(int, PQflush, (void *))                                                                                          \
     F(int, PQconsumeInput, (void *))                                                                                   \
     F(int, PQisBusy, (void *))                                                                                         \
@@ -118,11 +122,10 @@ static bool has_failed(const renclave_postgres *c) {
 }
 
 // Keeps the first result that has failed, or else the last one.
-static renclave_postgres_status finish(renclave_postgres *c, int is_sent) {
+renclave_postgres_status renclave_postgres_next(renclave_postgres *c) {
+    c->has_notice = false;
     c->PQclear(c->result);
     c->result = NULL;
-    c->has_notice = false;
-    if (!is_sent) return RENCLAVE_POSTGRES_LOST;
     int64_t deadline = now() + c->milliseconds;
     while (true) {
         renclave_postgres_status status = wait_for_result(c, deadline);
@@ -137,12 +140,23 @@ static renclave_postgres_status finish(renclave_postgres *c, int is_sent) {
     return has_failed(c) ? RENCLAVE_POSTGRES_REFUSED : RENCLAVE_POSTGRES_OK;
 }
 
+static renclave_postgres_status sent(renclave_postgres *c, int is_sent) {
+    c->PQclear(c->result);
+    c->result = NULL;
+    return is_sent ? RENCLAVE_POSTGRES_OK : RENCLAVE_POSTGRES_LOST;
+}
+
 renclave_postgres_status renclave_postgres_script(renclave_postgres *c, const char *sql) {
-    return finish(c, c->PQsendQuery(c->server, sql));
+    renclave_postgres_status status = sent(c, c->PQsendQuery(c->server, sql));
+    return status == RENCLAVE_POSTGRES_OK ? renclave_postgres_next(c) : status;
+}
+
+renclave_postgres_status renclave_postgres_begin_pipeline(renclave_postgres *c) {
+    return sent(c, c->PQenterPipelineMode(c->server));
 }
 
 renclave_postgres_status renclave_postgres_prepare(renclave_postgres *c, const char *name, const char *sql) {
-    return finish(c, c->PQsendPrepare(c->server, name, sql, 0, NULL));
+    return sent(c, c->PQsendPrepare(c->server, name, sql, 0, NULL));
 }
 
 renclave_postgres_status renclave_postgres_execute(
@@ -152,7 +166,28 @@ renclave_postgres_status renclave_postgres_execute(
         values[place] = lengths[place] < 0 ? NULL : lengths[place] == 0 ? "" : (const char *)bytes + offset;
         if (lengths[place] > 0) offset += lengths[place];
     }
-    return finish(c, c->PQsendQueryPrepared(c->server, name, count, values, lengths, formats, 1));
+    return sent(c, c->PQsendQueryPrepared(c->server, name, count, values, lengths, formats, 1));
+}
+
+renclave_postgres_status renclave_postgres_send_group(renclave_postgres *c) {
+    return sent(c, c->PQpipelineSync(c->server));
+}
+
+renclave_postgres_status renclave_postgres_end_group(renclave_postgres *c) {
+    int64_t deadline = now() + c->milliseconds;
+    while (c->PQstatus(c->server) == CONNECTION_OK && now() < deadline) {
+        renclave_postgres_status status = wait_for_result(c, deadline);
+        if (status != RENCLAVE_POSTGRES_OK) return status;
+        void *next = c->PQgetResult(c->server);
+        bool is_last = next && c->PQresultStatus(next) == PGRES_PIPELINE_SYNC;
+        c->PQclear(next);
+        if (is_last) return RENCLAVE_POSTGRES_OK;
+    }
+    return RENCLAVE_POSTGRES_LOST;
+}
+
+renclave_postgres_status renclave_postgres_end_pipeline(renclave_postgres *c) {
+    return sent(c, c->PQexitPipelineMode(c->server));
 }
 
 // Only the primary message, because the detail can quote a row.

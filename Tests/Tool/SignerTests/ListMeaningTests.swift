@@ -129,7 +129,7 @@ struct ListMeaningTests {
     }
 
     @Test(
-        "an amount that replaces one in another currency, or a balance below an amount with three decimals, stops a list"
+        "a second amount in another currency, or a balance below an amount with three decimals, stops a list"
     )
     func secondAmounts() throws {
         let euros = "id,to,Amount (€),Open,currency\na,Ann,6.00,4.00,USDC"

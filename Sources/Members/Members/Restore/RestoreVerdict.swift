@@ -88,8 +88,8 @@ extension LoggedChanges {
             ?? 0
     }
 
-    /// The verified runs that began after an entry, and have loaded rules. Members have settled it at such a run, unless
-    /// the run has it too.
+    /// The verified runs that began after an entry, and have loaded rules. Members have settled it at such a run,
+    /// unless the run has it too.
     private func laterRuns(than entry: Entry) -> [[UInt8]] {
         let begun = Dictionary(verified.map { ($0.run, $0.time) }, uniquingKeysWith: min)
         return loads.map(\.entry).filter { $0.manifest != nil && begun[$0.run] ?? .min > entry.time }.map(\.run)

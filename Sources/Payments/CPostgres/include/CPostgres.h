@@ -33,6 +33,16 @@ renclave_postgres_status renclave_postgres_connect(renclave_postgres *connection
 
 // Runs several statements that have no parameters.
 renclave_postgres_status renclave_postgres_script(renclave_postgres *connection, const char *sql);
+
+// A pipeline takes one round trip. Begin it, add statements with `prepare` and `execute`, and send each group of them.
+// Then, for each group, call `next` for each of those calls until one fails, and end the group. The server skips the
+// rest of a group after a failure.
+renclave_postgres_status renclave_postgres_begin_pipeline(renclave_postgres *connection);
+renclave_postgres_status renclave_postgres_send_group(renclave_postgres *connection);
+renclave_postgres_status renclave_postgres_next(renclave_postgres *connection);
+renclave_postgres_status renclave_postgres_end_group(renclave_postgres *connection);
+renclave_postgres_status renclave_postgres_end_pipeline(renclave_postgres *connection);
+
 renclave_postgres_status renclave_postgres_prepare(renclave_postgres *connection, const char *name, const char *sql);
 
 // The parameters follow each other in `bytes`. A length of -1 is NULL. The format 1 is binary, and the format 0 is text

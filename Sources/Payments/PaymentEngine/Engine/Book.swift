@@ -8,10 +8,13 @@ package struct Book<Chain: ChainTypes>: Sendable {
     /// A payment that must be written to the journal.
     package struct Change: Sendable {
         package let payment: Payment<Chain>
-        /// nil for a new payment.
-        package let stateBefore: StateName?
+        /// As the journal has it; nil for a new payment.
+        package let before: Payment<Chain>?
         /// Whether clients get an event for it.
         package let isNews: Bool
+
+        /// nil for a new payment.
+        package var stateBefore: StateName? { before?.state.name }
     }
 
     /// An attempt with its payment.
@@ -38,7 +41,7 @@ package struct Book<Chain: ChainTypes>: Sendable {
     /// Only payments whose transaction ID is known. Thousands that wait for approvals can share one slot.
     private var signedKeysBySlot: [Slot: Set<PaymentKey>] = [:]
     private var newestTransactions: [Slot: Chain.Transaction] = [:]
-    private var statesBefore: [PaymentKey: (name: StateName?, milestone: Milestone?)] = [:]
+    private var statesBefore: [PaymentKey: Payment<Chain>?] = [:]
     private var closed: Set<PaymentKey> = []
 
     package init(_ open: [Payment<Chain>], nextKey: PaymentKey) {
@@ -113,7 +116,7 @@ package struct Book<Chain: ChainTypes>: Sendable {
     /// Adds or changes a payment.
     mutating func save(_ payment: Payment<Chain>) {
         let old = payments[payment.key]
-        if statesBefore[payment.key] == nil { statesBefore[payment.key] = (old?.state.name, old?.milestone) }
+        if !statesBefore.keys.contains(payment.key) { statesBefore[payment.key] = .some(old) }
         replace(old, with: payment)
     }
 
@@ -130,8 +133,8 @@ package struct Book<Chain: ChainTypes>: Sendable {
         guard !statesBefore.isEmpty || !closed.isEmpty else { return [] }
         let changes = statesBefore.sorted { $0.key < $1.key }.compactMap { key, before -> Change? in
             guard let payment = payments[key] else { return nil }
-            let isNews = payment.milestone.map { $0 != before.milestone } ?? false
-            return Change(payment: payment, stateBefore: before.name, isNews: isNews)
+            let isNews = payment.milestone.map { $0 != before?.milestone } ?? false
+            return Change(payment: payment, before: before, isNews: isNews)
         }
         statesBefore = [:]
         for payment in payments(closed) where !isInUse(payment) { replace(payment, with: nil) }

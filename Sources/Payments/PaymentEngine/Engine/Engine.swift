@@ -99,6 +99,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
     /// Whether the journal may have gone back, and no reading of the audit log has settled that.
     package var isRestored: Bool { standing.isRestored }
 
+    /// nil once it has ended.
+    package func payment(withID id: String) -> Payment<Family>? { book.payment(withID: id) }
+
     /// Whether the passing of time alone can lead to an action.
     package var needsTicks: Bool { !book.payments.isEmpty }
 

@@ -170,7 +170,7 @@ extension Payment {
     /// Whether a person has cancelled it, or the last transaction that was sent for it is a cancellation.
     package var isCancelRequested: Bool {
         if case .cancelled = phase { return true }
-        return attempts.last(where: \.isSent)?.isCancellation == true
+        return attempts.last { $0.isSent }?.isCancellation == true
     }
 
     private var uncertainty: String? {

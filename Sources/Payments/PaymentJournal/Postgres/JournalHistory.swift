@@ -9,12 +9,9 @@
 /// | a dump was restored, or the database was copied | another server, database, or writer of the row `journal` |
 /// | a snapshot of the disk was restored | only a signer that has outlived it, and remembers a later commit |
 struct JournalHistory {
-    /// A place in the history: so many commits of one term.
-    struct Mark: Equatable {
-        let term: Term
-        var commits: Int64
-    }
+    typealias Mark = JournalMark
 
+    static let newestMarkQuery = Statement("SELECT term, commits FROM journal JOIN terms USING (term)")
     /// It equals the `xmin` of a row that this transaction writes. No dump keeps that.
     private static let writer = "pg_current_xact_id()::xid::text"
 
@@ -56,9 +53,7 @@ struct JournalHistory {
 
     /// nil before the first term.
     func newestMark() throws(JournalFault) -> Mark? {
-        guard let row = try database.run("SELECT term, commits FROM journal JOIN terms USING (term)").first else {
-            return nil
-        }
+        guard let row = try database.run(Self.newestMarkQuery).first else { return nil }
         return try Mark(term: row["term"], commits: row["commits"])
     }
 
@@ -74,6 +69,7 @@ struct JournalHistory {
     /// The session must have the lock. A journal that may have gone back in time gets its mark.
     func beginTerm() throws -> Mark {
         let origin = try origin()
+        database.lastPaymentNumber = nil
         return try database.transaction(writes: true) {
             if try !continuesHistory(at: origin) { try Records(database: database).markAsGoneBack() }
             // Random, so that two histories never share a term.
@@ -99,8 +95,7 @@ struct JournalHistory {
             UPDATE terms SET commits = commits + 1 WHERE term = ? AND commits = ? AND backend = pg_backend_pid()
             AND term = (SELECT term FROM journal) RETURNING 1
             """
-        guard try database.run(sql, [mark.term, mark.commits]).isEmpty else { return }
-        throw .changedByOthers
+        try database.queue(Statement(sql, [mark.term, mark.commits]).expecting(.rows, else: .changedByOthers))
     }
 }
 

@@ -12,18 +12,33 @@ import Session
     /// that signer's lock.
     static let timeLimitSeconds: CInt = 10
 
-    /// Plans are cached while the tables are still small, so they must not rest on their size.
+    /// Plans are cached while the tables are still small, so they must not rest on their size. Every join looks up
+    /// rows in an index.
     private static let settings = """
         SET search_path = \(PostgresSchema.name); SET enable_seqscan = off; SET jit = off;
+        SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_material = off;
         SET client_min_messages = warning; SET lock_timeout = '\(timeLimitSeconds)s';
         SET idle_session_timeout = '\(timeLimitSeconds)s';
         SET idle_in_transaction_session_timeout = '\(timeLimitSeconds)s'; SET tcp_user_timeout = '\(timeLimitSeconds)s';
         SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off';
         """
 
+    /// Bounds the memory of one round trip.
+    private static let mostQueued = 4096
+    /// libpq writes its buffer by itself once that has 8,192 bytes.
+    private static let mostGroupBytes = 8000
+
+    /// It has a name if it's the first use of its statement.
+    private typealias SentCall = (call: PostgresCall, preparedAs: String?)
+
+    var lastPaymentNumber: Int64?
     private let handle: OpaquePointer
     /// The names of the prepared statements.
     private var statements: [String: String] = [:]
+    private var preparedCount = 0
+    private var queued: [PostgresCall] = []
+    /// Until the reading ends; nil outside of one.
+    private var prefetched: [PostgresCall: [Row]]?
     /// The places of the columns that each statement returns.
     private var layouts: [String: [String: Int]] = [:]
     /// Set once the connection is of no more use.
@@ -71,7 +86,7 @@ import Session
     ///
     /// - Returns: nil if the server refuses it.
     func value(of expression: String) throws(JournalFault) -> String? {
-        if let loss { throw loss }
+        try flush()
         let status = unsafe renclave_postgres_script(handle, "SELECT (\(expression))::text")
         guard status != RENCLAVE_POSTGRES_REFUSED else { return nil }
         try check(status)
@@ -80,7 +95,7 @@ import Session
     }
 
     func execute(script: String) throws(JournalFault) {
-        if let loss { throw loss }
+        try flush()
         try check(unsafe renclave_postgres_script(handle, script))
     }
 
@@ -100,7 +115,31 @@ import Session
     }
 
     func begin(writes: Bool) throws(JournalFault) {
-        try run(writes ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+        try queue(writes ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+        prefetched = writes ? nil : [:]
+    }
+
+    func commit() throws(JournalFault) {
+        prefetched = nil
+        try run("COMMIT")
+        // If its wait for a synchronous replica is cancelled, the server reports success with only a warning.
+        guard unsafe renclave_postgres_has_notice(handle) else { return }
+        loss = .unreplicated
+        throw .unreplicated
+    }
+
+    func rollBack() {
+        queued = []
+        prefetched = nil
+        lastPaymentNumber = nil
+        _ = try? run("ROLLBACK")
+    }
+
+    /// For the only session that writes. It sees one moment of the journal without the round trip of a commit.
+    func readAsOnlyWriter<Value>(_ work: () throws -> Value) rethrows -> Value {
+        prefetched = [:]
+        defer { prefetched = nil }
+        return try work()
     }
 
     func hasTable(_ name: String) throws(JournalFault) -> Bool {
@@ -109,34 +148,90 @@ import Session
     }
 
     @discardableResult
-    func run(_ sql: String, _ values: [any ColumnValue]) throws(JournalFault) -> [Row] {
+    func run(_ statement: Statement) throws(JournalFault) -> [Row] {
+        let call = PostgresCall(statement)
+        if let rows = prefetched?[call] { return rows }
+        queued.append(call)
+        return try flush().last ?? []
+    }
+
+    func queue(_ statement: Statement) throws(JournalFault) {
+        queued.append(PostgresCall(statement))
+        if queued.count >= Self.mostQueued { try flush() }
+    }
+
+    func prefetch(_ queries: () -> [Statement]) throws(JournalFault) {
+        guard prefetched != nil else { return }
+        let calls = Array(Set(queries().map(PostgresCall.init)))
+        queued += calls
+        prefetched = Dictionary(uniqueKeysWithValues: zip(calls, try flush().suffix(calls.count)))
+    }
+
+    // MARK: The pipeline
+
+    /// Sends what is queued, in one round trip.
+    ///
+    /// - Returns: the rows of each statement.
+    @discardableResult
+    private func flush() throws(JournalFault) -> [[Row]] {
+        let calls = exchange(&queued, with: [])
         if let loss { throw loss }
-        let name = try prepared(sql)
-        var (bytes, lengths, formats) = ([UInt8](), [CInt](), [CInt]())
-        for value in values {
-            let parameter = PostgresDialect.parameter(value.column)
-            bytes += parameter.bytes ?? []
-            lengths.append(parameter.bytes.map { CInt($0.count) } ?? -1)
-            formats.append(parameter.isBinary ? 1 : 0)
+        guard !calls.isEmpty else { return [] }
+        var results = Result<[[Row]], JournalFault>.success([])
+        for group in try send(calls) {
+            // After a failure, a transaction only rolls back, even at its commit.
+            results = results.flatMap { earlier in
+                Result { () throws(JournalFault) in try earlier + group.map(result) }
+            }
+            if let loss { throw loss }
+            try check(unsafe renclave_postgres_end_group(handle))
         }
-        try check(unsafe renclave_postgres_execute(handle, name, CInt(values.count), bytes, lengths, formats))
-        // If its wait for a synchronous replica is cancelled, the server reports success with only a warning.
-        if sql == "COMMIT", unsafe renclave_postgres_has_notice(handle) {
-            loss = .unreplicated
-            throw .unreplicated
+        try check(unsafe renclave_postgres_end_pipeline(handle))
+        return try results.get()
+    }
+
+    /// The server's idle timeouts run only between groups. So each group is one write, or a signer that hangs in the
+    /// middle of one would keep its lock.
+    private func send(_ calls: [PostgresCall]) throws(JournalFault) -> [[SentCall]] {
+        try check(unsafe renclave_postgres_begin_pipeline(handle))
+        var (groups, size, added) = ([[SentCall]()], 0, [String: String]())
+        for call in calls {
+            let known = statements[call.sql] ?? added[call.sql]
+            let own = call.size + (known == nil ? 2 * call.sql.utf8.count : 0)
+            if size > 0, size + own > Self.mostGroupBytes {
+                try check(unsafe renclave_postgres_send_group(handle))
+                groups.append([])
+                size = 0
+            }
+            size += own
+            let name = known ?? "renclave\(preparedCount)"
+            if known == nil {
+                preparedCount += 1
+                added[call.sql] = name
+                try check(unsafe renclave_postgres_prepare(handle, name, PostgresDialect.translated(call.sql)))
+            }
+            groups[groups.count - 1].append((call, known == nil ? name : nil))
+            let count = CInt(call.lengths.count)
+            try check(unsafe renclave_postgres_execute(handle, name, count, call.bytes, call.lengths, call.formats))
         }
+        try check(unsafe renclave_postgres_send_group(handle))
+        return groups
+    }
+
+    private func result(of sent: SentCall) throws(JournalFault) -> [Row] {
+        if let name = sent.preparedAs {
+            try check(unsafe renclave_postgres_next(handle))
+            statements[sent.call.sql] = name
+        }
+        try check(unsafe renclave_postgres_next(handle), fault: sent.call.fault)
+        return rows(of: sent.call.sql)
+    }
+
+    private func rows(of sql: String) -> [Row] {
         let (rows, columns) = unsafe (renclave_postgres_rows(handle), renclave_postgres_columns(handle))
         guard rows > 0 else { return [] }
         let places = layout(of: sql, columns: columns)
         return (0..<rows).map { row in Row(places: places, columns: (0..<columns).map { column(at: $0, in: row) }) }
-    }
-
-    private func prepared(_ sql: String) throws(JournalFault) -> String {
-        if let known = statements[sql] { return known }
-        let name = "renclave\(statements.count)"
-        try check(unsafe renclave_postgres_prepare(handle, name, PostgresDialect.translated(sql)))
-        statements[sql] = name
-        return name
     }
 
     private func layout(of sql: String, columns: CInt) -> [String: Int] {
@@ -154,17 +249,19 @@ import Session
         return PostgresDialect.column(bytes, ofType: unsafe renclave_postgres_type(handle, place))
     }
 
-    private func check(_ status: renclave_postgres_status) throws(JournalFault) {
+    /// - Parameter fault: that of the statement, which leaves the connection usable.
+    private func check(_ status: renclave_postgres_status, fault: JournalFault = .constraint) throws(JournalFault) {
         let cause: String
         switch status {
         case RENCLAVE_POSTGRES_OK: return
-        case RENCLAVE_POSTGRES_NO_LIBRARY: cause = "libpq.so.5 cannot be loaded; install the libpq5 package"
+        case RENCLAVE_POSTGRES_NO_LIBRARY:
+            cause = "libpq.so.5 cannot be loaded; install the libpq5 package, 14 or later"
         case RENCLAVE_POSTGRES_BAD_URL: cause = "its URL is not valid; percent-encode any special characters in it"
         case RENCLAVE_POSTGRES_TIMED_OUT: cause = "the server has not responded for \(Self.timeLimitSeconds) seconds"
         default:
-            // 23505 is `unique_violation`, and 53100 is `disk_full`.
+            // These are `unique_violation`, `division_by_zero` and `disk_full`.
             let state = unsafe String(cString: renclave_postgres_sqlstate(handle))
-            guard state != "23505" else { throw .constraint }
+            guard state != "23505", state != "22012" else { throw fault }
             guard state != "53100" else {
                 loss = .full
                 throw .full

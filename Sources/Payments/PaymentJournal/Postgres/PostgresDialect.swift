@@ -55,3 +55,32 @@ enum PostgresDialect {
         }
     }
 }
+
+/// A statement as libpq takes it. Two are equal only if their parameters have the same bytes.
+struct PostgresCall: Hashable {
+    let sql: String
+    let fault: JournalFault
+    private(set) var bytes: [UInt8] = []
+    private(set) var lengths: [CInt] = []
+    private(set) var formats: [CInt] = []
+
+    /// At least that of its messages, once it is prepared.
+    var size: Int { bytes.count + 6 * lengths.count + 80 }
+
+    /// The commit is sent before any result arrives, so the server checks an expectation, by dividing by zero.
+    init(_ statement: Statement) {
+        sql =
+            switch statement.expectation {
+            case nil: statement.sql
+            case .rows: "WITH returned AS (\(statement.sql)) SELECT 1 / (count(*) > 0)::int FROM returned"
+            case .noRows: "WITH returned AS (\(statement.sql)) SELECT 1 / (count(*) = 0)::int FROM returned"
+            }
+        fault = statement.fault
+        for value in statement.values {
+            let parameter = PostgresDialect.parameter(value)
+            bytes += parameter.bytes ?? []
+            lengths.append(parameter.bytes.map { CInt($0.count) } ?? -1)
+            formats.append(parameter.isBinary ? 1 : 0)
+        }
+    }
+}

@@ -33,8 +33,10 @@ final class PostgresStore: JournalStore {
         self.logger = logger
     }
 
-    var term: Term? {
-        if case .sender(_, let mark) = role { mark.term } else { nil }
+    var term: Term? { mark?.term }
+
+    var mark: JournalMark? {
+        if case .sender(_, let mark) = role { mark } else { nil }
     }
 
     /// Fails at once without a connection. Only ``check(afterFault:)`` waits for a new one.
@@ -52,7 +54,9 @@ final class PostgresStore: JournalStore {
                 role = .sender(locks, mark)
                 witnessed = mark
                 return value
-            case .sender(let locks, _), .standby(let locks, _):
+            case .sender(let locks, _):
+                return try locks.database.readAsOnlyWriter { try work(Records(database: locks.database)) }
+            case .standby(let locks, _):
                 return try locks.database.transaction(writes: false) { try work(Records(database: locks.database)) }
             }
         }
@@ -80,10 +84,16 @@ final class PostgresStore: JournalStore {
 
     private func continueTerm(with locks: JournalLocks, at mark: JournalHistory.Mark) throws {
         let database = locks.database
-        guard try database.run("SELECT 1 WHERE current_setting('transaction_read_only')::boolean").isEmpty else {
-            throw JournalFault.disconnected("the database is read-only")
+        let readOnly = Statement("SELECT 1 WHERE current_setting('transaction_read_only')::boolean")
+        try database.readAsOnlyWriter {
+            try database.prefetch { [readOnly, JournalHistory.newestMarkQuery] }
+            guard try database.run(readOnly).isEmpty else {
+                throw JournalFault.disconnected("the database is read-only")
+            }
+            guard try JournalHistory(database: database).newestMark() == mark else {
+                throw JournalFault.changedByOthers
+            }
         }
-        guard try JournalHistory(database: database).newestMark() == mark else { throw JournalFault.changedByOthers }
         guard !reachesGateway, try yields(to: locks.peers()) else { return }
         try locks.announce(keys, isCandidate: false)
         try locks.releaseSenderLock()

@@ -19,20 +19,13 @@ package struct PaymentEvent: Sendable {
 
 extension Records {
     /// Belongs in the transaction that commits the changes.
+    ///
+    /// - Parameter numbers: of their payments.
     package func addEvents<Chain: ChainTypes>(
-        for changes: [Book<Chain>.Change], of account: AccountRow, head: Int64, isRestored: Bool, at now: Moment
+        for changes: [Book<Chain>.Change], numbers: [Int64], of account: AccountRow, at now: Moment
     ) throws {
-        for change in changes where change.isNews {
-            let payment = change.payment
-            let sql = "SELECT number FROM payments WHERE account = ? AND key = ?"
-            guard let number: Int64 = try database.run(sql, [account.number, payment.key]).first?["number"] else {
-                throw JournalFault.damaged("a payment has no number")
-            }
-            let entry = JournalEntry(number: number, account: account.number, payment: payment.withoutContent)
-            var report = PaymentReport(entry, of: account, caller: nil)
-            report.head = head
-            report.isRestored = isRestored
-            try addEvent(report, at: now)
+        for (change, number) in zip(changes, numbers) where change.isNews {
+            try addEvent(PaymentReport(change.payment, number: number, of: account, caller: nil), at: now)
         }
     }
 
@@ -101,8 +94,9 @@ extension Records {
     }
 
     private func addEvent(of payment: Int64, state: String, body: [UInt8], at now: Moment) throws {
-        let tag = (0..<8).map { _ in UInt8.random(in: 0...255) }
-        try database.run(
+        let random = UInt64.random(in: 0...UInt64.max)
+        let tag = (0..<8).map { UInt8(truncatingIfNeeded: random >> (8 * $0)) }
+        try database.queue(
             "INSERT INTO events (tag, payment, time_ms, state, body) VALUES (?, ?, ?, ?, ?)",
             [tag, payment, now, state, body])
     }
@@ -159,7 +153,7 @@ extension Records {
 
     /// Records the last event that a webhook has accepted.
     package func noteDelivery(of event: Int64, to url: [UInt8]) throws {
-        try database.run("UPDATE webhooks SET delivered = ? WHERE url = ?", [event, url])
+        try database.queue("UPDATE webhooks SET delivered = ? WHERE url = ?", [event, url])
     }
 
     /// - Returns: also the time of the oldest.
@@ -168,25 +162,5 @@ extension Records {
         let sql = "SELECT count(*) AS count, (SELECT time_ms \(rest) ORDER BY number LIMIT 1) AS since \(rest)"
         guard let row = try database.run(sql, [url]).first else { return (0, nil) }
         return try (row["count"], row.added("since"))
-    }
-}
-
-extension Payment {
-    /// As a report reads it from the journal.
-    fileprivate var withoutContent: Payment<UnreadChain> {
-        let attempts = attempts.map { attempt in
-            let signature: Attempt<UnreadChain>.Signature =
-                switch attempt.signature {
-                case .requested: .requested
-                case .logged(let id): .logged(id)
-                case .sent(let id, _): .sent(id, bytes: nil)
-                }
-            return Attempt<UnreadChain>(
-                slot: attempt.slot, transaction: nil, isCancellation: attempt.isCancellation, signature: signature,
-                status: attempt.status, lifetime: attempt.lifetime)
-        }
-        return Payment<UnreadChain>(
-            key: key, id: id, effect: effect, created: created, note: note, summary: summary, caller: caller,
-            phase: phase, since: since, attempts: attempts, review: review)
     }
 }

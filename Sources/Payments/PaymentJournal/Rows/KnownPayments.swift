@@ -14,8 +14,6 @@ package struct KnownPayments: Sendable {
         var attempts: [(slot: Slot, transaction: TransactionID?)] = []
     }
 
-    private static let pageSize = 100
-
     private var payments: [String: Entry] = [:]
     /// Of the signatures without an ID.
     private var transactions: Set<TransactionID> = []
@@ -24,7 +22,7 @@ package struct KnownPayments: Sendable {
         let sql = """
             SELECT id, state, is_open, review, slot, hash FROM payments LEFT JOIN attempts ON payment = number WHERE id
             """
-        for row in try Self.rows(sql, among: Array(Set(ids)), in: records) {
+        for row in try records.rows(sql, among: Array(Set(ids))) {
             let (id, review, slot): (String, Review?, Slot?) = try (row["id"], row["review"], row["slot"])
             var entry =
                 try payments[id]
@@ -34,15 +32,7 @@ package struct KnownPayments: Sendable {
             payments[id] = entry
         }
         let hashes = "SELECT hash FROM attempts INDEXED BY attempts_by_hash WHERE hash IS NOT NULL AND hash"
-        for row in try Self.rows(hashes, among: wanted, in: records) { transactions.insert(try row["hash"]) }
-    }
-
-    /// A short page repeats its last value, so that one prepared statement serves all.
-    private static func rows(_ sql: String, among values: [some ColumnValue], in records: Records) throws -> [Row] {
-        let marks = Array(repeating: "?", count: pageSize).joined(separator: ", ")
-        return try values.pages(of: pageSize).flatMap { page in
-            try records.database.run("\(sql) IN (\(marks))", (0..<pageSize).map { page[min($0, page.count - 1)] })
-        }
+        for row in try records.rows(hashes, among: wanted) { transactions.insert(try row["hash"]) }
     }
 
     func has(_ transaction: TransactionID, for id: String?) -> Bool {

@@ -25,7 +25,7 @@ extension Records {
     /// Replaces the rows that are still to come.
     package func announce(_ list: AnnouncedList, caller: String) throws {
         let text = list.payments.isEmpty ? nil : String(decoding: list.written.bytes, as: UTF8.self)
-        try database.run(
+        try database.queue(
             """
             INSERT INTO lists (caller, name, announced) VALUES (?, ?, ?3)
             ON CONFLICT (caller, name) DO UPDATE SET announced = ?3
@@ -35,7 +35,7 @@ extension Records {
     /// Keeps the last rejection of each list.
     func add(_ list: RejectedList) throws {
         let rejection = list.rejection
-        try database.run(
+        try database.queue(
             """
             INSERT INTO lists (caller, name, rejected_ms, rejected_by, rejection_reason) VALUES (?, ?, ?3, ?4, ?5)
             ON CONFLICT (caller, name) DO UPDATE SET rejected_ms = ?3, rejected_by = ?4, rejection_reason = ?5
@@ -43,13 +43,17 @@ extension Records {
             """, [list.caller, list.name, rejection.time, rejection.name.withoutNulls, rejection.reason.withoutNulls])
     }
 
-    /// nil if no one has rejected the whole list.
-    package func rejection(ofList name: String, caller: String) throws -> ListRejection? {
+    static func query(ofRejectedList name: String, caller: String) -> Statement {
         let sql = """
             SELECT rejected_ms, rejected_by, rejection_reason FROM lists
             WHERE caller = ? AND name = ? AND rejected_ms IS NOT NULL
             """
-        return try database.run(sql, [caller, name]).first.map {
+        return Statement(sql, [caller, name])
+    }
+
+    /// nil if no one has rejected the whole list.
+    package func rejection(ofList name: String, caller: String) throws -> ListRejection? {
+        try database.run(Self.query(ofRejectedList: name, caller: caller)).first.map {
             try ListRejection(name: $0["rejected_by"], reason: $0["rejection_reason"], at: $0["rejected_ms"])
         }
     }

@@ -18,19 +18,22 @@ package struct PaymentReport: Sendable {
     package let account: AccountRow
     /// The newest block that is known.
     package var head: Int64
-    var isRestored: Bool
     /// About the recipient; only in the response of `POST payments`.
     package var warning: String?
     private let continues: Bool
 
     /// - Parameter caller: of the signer that reports; nil for a reader of the journal, which speaks for every signer.
-    init(_ entry: JournalEntry<UnreadChain>, of account: AccountRow, caller: String?) {
-        number = entry.number
-        payment = entry.payment
+    fileprivate init(stored payment: Payment<UnreadChain>, number: Int64, of account: AccountRow, caller: String?) {
+        self.number = number
+        self.payment = payment
         self.account = account
         head = account.head
-        isRestored = account.isRestored
-        continues = entry.payment.continues(as: caller ?? entry.payment.caller ?? "")
+        continues = payment.continues(as: caller ?? payment.caller ?? "")
+    }
+
+    /// For a payment as its engine has it.
+    package init(_ payment: Payment<some ChainTypes>, number: Int64, of account: AccountRow, caller: String?) {
+        self.init(stored: payment.withoutContent, number: number, of: account, caller: caller)
     }
 
     /// Whether a request with its id changes nothing.
@@ -66,7 +69,7 @@ package struct PaymentReport: Sendable {
             report.id = payment.id
             report.note = payment.note?.withoutNulls
             report.state = state.name
-            report.isFinal = payment.isReportedAsFinal(whileRestored: isRestored)
+            report.isFinal = payment.isReportedAsFinal(whileRestored: account.isRestored)
             report.chainWord = account.chain.word
             report.chainID = account.chain.id
             report.from = account.sender.description
@@ -116,9 +119,25 @@ extension Records {
         try report(on: entry(knownAs: name), caller: caller)
     }
 
-    /// Reads the entry's account too.
+    /// - Parameter caller: nil for a reader of the journal, which speaks for every signer.
     package func report(on entry: JournalEntry<UnreadChain>, caller: String?) throws -> PaymentReport {
-        PaymentReport(entry, of: try account(numbered: entry.account), caller: caller)
+        try reports(on: [entry], caller: caller)[0]
+    }
+
+    /// The oldest first, without the numbers that no payment has.
+    package func reports(numbered numbers: [Int64]) throws -> [PaymentReport] {
+        let queries = numbers.sorted().map { Self.query("WHERE number = ?", [$0]) }
+        try database.prefetch { queries }
+        return try reports(on: queries.flatMap { try entries($0) }, caller: nil)
+    }
+
+    private func reports(on entries: [JournalEntry<UnreadChain>], caller: String?) throws -> [PaymentReport] {
+        var accounts: [Int64: AccountRow] = [:]
+        return try entries.map { entry in
+            let account = try accounts[entry.account] ?? AccountRow(entry.row, number: entry.account)
+            accounts[entry.account] = account
+            return PaymentReport(stored: entry.payment, number: entry.number, of: account, caller: caller)
+        }
     }
 
     /// The newest first.
@@ -130,9 +149,33 @@ extension Records {
             selection.list.flatMap { _ in caller.map { ("caller", $0) } },
         ]
         let given = filters.compactMap(\.self)
-        let found: [JournalEntry<UnreadChain>] = try entries(
+        let query = Self.query(
             "WHERE \(given.map { "\($0.column) = ? AND " }.joined())number < ? ORDER BY number DESC LIMIT ?",
-            values: given.map(\.value) + [before, selection.limit])
-        return try ListedPayments { $0.payments = try found.map { try report(on: $0, caller: caller).reported } }
+            given.map(\.value) + [before, selection.limit])
+        return try ListedPayments {
+            $0.payments = try reports(on: entries(query), caller: caller).reversed().map(\.reported)
+        }
+    }
+}
+
+extension Payment {
+    /// As a report reads it from the journal. Its state depends on whether it has a transaction, but not on which.
+    fileprivate var withoutContent: Payment<UnreadChain> {
+        let attempts = attempts.map { attempt in
+            let signature: Attempt<UnreadChain>.Signature =
+                switch attempt.signature {
+                case .requested: .requested
+                case .logged(let id): .logged(id)
+                case .sent(let id, _): .sent(id, bytes: nil)
+                }
+            return Attempt<UnreadChain>(
+                slot: attempt.slot, transaction: attempt.transaction.map { _ in [] },
+                isCancellation: attempt.isCancellation, signature: signature,
+                status: attempt.status, lifetime: attempt.lifetime)
+        }
+        return Payment<UnreadChain>(
+            key: key, id: id, effect: effect, created: created, note: note, summary: summary, caller: caller,
+            transfer: transfer.map { _ in [] }, phase: phase, since: since, attempts: attempts, review: review,
+            needsScreening: needsScreening)
     }
 }

@@ -12,90 +12,44 @@ package struct JournalEntry<Chain: StoredChain>: Sendable {
     let number: Int64
     let account: Int64
     package let payment: Payment<Chain>
+    /// It also has the columns of its account.
+    let row: Row
 }
 
 extension Records {
-    private static let upsert = """
-        INSERT INTO payments (id, account, key, effect, created_ms, note, recipient, name, amount, caller, transfer,
-            max_fee, phase, continues, is_stuck, problem, reason, explanation, request, since_ms, repeat_mark,
-            was_dropped, state, is_open, to_wallet, review, coin, list, needs_screening, refusal_cause, problem_cause)
-        VALUES (?, ?, ?, ?, ?, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22,
-            ?23, ?24, ?25, ?26, ?27, ?28, ?29, ?30, ?31)
-        ON CONFLICT (account, key) DO UPDATE SET note = ?6, recipient = ?7, name = ?8, amount = ?9, caller = ?10,
-            transfer = ?11, max_fee = ?12, phase = ?13, continues = ?14, is_stuck = ?15, problem = ?16, reason = ?17,
-            explanation = ?18, request = ?19, since_ms = ?20, repeat_mark = ?21, was_dropped = ?22, state = ?23,
-            is_open = ?24, to_wallet = ?25, review = ?26, coin = ?27, list = ?28, needs_screening = ?29,
-            refusal_cause = ?30, problem_cause = ?31
-        RETURNING number
-        """
-
-    /// - Throws: ``IDTaken`` if another account, or another signer, has just taken the id of a new payment.
-    func save<Chain: StoredChain>(_ payment: Payment<Chain>, of account: Int64) throws {
-        let phase = PhaseColumns(payment.phase, followsPrices: payment.followsPrices)
-        let summary = payment.summary
-        let rows: [Row]
-        do {
-            rows = try database.run(
-                Self.upsert,
-                [
-                    payment.id, account, payment.key, payment.effect, payment.created, payment.note, summary.recipient,
-                    summary.name, summary.amount, payment.caller, payment.transfer, payment.maxFee, phase.name,
-                    phase.continues, payment.sending.isStuck, payment.sending.problem, phase.refusal?.reason,
-                    phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
-                    payment.wasDropped, payment.state.name, payment.isOpen, summary.toWallet, payment.review,
-                    summary.coin, summary.list, payment.needsScreening, phase.refusal?.nodeCause,
-                    payment.sending.nodeCause,
-                ])
-        } catch {
-            if case .constraint = error { throw IDTaken() }
-            throw error
-        }
-        guard let number: Int64 = try rows.first?["number"] else {
-            throw JournalFault.damaged("a payment has no number")
-        }
-        try database.run("DELETE FROM attempts WHERE payment = ?", [number])
-        for (position, attempt) in payment.attempts.enumerated() {
-            try insert(attempt, at: position, of: number, account: account)
-        }
+    /// Finds payments with their attempts and their account, in one statement.
+    ///
+    /// - Parameter condition: all that follows the name of the table `payments`.
+    static func query(_ condition: String, _ values: [any ColumnValue]) -> Statement {
+        // Of two columns with one name, a row has the later.
+        Statement(
+            """
+            SELECT attempts.*, found.*, chain_id, address, head, is_restored, family
+            FROM (SELECT * FROM payments \(condition)) AS found LEFT JOIN attempts ON payment = found.number
+            LEFT JOIN accounts ON accounts.number = found.account
+            """, values)
     }
 
-    private func insert<Chain: StoredChain>(
-        _ attempt: Attempt<Chain>, at position: Int, of payment: Int64, account: Int64
-    ) throws {
-        var (raw, requested): ([UInt8]?, Moment?) = (nil, nil)
-        if case .sent(_, let bytes) = attempt.signature { raw = bytes }
-        if case .expires(let time) = attempt.lifetime { requested = time }
-        // One transaction must never count for two payments. With a nonce, the engine sees to that.
-        if attempt.expires, let id = attempt.id,
-            try !database.run("SELECT 1 FROM attempts WHERE hash = ? AND payment != ?", [id, payment]).isEmpty
-        {
-            throw JournalFault.constraint
-        }
-        let receipt = attempt.status.receipt
-        var result = receipt?.result.rawValue
-        if case .unprovable(let reason) = attempt.status { result = reason }
-        try database.run(
-            "INSERT INTO attempts VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-            [
-                payment, Int64(position), account, attempt.slot, attempt.transaction, attempt.isCancellation,
-                attempt.id, attempt.isSent, raw, attempt.rank, attempt.status.name, receipt?.transaction,
-                receipt?.block, receipt?.blockHash, result, requested, receipt?.details,
-            ])
-    }
+    static func queries(ofID id: PaymentID) -> [Statement] { id.spellings.map { query("WHERE id = ?", [$0]) } }
 
+    /// The oldest first.
+    ///
     /// - Parameter condition: all that follows the table's name.
     package func entries<Chain: StoredChain>(
         _ condition: String, _ values: any ColumnValue...
     ) throws -> [JournalEntry<Chain>] {
-        try entries(condition, values: values)
+        try entries(Self.query(condition, values))
     }
 
-    func entries<Chain: StoredChain>(_ condition: String, values: [any ColumnValue]) throws -> [JournalEntry<Chain>] {
-        try database.run("SELECT * FROM payments \(condition)", values).map { row in
-            let number: Int64 = try row["number"]
-            let attempts = try database.run("SELECT * FROM attempts WHERE payment = ? ORDER BY position", [number])
+    func entries<Chain: StoredChain>(_ query: Statement) throws -> [JournalEntry<Chain>] {
+        let rows = try Dictionary(grouping: database.run(query)) { try $0["number"] as Int64 }
+        return try rows.sorted { $0.key < $1.key }.map { number, rows in
+            let attempts = try rows.filter { $0.column("position") != .null }
+                .map { (position: try $0["position"] as Int64, row: $0) }.sorted { $0.position < $1.position }.map(
+                    \.row)
             return JournalEntry(
-                number: number, account: try row["account"], payment: try Payment(row, attempts: attempts))
+                number: number, account: try rows[0]["account"], payment: try Payment(rows[0], attempts: attempts),
+                row: rows[0])
         }
     }
 
@@ -106,8 +60,8 @@ extension Records {
 
     /// Finds it under any spelling of the ID.
     package func entry<Chain: StoredChain>(withID id: PaymentID) throws -> JournalEntry<Chain>? {
-        for spelling in id.spellings {
-            let found: [JournalEntry<Chain>] = try entries("WHERE id = ?", spelling)
+        for query in Self.queries(ofID: id) {
+            let found: [JournalEntry<Chain>] = try entries(query)
             if let entry = found.first { return entry }
         }
         return nil
@@ -138,11 +92,15 @@ extension Records {
 
     /// The ids of the payments that move the same, and are paid, still can be, or were rejected by a person.
     package func idsOfPayments(withEffect effect: [UInt8]) throws -> [String] {
+        try database.run(Self.query(ofEffect: effect)).map { try $0["id"] }
+    }
+
+    static func query(ofEffect effect: [UInt8]) -> Statement {
         let sql = """
             SELECT id FROM payments INDEXED BY payments_by_effect WHERE effect = ? AND id IS NOT NULL
             AND (state NOT IN ('rejected', 'failed', 'replaced', 'cancelled') OR state = 'rejected' AND reason = ?)
             """
-        return try database.run(sql, [effect, Reason.rejected.rawValue]).map { try $0["id"] }
+        return Statement(sql, [effect, Reason.rejected.rawValue])
     }
 
     /// For a journal in memory, which has no ids: forgets what has ended and is older than the newest payments.
@@ -154,28 +112,8 @@ extension Records {
     }
 }
 
-/// Two accounts have tried to take one new id at the same moment.
+/// A payment was taken for new, but the journal has its ID by now.
 package struct IDTaken: Error {}
-
-private struct PhaseColumns {
-    let name: String
-    /// Whether the signer acts by itself: it signs a waiting payment, or replaces a sent one's price.
-    var continues = false
-    let refusal: Refusal?
-
-    init(_ phase: PaymentPhase, followsPrices: Bool) {
-        switch phase {
-        case .waiting(let own, let continues):
-            (name, refusal) = ("waiting", own)
-            self.continues = continues
-        case .rejected(let own): (name, refusal) = ("rejected", own)
-        case .cancelled(let explanation): (name, refusal) = ("cancelled", Refusal(explanation: explanation))
-        case .sending(let sending):
-            (name, refusal) = ("sending", sending.replacement)
-            continues = followsPrices
-        }
-    }
-}
 
 extension PaymentPhase {
     fileprivate init(_ row: Row) throws {
@@ -244,19 +182,6 @@ extension SlotStatus {
         case "abandoned": self = .abandoned
         case "unchecked": self = .unchecked
         default: throw JournalFault.damaged("the column status has an invalid value")
-        }
-    }
-
-    fileprivate var name: String {
-        switch self {
-        case .open: "open"
-        case .unexplained: "unexplained"
-        case .mined: "mined"
-        case .final: "final"
-        case .expired: "expired"
-        case .unprovable: "unprovable"
-        case .abandoned: "abandoned"
-        case .unchecked: "unchecked"
         }
     }
 }

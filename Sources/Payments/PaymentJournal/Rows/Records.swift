@@ -24,12 +24,14 @@ package struct AccountRow: Sendable {
     package let number: Int64
     package let chain: ChainName
     package let sender: Address
-    let head: Int64
-    package let isRestored: Bool
+    package var head: Int64
+    package var isRestored: Bool
     private let family: Column
 
-    fileprivate init(_ row: Row) throws {
-        number = try row["number"]
+    fileprivate init(_ row: Row) throws { try self.init(row, number: row["number"]) }
+
+    init(_ row: Row, number: Int64) throws {
+        self.number = number
         guard let chain = ChainName(try row["chain_id"] as String) else {
             throw JournalFault.damaged("the column chain_id has an invalid value")
         }
@@ -87,15 +89,16 @@ extension Records {
         return Book(try openPayments(of: account), nextKey: (last ?? 0) + 1)
     }
 
-    /// Writes a step's changes, in the caller's transaction.
-    package func commit<Family: StoredChain>(_ step: Step<Family>, of account: Int64) throws
-    where Family.Stored: ColumnValue {
-        if let state = step.account {
-            try database.run(
-                "UPDATE accounts SET head = ?, is_restored = ?, family = ? WHERE number = ?",
-                [state.head, state.isRestored, state.family, account])
+    /// Runs a query for many values, with one statement for each hundred. A short page repeats its last value, so that
+    /// one prepared statement serves all.
+    ///
+    /// - Parameter sql: all before `IN`.
+    func rows(_ sql: String, _ first: [any ColumnValue] = [], among values: [some ColumnValue]) throws -> [Row] {
+        let pageSize = 100
+        return try values.pages(of: pageSize).flatMap { page in
+            let marks = Array(repeating: "?", count: pageSize).joined(separator: ", ")
+            return try database.run(
+                "\(sql) IN (\(marks))", first + (0..<pageSize).map { page[min($0, page.count - 1)] })
         }
-        for change in step.payments { try save(change.payment, of: account) }
-        for list in step.rejectedLists { try add(list) }
     }
 }

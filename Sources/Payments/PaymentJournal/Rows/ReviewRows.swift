@@ -109,9 +109,13 @@ extension Records {
         return terms
     }
 
+    static func query(ofReviews id: PaymentID, caller: String) -> Statement {
+        Statement("SELECT review FROM reviews WHERE id = ? AND caller IN (?, '')", [id.text, caller])
+    }
+
     /// nil if no recovery has found a request with this ID.
     package func recoveredReview(of id: PaymentID, caller: String) throws -> Review? {
-        let rows = try database.run("SELECT review FROM reviews WHERE id = ? AND caller IN (?, '')", [id.text, caller])
+        let rows = try database.run(Self.query(ofReviews: id, caller: caller))
         guard !rows.isEmpty else { return nil }
         return try rows.reduce(into: Review()) { $0.merge(recovered: try $1["review"]) }
     }

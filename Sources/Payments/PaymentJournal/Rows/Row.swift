@@ -21,7 +21,7 @@ package enum Column: Equatable, Sendable {
 }
 
 /// One result of a statement.
-package struct Row {
+package struct Row: Sendable {
     /// The places of the columns, which all rows of a statement share.
     let places: [String: Int]
     let columns: [Column]

@@ -15,8 +15,15 @@ package final class Journal: Sendable {
         /// Of the last use that failed, until ``Journal/recheck()`` finds that it has passed.
         var fault: JournalFault?
         var term: Term?
+        var mark: JournalMark?
         var isChecking = false
         var reachesGateway = true
+    }
+
+    private struct SharedWrite: Sendable {
+        let term: Term?
+        let work: @Sendable (Records, _ isRepeat: Bool) throws -> Void
+        let caller: CheckedContinuation<Void, any Error>
     }
 
     private static let standby = SignerError(
@@ -24,6 +31,7 @@ package final class Journal: Sendable {
         hint: "send through the signer whose GET /ready succeeds; if that one has stopped, try again in a few seconds")
 
     package let isDurable: Bool
+    package let unusedIDs = UnusedIDs()
     /// Follows "The journal".
     private let name: String
     /// nil unless the journal is a file.
@@ -31,6 +39,7 @@ package final class Journal: Sendable {
     private let logger: Logger
     private let store: Mutex<any JournalStore>
     private let status = Mutex(Status())
+    private let sharedWrites = Mutex<[SharedWrite]>([])
     private let locks = Mutex<[String: CInt]>([:])
 
     /// A fault does not keep the signer from starting, because signatures need no journal.
@@ -80,6 +89,12 @@ package final class Journal: Sendable {
     /// nil on a standby.
     package var term: Term? { status.withLock { $0.term } }
 
+    /// nil unless this signer is the only one that writes.
+    package var mark: JournalMark? { status.withLock { $0.mark } }
+
+    /// False if a reading would find what one found that began at this mark.
+    package func mayHaveChanged(since earlier: JournalMark?) -> Bool { earlier == nil || earlier != mark }
+
     /// Fails if the database belongs to a signer for other wallets.
     package func requireOwnDatabase() throws(SignerError) {
         if status.withLock({ $0.fault }) == .otherWallets { throw refusalToSend }
@@ -113,10 +128,47 @@ package final class Journal: Sendable {
     package func write<Value: Sendable>(
         in term: Term? = nil, _ work: @escaping @Sendable (Records) throws -> Value
     ) async throws -> Value {
-        try await use { [self] store in
-            guard let present = store.term, term ?? present == present else { throw refusalToSend }
-            return try store.transaction(writes: true, work)
+        try await use { [self] in try write(in: term, to: $0, work) }
+    }
+
+    /// Like ``write(in:_:)``, but it shares its commit with the others that are waiting for the journal. None waits
+    /// for one that is still to come.
+    ///
+    /// - Parameter work: it runs again if another one's ``IDTaken`` has ended their transaction.
+    package func writeSharing(
+        in term: Term?, _ work: @escaping @Sendable (Records, _ isRepeat: Bool) throws -> Void
+    ) async throws {
+        try await withCheckedThrowingContinuation { caller in
+            sharedWrites.withLock { $0.append(SharedWrite(term: term, work: work, caller: caller)) }
+            NIOThreadPool.singleton.submit { _ in self.commitSharedWrites() }
         }
+    }
+
+    private func commitSharedWrites() {
+        store.withLock { store in
+            let all = sharedWrites.withLock { exchange(&$0, with: []) }
+            for term in Set(all.map(\.term)) { commit(all.filter { $0.term == term }, in: term, to: store) }
+        }
+    }
+
+    private func commit(_ writes: [SharedWrite], in term: Term?, to store: any JournalStore, isRepeat: Bool = false) {
+        let result = Result {
+            try useNow(store) { store in
+                try write(in: term, to: store) { records in for each in writes { try each.work(records, isRepeat) } }
+            }
+        }
+        if case .failure(is IDTaken) = result, writes.count > 1 {
+            for each in writes { commit([each], in: term, to: store, isRepeat: true) }
+        } else {
+            for each in writes { each.caller.resume(with: result) }
+        }
+    }
+
+    private func write<Value>(
+        in term: Term?, to store: any JournalStore, _ work: (Records) throws -> Value
+    ) throws -> Value {
+        guard let present = store.term, term ?? present == present else { throw refusalToSend }
+        return try store.transaction(writes: true, work)
     }
 
     /// Ends a fault that has passed. With a database server, it also keeps the lock, or takes it over.
@@ -184,23 +236,25 @@ package final class Journal: Sendable {
         _ work: @escaping @Sendable (any JournalStore) throws -> Value
     ) async throws -> Value {
         try await withCheckedThrowingContinuation { caller in
-            NIOThreadPool.singleton.submit { _ in caller.resume(with: Result { try self.useNow(work) }) }
+            NIOThreadPool.singleton.submit { _ in
+                caller.resume(with: self.store.withLock { store in Result { try self.useNow(store, work) } })
+            }
         }
     }
 
-    private func useNow<Value: Sendable>(_ work: @Sendable (any JournalStore) throws -> Value) throws -> Value {
-        try store.withLock { store in
-            defer { status.withLock { [term = store.term] in $0.term = term } }
-            do {
-                if let fault = status.withLock({ $0.fault }), fault.lasts { throw fault }
-                return try work(store)
-            } catch let fault as JournalFault {
-                let error = refusal(for: fault)
-                if status.withLock({ exchange(&$0.fault, with: fault) }) != fault {
-                    logger.error("the journal is unusable", metadata: ["error": "\(error.sentence)"])
-                }
-                throw error
+    private func useNow<Value>(_ store: any JournalStore, _ work: (any JournalStore) throws -> Value) throws -> Value {
+        let termBefore = store.term
+        defer { if store.term != termBefore { unusedIDs.removeAll() } }
+        defer { status.withLock { [term = store.term, mark = store.mark] in ($0.term, $0.mark) = (term, mark) } }
+        do {
+            if let fault = status.withLock({ $0.fault }), fault.lasts { throw fault }
+            return try work(store)
+        } catch let fault as JournalFault {
+            let error = refusal(for: fault)
+            if status.withLock({ exchange(&$0.fault, with: fault) }) != fault {
+                logger.error("the journal is unusable", metadata: ["error": "\(error.sentence)"])
             }
+            throw error
         }
     }
 

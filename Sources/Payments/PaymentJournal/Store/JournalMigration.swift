@@ -129,8 +129,9 @@ enum JournalMigration {
         // This derives `state` and `is_open` as the engine does.
         let records = Records(database: database)
         for account in try records.accounts() {
-            for payment in try records.openPayments(of: account.number) as [Payment<UnreadChain>] {
-                try records.save(payment, of: account.number)
+            for entry: JournalEntry<UnreadChain> in try records.entries("WHERE account = ? AND is_open", account.number)
+            {
+                try records.rewrite(entry.payment, number: entry.number, account: account.number)
             }
         }
     }

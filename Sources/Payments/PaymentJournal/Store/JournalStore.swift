@@ -5,10 +5,18 @@
 /// remembers is valid for one term.
 package typealias Term = Int64
 
+/// A place in the history of a journal in PostgreSQL: so many commits of one term.
+package struct JournalMark: Equatable, Sendable {
+    let term: Term
+    var commits: Int64
+}
+
 /// Where a ``Journal`` keeps its tables. All calls block, and come from one thread at a time.
 protocol JournalStore: AnyObject {
     /// nil while this process must not write.
     var term: Term? { get }
+    /// nil unless no other process can write.
+    var mark: JournalMark? { get }
     /// While this is false, the store leaves its lock to any standby for which it's true.
     var reachesGateway: Bool { get set }
 
@@ -21,6 +29,7 @@ protocol JournalStore: AnyObject {
 /// there is only one term.
 final class SQLiteStore: JournalStore {
     let term: Term? = 0
+    let mark: JournalMark? = nil
     var reachesGateway = true
     private let folder: JournalFolder?
     private var database: SQLiteDatabase?

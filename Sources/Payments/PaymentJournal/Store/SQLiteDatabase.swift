@@ -7,6 +7,7 @@ import CSQLite
 @safe final class SQLiteDatabase: Database {
     private static let busyMilliseconds: CInt = 30_000
 
+    var lastPaymentNumber: Int64?
     private let handle: OpaquePointer
     private var statements: [String: OpaquePointer] = unsafe [:]
     /// The places of the columns that each statement returns.
@@ -52,13 +53,14 @@ import CSQLite
     }
 
     @discardableResult
-    func run(_ sql: String, _ values: [any ColumnValue]) throws(JournalFault) -> [Row] {
+    func run(_ given: Statement) throws(JournalFault) -> [Row] {
+        let sql = given.sql
         let statement = unsafe try prepared(sql)
         defer {
             unsafe sqlite3_reset(statement)
             unsafe sqlite3_clear_bindings(statement)
         }
-        for (place, value) in zip(CInt(1)..., values) { try check(unsafe bind(value.column, at: place, of: statement)) }
+        for (place, value) in zip(CInt(1)..., given.values) { try check(unsafe bind(value, at: place, of: statement)) }
         var rows: [Row] = []
         var places: [String: Int]?
         while true {
@@ -68,13 +70,29 @@ import CSQLite
                 places = layout
                 let count = unsafe sqlite3_column_count(statement)
                 rows.append(Row(places: layout, columns: (0..<count).map { unsafe column(at: $0, of: statement) }))
-            case SQLITE_DONE: return rows
+            case SQLITE_DONE:
+                guard given.expectation != (rows.isEmpty ? .rows : .noRows) else { throw given.fault }
+                return rows
+            case SQLITE_CONSTRAINT: throw given.fault
             case let code: throw JournalFault(code: code)
             }
         }
     }
 
-    func begin(writes: Bool) throws(JournalFault) { try run(writes ? "BEGIN IMMEDIATE" : "BEGIN") }
+    func queue(_ statement: Statement) throws(JournalFault) { try run(statement) }
+
+    /// A file has no round trips.
+    func prefetch(_ queries: () -> [Statement]) {}
+
+    func begin(writes: Bool) throws(JournalFault) {
+        // Signers for other addresses can share the file.
+        lastPaymentNumber = nil
+        try run(writes ? "BEGIN IMMEDIATE" : "BEGIN")
+    }
+
+    func commit() throws(JournalFault) { try run("COMMIT") }
+
+    func rollBack() { _ = try? run("ROLLBACK") }
 
     func hasTable(_ name: String) throws(JournalFault) -> Bool {
         try !run("SELECT 1 FROM sqlite_schema WHERE name = ?", [name]).isEmpty

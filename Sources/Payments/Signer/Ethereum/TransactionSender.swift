@@ -82,7 +82,7 @@ struct TransactionSender: Sendable {
         _ given: TransactionOrder, _ retry: EngineRequest<EVMFamily>.Retry, for client: SignerRequest.Client
     ) async throws(SignerError) -> Reply {
         if let id = given.id {
-            return try await chain.request(given.order, withID: id, from: given.payer, retry, for: client)
+            return try await chain.request(given.order, withID: id, from: given.payer, retry, for: client).reply
         }
         return try await chain.ask(given.payer, for: client) { records, account, ledger in
             .pay(given.order, earlier: try records.finalPayment(repeatedBy: given.order, account, ledger), retry)

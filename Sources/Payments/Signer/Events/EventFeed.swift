@@ -8,7 +8,7 @@ import SignerAPI
 
 /// Answers `GET events`.
 struct EventFeed: Sendable {
-    /// Other signers can write the same journal, so only reading it shows their events.
+    /// A standby, or a signer that shares a file, sees new events only by reading the journal.
     static let pollInterval = Duration.milliseconds(200)
 
     let journal: Journal
@@ -17,9 +17,12 @@ struct EventFeed: Sendable {
     func answer(_ selection: EventSelection, for client: SignerRequest.Client) async throws -> ListedEvents {
         let end = ContinuousClock.now + selection.wait
         let last = try await journal.read { records in try selection.cursor.map(records.number(ofEvent:)) ?? 0 }
-        var events: [PaymentEvent]
+        var (events, mark) = ([PaymentEvent](), JournalMark?.none)
         repeat {
-            events = try await journal.read { try $0.events(after: last, limit: selection.limit) }
+            if journal.mayHaveChanged(since: mark) {
+                mark = journal.mark
+                events = try await journal.read { try $0.events(after: last, limit: selection.limit) }
+            }
             guard events.isEmpty, .now < end else { break }
         } while await waiter.pause(until: min(end, .now + Self.pollInterval), for: client)
         return ListedEvents {

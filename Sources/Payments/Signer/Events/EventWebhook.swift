@@ -71,12 +71,16 @@ struct EventWebhook: Sendable {
         var (position, term): (Int64?, Term?) = (nil, nil)
         var pauseAfterFailure: Duration?
         var loggedCause: String?
+        var caughtUp: JournalMark?
         while !Task.isCancelled {
             var pause = EventFeed.pollInterval
             // Another signer may have delivered events meanwhile, or the journal may be restored.
-            if exchange(&term, with: journal.term) != term { position = nil }
+            if exchange(&term, with: journal.term) != term { (position, caughtUp) = (nil, nil) }
             do {
-                if try await deliverPage(after: &position, in: term) { pause = .zero }
+                if journal.mayHaveChanged(since: caughtUp) {
+                    let mark = journal.mark
+                    if try await deliverPage(after: &position, in: term) { pause = .zero } else { caughtUp = mark }
+                }
                 if pauseAfterFailure.take() != nil { logger.info("the webhook is accepting events again") }
                 loggedCause = nil
             } catch {
@@ -94,7 +98,7 @@ struct EventWebhook: Sendable {
         }
     }
 
-    /// - Returns: whether there were events.
+    /// - Returns: whether more events may be waiting.
     private func deliverPage(after position: inout Int64?, in term: Term?) async throws -> Bool {
         // Signers that share a journal and a URL would mix up the order.
         guard let term, try journal.lock("webhook-\(Hex.encode(target.digest).prefix(16))") else { return false }
@@ -113,7 +117,7 @@ struct EventWebhook: Sendable {
             try await journal.write(in: term) { try $0.noteDelivery(of: last, to: target.digest) }
         }
         if let failure { throw failure }
-        return !events.isEmpty
+        return events.count == Self.pageSize
     }
 
     private func post(_ event: PaymentEvent) async -> Undelivered? {

@@ -13,20 +13,26 @@ import Synchronization
 import TextFormats
 
 /// The shell around the engine of one account. It feeds the engine one event at a time, commits each step to the
-/// journal, and only then starts its actions.
+/// journal, and only then starts its actions. The events that arrive during one commit share the next.
 final class AccountRunner<Service: ChainService>: Sendable {
     typealias Family = Service.Family
     /// Makes a request from the journal's present rows. No event comes between that and the request.
     typealias RequestMaker = @Sendable (Records, _ account: AccountRow, Family.Stored) throws -> EngineRequest<Family>
 
+    /// The request to make without a reading, if the journal expects its ID to be unused.
+    typealias Shortcut = (lookup: IDLookup, request: EngineRequest<Family>)
+    /// The report is that of the call's ID, if the engine has it.
+    typealias Response = (reply: Reply, report: PaymentReport?)
+
     private struct Call {
         let client: SignerRequest.Client?
+        var id: String?
         /// nil once it has its reply, while the engine waits to hear whether that arrived.
-        var continuation: CheckedContinuation<Result<Reply, SignerError>, Never>?
+        var continuation: CheckedContinuation<Result<Response, SignerError>, Never>?
     }
 
     private enum Input {
-        case request(chain: ChainName, RequestMaker, Call)
+        case request(chain: ChainName, RequestMaker, Shortcut?, Call)
         case open(chain: ChainName)
         /// - Parameter generation: an engine that was replaced gets no results.
         case event(Event<Family>, generation: Int, done: CheckedContinuation<Void, Never>? = nil)
@@ -36,7 +42,15 @@ final class AccountRunner<Service: ChainService>: Sendable {
     /// All that the loop owns.
     private struct State {
         var engine: Engine<Family>?
+        /// With the engine's head and mark of a restore.
         var row: AccountRow?
+        var writer: AccountWriter?
+        /// In their order.
+        var pending: [PendingStep<Family>] = []
+        /// Of the calls whose lookup the next commit must repeat.
+        var shortcuts: [CallID: IDLookup] = [:]
+        /// What the committed steps have left to start.
+        var actions: [EngineAction<Family>] = []
         /// In which the engine was loaded.
         var term: Term?
         /// Set while an engine should run, also if the journal has failed.
@@ -53,7 +67,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
 
     private let payer: Payer
     private let service: Service
-    private let inputs = AsyncStream.makeStream(of: Input.self)
+    private let inputs = Mailbox<Input>()
     private let wantsTick = Atomic(false)
 
     init(_ payer: Payer, service: Service) {
@@ -65,35 +79,39 @@ final class AccountRunner<Service: ChainService>: Sendable {
 
     /// The signer must have claimed the account.
     func ask(
-        on chain: ChainName, for client: SignerRequest.Client? = nil, _ make: @escaping RequestMaker
-    ) async throws(SignerError) -> Reply {
+        on chain: ChainName, about id: String? = nil, for client: SignerRequest.Client? = nil,
+        shortcut: Shortcut? = nil, _ make: @escaping RequestMaker
+    ) async throws(SignerError) -> Response {
         try await withCheckedContinuation { continuation in
-            let input = Input.request(chain: chain, make, Call(client: client, continuation: continuation))
-            if case .terminated = inputs.continuation.yield(input) {
+            let call = Call(client: client, id: id, continuation: continuation)
+            if !inputs.send(.request(chain: chain, make, shortcut, call)) {
                 continuation.resume(returning: .failure(Self.stopping))
             }
         }.get()
     }
 
     /// Continues the account's open payments. The signer must have claimed it.
-    func open(on chain: ChainName) { inputs.continuation.yield(.open(chain: chain)) }
+    func open(on chain: ChainName) { inputs.send(.open(chain: chain)) }
 
     func tick() {
-        if wantsTick.exchange(false, ordering: .relaxed) { inputs.continuation.yield(.tick) }
+        if wantsTick.exchange(false, ordering: .relaxed) { inputs.send(.tick) }
     }
 
     /// Runs until its task is cancelled.
     func run() async {
         var state = State()
         await withDiscardingTaskGroup { group in
-            for await input in inputs.stream {
-                for action in await handle(input, &state) {
-                    let (generation, chain) = (state.generation, state.chain)
+            await inputs.receive { arrived in
+                for input in arrived { await handle(input, &state) }
+                await commit(&state)
+                for case .event(_, _, let done) in arrived { done?.resume() }
+                let (generation, chain) = (state.generation, state.chain)
+                for action in exchange(&state.actions, with: []) {
                     group.addTask { [self] in
                         guard let chain, let event = await service.perform(action, for: payer, on: chain) else {
                             return
                         }
-                        inputs.continuation.yield(.event(event, generation: generation))
+                        inputs.send(.event(event, generation: generation))
                     }
                 }
                 wantsTick.store(state.engine?.needsTicks ?? (state.chain != nil), ordering: .relaxed)
@@ -105,54 +123,49 @@ final class AccountRunner<Service: ChainService>: Sendable {
 
     // MARK: The loop
 
-    /// - Returns: the actions that need I/O.
-    private func handle(_ input: Input, _ state: inout State) async -> [EngineAction<Family>] {
-        defer { if case .event(_, _, let done) = input { done?.resume() } }
+    private func handle(_ input: Input, _ state: inout State) async {
         var events: [Event<Family>] = []
         if state.engine != nil, state.term != context.journal.term { discardEngine(&state, after: .interrupted) }
         do {
             switch input {
-            case .request(let chain, let make, let call):
-                guard let event = await request(make, call, on: chain, &state) else { return [] }
+            case .request(let chain, let make, let shortcut, let call):
+                guard let event = await request(make, shortcut, call, on: chain, &state) else { return }
                 events = [event]
             case .open(let chain):
                 try await load(chain, &state)
                 events = [.tick]
             case .event(let event, let generation, _):
-                guard generation == state.generation else { return [] }
+                guard generation == state.generation else { return }
                 if case .delivered(let call) = event { state.calls[call] = nil }
                 events = [event]
             case .tick:
                 if let chain = state.chain, context.journal.isUsable { try await load(chain, &state) }
                 events = [.tick]
             }
-            if state.engine?.isStarted == false, context.options.isStarted { events.insert(.started, at: 0) }
-            var actions: [EngineAction<Family>] = []
-            for event in departures(&state) + events { actions += try await step(event, &state) }
-            return actions
         } catch {
-            // The engine is now ahead of the journal. The next one continues from the journal, as after a crash.
-            let isOfID = error is IDTaken
-            let taken = SignerError(
-                .failed, .busy,
-                """
-                This call was interrupted because another address claimed one of the pending payment IDs at the \
-                same time.
-                """, hint: "try again")
-            discardEngine(&state, after: isOfID ? taken : SignerError(error))
-            return []
+            return discardEngine(&state, after: SignerError(error))
         }
+        if state.engine?.isStarted == false, context.options.isStarted { events.insert(.started, at: 0) }
+        for event in departures(&state) + events { step(event, &state) }
     }
 
     private func request(
-        _ make: @escaping RequestMaker, _ call: Call, on chain: ChainName, _ state: inout State
+        _ make: @escaping RequestMaker, _ offered: Shortcut?, _ call: Call, on chain: ChainName, _ state: inout State
     ) async -> Event<Family>? {
         do {
+            let isExpectedUnused = offered.map { context.journal.unusedIDs.take($0.lookup) } ?? false
+            let shortcut = isExpectedUnused ? offered : nil
+            // The engine has forgotten the payments that have just ended, so the lookup must find them.
+            if shortcut == nil || state.pending.contains(where: { $0.endsPayment }) { await commit(&state) }
             try await load(chain, &state)
             guard let row = state.row, let ledger = state.engine?.family.stored else { throw Self.stopping }
-            let request = try await context.journal.read { try make($0, row, ledger) }
+            let request =
+                if let shortcut { shortcut.request } else {
+                    try await context.journal.read { try make($0, row, ledger) }
+                }
             state.lastCall += 1
             state.calls[state.lastCall] = call
+            state.shortcuts[state.lastCall] = shortcut?.lookup
             return .request(state.lastCall, request)
         } catch {
             call.continuation?.resume(returning: .failure(SignerError(error)))
@@ -172,6 +185,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
         }
         let (stored, now): (AccountState<Family.Stored>, Moment) = (try row.state(), state.clock.now())
         state.row = row
+        state.writer = AccountWriter(account: row.number)
         state.term = term
         state.engine = Engine(
             context.options.engineSettings(caller: context.caller, transactionsExpire: Family.transactionsExpire),
@@ -179,32 +193,67 @@ final class AccountRunner<Service: ChainService>: Sendable {
             book: book, at: now)
     }
 
-    private func step(_ event: Event<Family>, _ state: inout State) async throws -> [EngineAction<Family>] {
-        let (now, before, wasRestored) = (state.clock.now(), state.engine?.family.stored, state.engine?.isRestored)
-        guard let step = state.engine?.step(event, at: now), let row = state.row else { return [] }
-        if step.hasChanges, let head = state.engine?.head, let isRestored = state.engine?.isRestored {
-            try await context.journal.write(in: state.term) { records in
-                try records.commit(step, of: row.number)
-                try records.addEvents(for: step.payments, of: row, head: head, isRestored: isRestored, at: now)
-                if wasRestored == true, !isRestored { try records.addEventsAfterRecovery(of: row.number, at: now) }
+    private func step(_ event: Event<Family>, _ state: inout State) {
+        let (now, ledger) = (state.clock.now(), state.engine?.family.stored)
+        guard let step = state.engine?.step(event, at: now), var row = state.row, let head = state.engine?.head,
+            let isRestored = state.engine?.isRestored
+        else { return }
+        let endsRecovery = row.isRestored && !isRestored
+        (row.head, row.isRestored) = (head, isRestored)
+        state.row = row
+        let families = step.account == nil ? nil : ledger.flatMap { old in state.engine.map { (old, $0.family) } }
+        state.pending.append(PendingStep(step: step, row: row, time: now, endsRecovery: endsRecovery, family: families))
+        if !step.rejectedLists.isEmpty { context.journal.unusedIDs.removeAll() }
+    }
+
+    /// Commits the pending steps together. Only then does anyone hear of them.
+    private func commit(_ state: inout State) async {
+        let pending = exchange(&state.pending, with: [])
+        do {
+            if pending.contains(where: { $0.step.hasChanges }), let writer = state.writer {
+                let lookups = exchange(&state.shortcuts, with: [:]).values
+                try await context.journal.writeSharing(in: state.term) { records, isRepeat in
+                    if isRepeat { writer.forgetWrites() }
+                    for lookup in lookups { try records.requireUnused(lookup) }
+                    for each in pending { try each.write(with: writer, in: records) }
+                }
+            }
+        } catch {
+            if error is IDTaken { context.journal.unusedIDs.removeAll() }
+            // The engine is now ahead of the journal. The next one continues from the journal, as after a crash.
+            return discardEngine(&state, after: error is IDTaken ? .idTaken : SignerError(error))
+        }
+        for each in pending {
+            for change in each.step.payments {
+                context.monitor.log(change, on: each.row.chain)
+                // A second check of the list can have found it unused just before this commit.
+                if change.before == nil, let id = change.payment.id {
+                    context.journal.unusedIDs.remove([PaymentID(id)])
+                }
+            }
+            if let (before, family) = each.family { service.log(family, after: before) }
+            for action in each.step.actions {
+                switch action {
+                case .reply(let call, let result, let awaitsDelivery): reply(result, to: call, awaitsDelivery, &state)
+                case .notify(let notice): context.monitor.log(notice, of: each.row)
+                default: state.actions.append(action)
+                }
             }
         }
-        for change in step.payments { context.monitor.log(change, on: row.chain) }
-        if step.account != nil, let before, let family = state.engine?.family { service.log(family, after: before) }
-        var rest: [EngineAction<Family>] = []
-        for action in step.actions {
-            switch action {
-            case .reply(let call, let result, let awaitsDelivery): reply(result, to: call, awaitsDelivery, &state)
-            case .notify(let notice): context.monitor.log(notice, of: row)
-            default: rest.append(action)
-            }
-        }
-        return rest
+    }
+
+    /// Nothing is pending, so the engine's payment is the journal's.
+    private func report(withID id: String, _ state: State) -> PaymentReport? {
+        guard let payment = state.engine?.payment(withID: id), let number = state.writer?.number(of: payment.key),
+            let row = state.row
+        else { return nil }
+        return PaymentReport(payment, number: number, of: row, caller: context.caller)
     }
 
     private func reply(
         _ result: Result<Reply, SignerError>, to id: CallID, _ awaitsDelivery: Bool, _ state: inout State
     ) {
+        state.shortcuts[id] = nil
         guard let call = state.calls.removeValue(forKey: id) else { return }
         if awaitsDelivery, let client = call.client {
             state.calls[id] = Call(client: client, continuation: nil)
@@ -212,11 +261,13 @@ final class AccountRunner<Service: ChainService>: Sendable {
                 guard client?.hasMissedResponse == false else { return }
                 await withCheckedContinuation { done in
                     let input = Input.event(.delivered(id), generation: generation, done: done)
-                    if case .terminated = inputs.continuation.yield(input) { done.resume() }
+                    if !inputs.send(input) { done.resume() }
                 }
             }
         }
-        call.continuation?.resume(returning: result)
+        var known: PaymentReport?
+        if let id = call.id { known = report(withID: id, state) }
+        call.continuation?.resume(returning: result.map { ($0, known) })
     }
 
     /// The engine hears of each client that has gone before it hears of anything else, such as that client's repeat.
@@ -232,12 +283,39 @@ final class AccountRunner<Service: ChainService>: Sendable {
     private func discardEngine(_ state: inout State, after error: SignerError) {
         for call in state.calls.values { call.continuation?.resume(returning: .failure(error)) }
         state.calls = [:]
+        state.pending = []
+        state.shortcuts = [:]
+        state.actions = []
         state.engine = nil
         state.generation += 1
     }
 }
 
+/// A step of an engine that the journal doesn't have yet.
+private struct PendingStep<Family: ChainFamily & StoredChain>: Sendable where Family.Stored: ColumnValue {
+    let step: Step<Family>
+    /// After the step.
+    let row: AccountRow
+    let time: Moment
+    let endsRecovery: Bool
+    /// Set if the step has changed the account.
+    let family: (before: Family.Stored, after: Family)?
+
+    var endsPayment: Bool { step.payments.contains { !$0.payment.isOpen } }
+
+    func write(with writer: AccountWriter, in records: Records) throws {
+        let numbers = try writer.write(step, in: records)
+        try records.addEvents(for: step.payments, numbers: numbers, of: row, at: time)
+        if endsRecovery { try records.addEventsAfterRecovery(of: row.number, at: time) }
+    }
+}
+
 extension SignerError {
+    fileprivate static let idTaken = SignerError(
+        .failed, .busy,
+        "This call was interrupted because one of the pending payment IDs was used elsewhere at the same time.",
+        hint: "try again")
+
     fileprivate static let interrupted = SignerError(
         .journalUnavailable, "The signer lost its connection to the journal during this call.",
         hint: "try again with the same ID")

@@ -20,9 +20,9 @@ protocol PayingChain: Sendable {
 
     func resolve(
         _ transfers: [NamedTransfer], from payer: Payer
-    ) async throws -> [Result<ResolvedTransfer, SignerError>]
+    ) async throws -> [Result<any ResolvedTransfer, SignerError>]
     /// Where it's safe, this also succeeds while the nodes are down.
-    func accept(_ transfer: NamedTransfer, from payer: Payer) async throws -> ResolvedTransfer
+    func accept(_ transfer: NamedTransfer, from payer: Payer) async throws -> any ResolvedTransfer
     func head() async throws -> Int64
     /// Always asks a node, which gives way to the next one if it shows no new block.
     func probeHead() async throws -> Int64
@@ -56,20 +56,6 @@ protocol PayingChain: Sendable {
     func run() async
 }
 
-/// A ``NamedTransfer`` in the terms of its chain.
-struct ResolvedTransfer: Sendable {
-    let effect: [UInt8]
-    let feeSample: @Sendable () async throws -> FeeSample
-    /// Why the node would refuse it now.
-    let objection: @Sendable () async throws -> SignerError?
-    /// The coins that the payer must have beside the amount.
-    let reserve: @Sendable () async throws -> FeeReserve
-    /// A transaction that the rules judge as they would the real one.
-    let content: @Sendable (FeeSample) -> WrittenJSON
-    /// If it returns, the payment is signed, has ended, or continues by itself.
-    let pay: @Sendable (PaymentID, _ note: String?, PaymentSummary, ReviewTerms) async throws -> Void
-}
-
 /// Each address has an ``Engine`` in an ``AccountRunner``, and this type turns calls into requests for them.
 final class ChainPayments<Service: ChainService>: PayingChain {
     typealias Family = Service.Family
@@ -90,11 +76,11 @@ final class ChainPayments<Service: ChainService>: PayingChain {
 
     func resolve(
         _ transfers: [NamedTransfer], from payer: Payer
-    ) async throws -> [Result<ResolvedTransfer, SignerError>] {
+    ) async throws -> [Result<any ResolvedTransfer, SignerError>] {
         try await service.resolve(transfers, from: payer).map { $0.map { resolved($0, from: payer) } }
     }
 
-    func accept(_ transfer: NamedTransfer, from payer: Payer) async throws -> ResolvedTransfer {
+    func accept(_ transfer: NamedTransfer, from payer: Payer) async throws -> any ResolvedTransfer {
         do {
             return try await resolve([transfer], from: payer)[0].get()
         } catch let error as SignerError where error.isOf(.nodeUnavailable) {
@@ -103,32 +89,23 @@ final class ChainPayments<Service: ChainService>: PayingChain {
         }
     }
 
-    private func resolved(_ transfer: Family.Transfer, from payer: Payer) -> ResolvedTransfer {
-        let effect = Service.effect(of: transfer)
-        return ResolvedTransfer(effect: effect) { [service] in
-            try await service.feeSample(for: transfer, from: payer)
-        } objection: { [service] in
-            try await service.objection(to: transfer, from: payer)
-        } reserve: { [service] in
-            try await service.reserve(for: transfer, from: payer)
-        } content: { [service] sample in
-            service.content(of: transfer, like: sample, from: payer)
-        } pay: { [self] id, note, summary, review in
-            let order = Order<Family>(
-                id: id.text, note: note, transfer: transfer, effect: effect, summary: summary, continues: true,
-                review: review)
-            _ = try await request(order, withID: id, from: payer, .init(), for: nil)
-        }
+    private func resolved(_ transfer: Family.Transfer, from payer: Payer) -> any ResolvedTransfer {
+        ChainTransfer(transfer, from: payer, on: self)
     }
 
     func request(
         _ order: Order<Family>, withID id: PaymentID, from payer: Payer, _ retry: EngineRequest<Family>.Retry,
         for client: SignerRequest.Client?
-    ) async throws(SignerError) -> Reply {
+    ) async throws(SignerError) -> AccountRunner<Service>.Response {
         try context.journal.requireDurable()
+        let (caller, lookup) = (context.caller, IDLookup(of: id, inList: order.summary.list, caller: context.caller))
         do {
-            return try await ask(payer, for: client) { [caller = context.caller] records, account, _ in
+            let (runner, chain) = try await claim(payer)
+            let shortcut: AccountRunner<Service>.Shortcut = (lookup, .pay(order, earlier: nil, retry))
+            return try await runner.ask(on: chain, about: id.text, for: client, shortcut: shortcut) {
+                records, account, _ in
                 var order = order
+                try records.prefetch([lookup])
                 order.review = try records.completing(order.review, of: id, inList: order.summary.list, caller: caller)
                 if try records.hasPayment(withID: id, outside: account.number) { throw try records.conflict(with: id) }
                 guard let earlier: JournalEntry<Family> = try records.entry(withID: id) else {
@@ -141,7 +118,7 @@ final class ChainPayments<Service: ChainService>: PayingChain {
                 return .pay(order, earlier: earlier.payment, retry)
             }
         } catch {
-            return try await reply(to: order, withID: id, from: payer, afterOtherSigner: error)
+            return (try await reply(to: order, withID: id, from: payer, afterOtherSigner: error), nil)
         }
     }
 
@@ -167,13 +144,18 @@ final class ChainPayments<Service: ChainService>: PayingChain {
     func ask(
         _ payer: Payer, for client: SignerRequest.Client? = nil, _ make: @escaping AccountRunner<Service>.RequestMaker
     ) async throws(SignerError) -> Reply {
+        let (runner, chain) = try await claim(payer)
+        return try await runner.ask(on: chain, for: client, make).reply
+    }
+
+    private func claim(_ payer: Payer) async throws(SignerError) -> (AccountRunner<Service>, ChainName) {
         // No node need respond yet. Each quote and survey checks that its node is on this chain.
         let chain = try await context.nodes.name()
         try context.journal.claim(payer.address, on: chain)
         guard let runner = runners[payer.address] else {
             throw SignerError(.unknownAccount, "The signer has no such address.")
         }
-        return try await runner.ask(on: chain, for: client, make)
+        return (runner, chain)
     }
 
     func check(_ payer: Payer) async throws {

@@ -114,7 +114,8 @@ struct Payments: Sendable {
         for round in 0... {
             if exchange(&term, with: journal.term) != term { takeOverEnd = nil }
             if term != nil, takeOverEnd.map({ .now < $0 }) ?? true, await takeOver(chain), takeOverEnd == nil {
-                takeOverEnd = .now + Self.timeToTakeOver
+                // With a database server, the lock covers every address.
+                takeOverEnd = journal.mark == nil ? .now + Self.timeToTakeOver : .now
             }
             if round % 4 == 0 { await chain.recheckShortPayers() }
             guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }

@@ -70,7 +70,9 @@ struct SignedIDs: Sendable {
     /// - Returns: a warning for the client.
     func record(_ entry: Entry) async throws -> String? {
         do {
-            return try await journal().write { [refusesRepeats] records in
+            let journal = await journal()
+            journal.unusedIDs.remove([entry.id])
+            return try await journal.write { [refusesRepeats] records in
                 let isRepeat = try records.hasRival(of: entry)
                 guard !(isRepeat && refusesRepeats) else { throw Self.refusal }
                 try records.recordSignature(of: entry.id, claim: entry.claim)
@@ -99,11 +101,6 @@ extension Records {
     /// For a signature that is no attempt of a payment in the journal.
     func recordSignature(of id: PaymentID, claim: [UInt8]) throws {
         try database.run("INSERT INTO signed_ids VALUES (?, ?) ON CONFLICT DO NOTHING", [id.text, claim])
-    }
-
-    /// Whether such a signature has the ID.
-    func hasSigned(_ id: PaymentID) throws -> Bool {
-        try !database.run("SELECT 1 FROM signed_ids WHERE id = ? LIMIT 1", [id.text]).isEmpty
     }
 
     /// Refuses a new payment whose id the `sign` call has signed.

@@ -51,6 +51,8 @@ struct LogImporter: Sendable {
     /// - Parameter checksAll: whether old signatures are looked up too.
     func add(_ extract: LogExtract, checksAll: Bool) async throws -> Outcome {
         guard extract.count > 0 else { return Outcome() }
+        let ids = extract.requests.map(\.id) + extract.signatures.compactMap(\.id)
+        payments.journal.unusedIDs.remove(ids.map { PaymentID($0) })
         var outcome = Outcome(hasFoundLoss: try await recordLoss(in: extract))
         for page in extract.requests.pages(of: RecoveryStep.pageSize) {
             let requests = try page.map(ImportedRequest.init)

@@ -16,7 +16,7 @@ import TextFormats
 /// its failures reaches a client.
 actor Reporter {
     /// Payments wait for the journal's lock, so each read is short.
-    private static let paymentsPerRead = 20
+    private static let paymentsPerRead = 100
     /// For each of the two steps before a command exits.
     private static let lastStepLimit = Duration.seconds(3)
 
@@ -29,7 +29,7 @@ actor Reporter {
     private var schedule = ReportSchedule()
     private var recent = RecentPayments()
     /// How far ``recent`` has followed the journal.
-    private var position: (term: Term, event: Int64)?
+    private var position: (term: Term, event: Int64, mark: JournalMark?)?
     private var hasPromised = false
     private var lastReview = Duration.zero
     private var lists: [ReportedList] = []
@@ -81,7 +81,7 @@ actor Reporter {
         return try result.get()
     }
 
-    private func lastEvent() async -> Int64? { try? await journal.read { try $0.newestEventNumber() } }
+    private func lastEvent() async -> Int64? { try? await journal.read { try $0.lastEvent() } }
 
     private func reportIfDue() async {
         guard schedule.mayReport(at: now) else { return }
@@ -99,8 +99,10 @@ actor Reporter {
     private func catchUp() async throws -> Bool {
         guard let term = journal.term else { return false }
         let known = position?.term == term ? position?.event : nil
-        let (event, changed) = try await journal.read { records in
-            try (records.newestEventNumber(), records.paymentsToReport(afterEvent: known))
+        let mark = journal.mark
+        var (event, changed) = (known ?? 0, Set<Int64>())
+        if known == nil || journal.mayHaveChanged(since: position?.mark) {
+            (event, changed) = try await journal.read { try $0.paymentsToReport(afterEvent: known) }
         }
         let isReviewDue = now >= lastReview + ReportSchedule.heartbeat
         let items = try await read(changed.union(isReviewDue ? recent.unsettled : []).sorted())
@@ -108,7 +110,7 @@ actor Reporter {
         if !items.isEmpty { recent.record(items) }
         if items.contains(where: { changed.contains($0.number) }) { schedule.recordChange(at: now) }
         if isReviewDue { lastReview = now }
-        position = (term, event)
+        position = (term, event, mark)
         if !items.isEmpty || recent.hasRowsInInbox && now >= nextListReading { try await readLists() }
         return true
     }
@@ -132,13 +134,8 @@ actor Reporter {
         var items: [RecentPayments.Item] = []
         for first in stride(from: 0, to: numbers.count, by: Self.paymentsPerRead) {
             try Task.checkCancellation()
-            let page = numbers[first...].prefix(Self.paymentsPerRead)
-            let reports = try await journal.read { records in
-                try page.flatMap { number -> [PaymentReport] in
-                    let found: [JournalEntry<UnreadChain>] = try records.entries("WHERE number = ?", number)
-                    return try found.map { try records.report(on: $0, caller: nil) }
-                }
-            }
+            let page = Array(numbers[first...].prefix(Self.paymentsPerRead))
+            let reports = try await journal.read { try $0.reports(numbered: page) }
             for report in reports where payments.chains.contains(where: { $0.owns(report.account) }) {
                 items.append(RecentPayments.Item(report.reported))
             }
@@ -199,20 +196,17 @@ actor Reporter {
 }
 
 extension Records {
-    fileprivate func newestEventNumber() throws -> Int64 {
-        let last: Int64? = try database.run("SELECT max(number) AS last FROM events").first?["last"]
-        return last ?? 0
-    }
-
     /// - Parameter event: nil for the newest payments and all open ones.
-    fileprivate func paymentsToReport(afterEvent event: Int64?) throws -> Set<Int64> {
+    /// - Returns: also the last event.
+    fileprivate func paymentsToReport(afterEvent event: Int64?) throws -> (Int64, Set<Int64>) {
         if let event {
-            let rows = try database.run("SELECT payment FROM events WHERE number > ? AND payment > 0", [event])
-            return Set(try rows.map { try $0["payment"] as Int64 })
+            let rows = try database.run("SELECT number, payment FROM events WHERE number > ?", [event])
+            let payments = Set(try rows.map { try $0["payment"] as Int64 })
+            return (try rows.map { try $0["number"] as Int64 }.max() ?? event, payments.subtracting([0]))
         }
         let newest = "SELECT number FROM payments ORDER BY number DESC LIMIT \(ReportCalls.mostPayments)"
         var rows = try database.run(newest)
         for state in StateName.open { rows += try database.run("SELECT number FROM payments WHERE state = ?", [state]) }
-        return Set(try rows.map { try $0["number"] as Int64 })
+        return (try lastEvent(), Set(try rows.map { try $0["number"] as Int64 }))
     }
 }

@@ -30,7 +30,7 @@ struct DepositSweep: Sendable {
         let step: SweepPlan.Step
         let coins: Amount
         let reserve: FeeReserve
-        let transfer: ResolvedTransfer
+        let transfer: any ResolvedTransfer
     }
 
     private static let longestNote = 256

@@ -122,7 +122,7 @@ struct SweepRoute: Sendable {
 
     // MARK: Pricing
 
-    func transfer(of amount: Amount, from deposit: Payer) async throws -> ResolvedTransfer {
+    func transfer(of amount: Amount, from deposit: Payer) async throws -> any ResolvedTransfer {
         let named = NamedTransfer(chain: names.chain, recipient: destination, name: nil, amount: amount, asset: asset)
         return try await chain.resolve([named], from: deposit)[0].get()
     }

@@ -36,7 +36,7 @@ struct ChainPart {
     }
 
     /// Also confirms each token's decimals, which `POST payments` does only before it signs.
-    func resolve(_ transfers: [NamedTransfer]) async throws -> [Result<ResolvedTransfer, SignerError>] {
+    func resolve(_ transfers: [NamedTransfer]) async throws -> [Result<any ResolvedTransfer, SignerError>] {
         var reported: [Address?: Int] = [:]
         for token in Set(transfers.compactMap(\.asset.contract)) {
             reported[token] = try await chain.context.tokens.decimals(

@@ -22,11 +22,11 @@ struct ListCheck: Sendable {
     struct Payable: Sendable {
         let place: Int
         let named: NamedTransfer
-        let resolved: ResolvedTransfer
+        let resolved: any ResolvedTransfer
     }
 
     /// What the journal knows of a row.
-    private enum Row {
+    private indirect enum Row {
         case invalid(SignerError)
         /// With its payment, if it was requested before.
         case toPay(Payable, earlier: ReportedPayment?, Review)
@@ -35,6 +35,8 @@ struct ListCheck: Sendable {
         /// It is signed or cancelled, so a request changes nothing.
         case settled(PaymentSummary, AccountRow, ReportedPayment)
     }
+
+    private static let rowsPerRoundTrip = 250
 
     let terms: PaymentTerms
     let rules: SigningRules
@@ -115,28 +117,40 @@ struct ListCheck: Sendable {
     ) async throws -> [Row] {
         let isList = written.count > 1
         let listed = Set(written.compactMap { try? $0.get().id.text })
-        return try await payments.journal.read { records in
-            var seen: Set<String> = []
+        let (journal, caller) = (payments.journal, payments.caller)
+        // With a file, a lookup costs too little to save.
+        let keepsUnused = isList && journal.mark != nil
+        return try await journal.read { records in
+            var (rows, seen) = ([Row](), Set<String>())
             var similar: [[UInt8]: SimilarIDs] = [:]
-            return try zip(written, resolved).map { written, resolved in
-                do {
-                    guard try seen.insert(written.get().id.text).inserted else {
-                        throw RequestError(.duplicateKey, "id", "is already used by an earlier payment in the list")
+            func others(_ effect: [UInt8]) throws -> SimilarIDs {
+                if let known = similar[effect] { return known }
+                let others = SimilarIDs(try records.idsOfPayments(withEffect: effect).filter { !listed.contains($0) })
+                // A list can have as many effects as rows, and most have no earlier payment.
+                if !others.isEmpty { similar[effect] = others }
+                return others
+            }
+            for page in Array(written.indices).pages(of: Self.rowsPerRoundTrip) {
+                let lookups = page.compactMap { try? written[$0].get() }
+                    .map { IDLookup(of: $0.id, inList: $0.list, caller: caller) }
+                let effects = page.compactMap { try? resolved[$0].get().resolved.effect }
+                try records.prefetch(lookups, effects: effects.filter { similar[$0] == nil })
+                if keepsUnused { journal.unusedIDs.add(try lookups.filter(records.isUnused)) }
+                for place in page {
+                    do {
+                        let payment = try written[place].get()
+                        guard seen.insert(payment.id.text).inserted else {
+                            throw RequestError(.duplicateKey, "id", "is already used by an earlier payment in the list")
+                        }
+                        rows.append(try row(payment, resolved[place], isList: isList, in: records, others: others))
+                    } catch let fault as JournalFault {
+                        throw fault
+                    } catch {
+                        rows.append(.invalid(SignerError(error)))
                     }
-                    return try row(written.get(), resolved, isList: isList, in: records) { effect in
-                        if let known = similar[effect] { return known }
-                        let others = SimilarIDs(
-                            try records.idsOfPayments(withEffect: effect).filter { !listed.contains($0) })
-                        // A list can have as many effects as rows, and most have no earlier payment.
-                        if !others.isEmpty { similar[effect] = others }
-                        return others
-                    }
-                } catch let fault as JournalFault {
-                    throw fault
-                } catch {
-                    return .invalid(SignerError(error))
                 }
             }
+            return rows
         }
     }
 

@@ -78,24 +78,27 @@ struct PaymentTerms: Sendable {
     /// Answers `POST payments`. If this returns, the payment is signed, has ended, or continues by itself.
     func submit(_ order: PaymentOrder) async throws -> PaymentReport {
         let (written, sender) = try (WrittenPayment(order.terms), WrittenPayment.sender(order.from))
-        var warning: String?
+        var (warning, known): (String?, PaymentReport?) = (nil, nil)
         do {
-            warning = try await pay(written, from: sender, toWallet: order.toWallet)
+            (warning, known) = try await pay(written, from: sender, toWallet: order.toWallet)
         } catch {
             // Members may have renamed the recipient since. An error would make a paid id look unpaid.
             guard let report = try? await payments.report(withID: written.id),
                 written.repeats(report, from: sender, among: payments)
             else { throw error }
         }
-        guard var report = try await payments.report(withID: written.id) else {
+        if known == nil { known = try await payments.report(withID: written.id) }
+        guard var report = known else {
             throw SignerError(.failed, .internal, "The payment is missing from the journal.")
         }
         report.warning = warning
         return await payments.withConfirmations(report)
     }
 
-    /// - Returns: a warning about the recipient.
-    private func pay(_ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?) async throws -> String? {
+    /// - Returns: a warning about the recipient, and the payment if its engine still has it.
+    private func pay(
+        _ written: WrittenPayment, from sender: JSONNode?, toWallet: OwnWallet?
+    ) async throws -> (String?, PaymentReport?) {
         let choice = await choice(under: try await rules.recentOrLast(), needing: [written])
         let (place, payer, names) = try choice.choose(for: written, from: sender)
         let named = try names.transfer(to: written.to, amount: written.amount, isOwnWallet: toWallet != nil)
@@ -104,8 +107,7 @@ struct PaymentTerms: Sendable {
         summary.list = written.list
         do {
             let resolved = try await payments.chains[place].accept(named, from: payer)
-            try await resolved.pay(written.id, written.note, summary, written.review)
-            return named.warning
+            return (named.warning, try await resolved.pay(written.id, written.note, summary, written.review))
         } catch let error as SignerError where error.isOfNode && error.lacksFunds {
             // People get the way out. Programs get the node's own error, which their libraries know.
             throw SignerError(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Testing
 import TextFormats
 
 @testable import PaymentEngine
@@ -20,9 +21,12 @@ final class SimulatedSigner<World: SimulatedWorld> {
         bumpAfter: .seconds(15), stuckAfter: .seconds(40), mostUnmined: 16)
     /// Whether commits also write events, as `AccountRunner` does. That is too slow for a million payments.
     var writesEvents = false
+    /// Reading each commit back would make long runs too slow.
+    private static var comparedCommits: Int { 200 }
     private var database: SQLiteDatabase
     private var backup: SQLiteDatabase?
     private var account: Int64 = 0
+    private var writer = AccountWriter(account: 0)
 
     var records: Records { Records(database: database) }
 
@@ -40,6 +44,7 @@ final class SimulatedSigner<World: SimulatedWorld> {
         let row = try records.account([UInt8](repeating: 1, count: 20), on: World.name, startingWith: World.newLedger)
         let state: AccountState<Family.Stored> = try row.state()
         account = row.number
+        writer = AccountWriter(account: account)
         engine = Engine(
             settings, family: World.family(state.family, at: now), account: state, book: try records.book(of: account),
             at: now)
@@ -57,12 +62,27 @@ final class SimulatedSigner<World: SimulatedWorld> {
         commitCount += 1
         try database.transaction(writes: true) {
             let before = writesEvents ? try records.account(numbered: account) : nil
-            try records.commit(step, of: account)
+            let numbers = try writer.write(step, in: records)
+            for (change, number) in zip(step.payments, numbers) where commitCount <= Self.comparedCommits {
+                try requireWhole(change.payment, number: number)
+            }
             guard let before, let engine else { return }
-            let (isRestored, now) = (engine.isRestored, engine.now)
-            try records.addEvents(for: step.payments, of: before, head: engine.head, isRestored: isRestored, at: now)
-            if before.isRestored, !isRestored { try records.addEventsAfterRecovery(of: account, at: now) }
+            var after = before
+            (after.head, after.isRestored) = (engine.head, engine.isRestored)
+            try records.addEvents(for: step.payments, numbers: numbers, of: after, at: engine.now)
+            if before.isRestored, !after.isRestored { try records.addEventsAfterRecovery(of: account, at: engine.now) }
         }
+    }
+
+    /// The journal gets only differences, which must add up to the engine's payment.
+    private func requireWhole(_ payment: Payment<Family>, number: Int64) throws {
+        let found: [JournalEntry<Family>] = try records.entries("WHERE number = ?", number)
+        let stored = try #require(found.first?.payment)
+        try #require(stored.key == payment.key && stored.columns == payment.columns)
+        let row = try records.account(numbered: account)
+        let reported = PaymentReport(payment, number: number, of: row, caller: nil).reported
+        try #require(try records.reports(numbered: [number]).first?.reported.written.bytes == reported.written.bytes)
+        try #require(stored.attempts.map(\.columns) == payment.attempts.map(\.columns))
     }
 
     func payment(withID id: String) throws -> Payment<Family>? {

@@ -34,7 +34,8 @@ struct SeedValidateCommandTests {
             (
                 #"{"valid":false,"word_count":12,"reason":"bad_checksum"}"#,
                 "not valid: the checksum does not match; a word or the order of the words is wrong\nhint: Only BIP39 "
-                    + "phrases are read, and Electrum's own phrases aren't BIP39. Send their money to a new wallet instead.\n",
+                    + "phrases are read, and Electrum's own phrases aren't BIP39. "
+                    + "Send their money to a new wallet instead.\n",
                 .failed
             ),
             (

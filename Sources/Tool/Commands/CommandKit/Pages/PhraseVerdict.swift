@@ -14,7 +14,8 @@ package enum PhraseVerdict: Equatable {
 
     /// Electrum uses the same words, with another checksum.
     private static let otherKinds =
-        "Only BIP39 phrases are read, and Electrum's own phrases aren't BIP39. Send their money to a new wallet instead."
+        "Only BIP39 phrases are read, and Electrum's own phrases aren't BIP39. Send their money to a new wallet "
+        + "instead."
 
     package var isValid: Bool {
         switch self {

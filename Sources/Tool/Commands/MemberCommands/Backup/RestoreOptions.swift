@@ -73,8 +73,8 @@ struct RestoreOptions: ParsableArguments {
         rows.add("NOT READ", all: verdict.unread)
         rows.add("MISSING", all: verdict.missing.map { "The audit log shows \($0)." })
         let advice =
-            "If you can, stop here, and copy the log's whole directory to the server. Or use the folder of a member who "
-            + "has those changes."
+            "If you can, stop here, and copy the log's whole directory to the server. Or use the folder of a member "
+            + "who has those changes."
         return ["This is a restore. Check what it brings back:"] + rows.lines
             + (verdict.missing.isEmpty ? [] : [advice])
     }
