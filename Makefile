@@ -28,6 +28,7 @@ export PATH := $(CURDIR)/.build/system-python:$(PATH)
 .PHONY: help setup setup-to-build setup-debian setup-to-test setup-machine setup-guests setup-to-release
 .PHONY: build build-pair build-trial dev-build run trial-key run-vm run-enclave run-host demo sandbox
 .PHONY: docker-build docker-test image archive install uninstall deb docs release test-release test-reproducible
+.PHONY: release-image test-release-image
 .PHONY: test test-rest test-all check snapshots
 .PHONY: test-flow test-thresholds test-forwarding test-fleet test-network test-chart
 .PHONY: test-long test-swift test-system test-documents test-openapi
@@ -201,6 +202,13 @@ deb: build ## Build the Debian packages renclave-server and renclave in .build/d
 
 release: setup-to-release build image ## Write all release files into .build/release-files (KEY=FILE signs them)
 	@RENCLAVE_SIGNING_KEY="$(KEY)" scripts/package/release.sh
+
+release-image: FILES = .build/release-files
+release-image: ## Add the container image to those files; needs Docker, but no compiler (KEY=FILE signs them again)
+	@RENCLAVE_SIGNING_KEY="$(KEY)" scripts/package/release-image.sh "$(FILES)"
+
+test-release-image: setup-guests ## Build that image on Docker in QEMU, and install it there by the manual (needs root)
+	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no Tests/System/platforms/test_release_image.py
 
 test-release: setup-guests ## Install the "make release" packages on Debian 12 and 13, and run the demo (needs root)
 	@scripts/platforms/packages.sh bookworm .build/release-files

@@ -108,6 +108,8 @@ python3|-|writes the image
 '
 for_release='
 openssh-client|ssh-keygen|signs the checksums
+node-typescript|tsc|compiles the TypeScript client
+npm|npm|packs it
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_nitro='
@@ -318,7 +320,7 @@ for option in "$@"; do
         --machine) wanted=$for_machine parts=(machine) ;;
         --node) wanted='' parts=(helm kubernetes coredns) ;;
         --packages) wanted=$for_packages parts=() ;;
-        --release) wanted=$for_building$for_packages$for_image$for_release parts=(release_tools) ;;
+        --release) wanted=$for_building$for_packages$for_image$for_release parts=(release_tools node_types) ;;
         --server) wanted=$for_packages$for_server parts=(python_tools qemu compose) ;;
         --build-only) wanted=$for_building parts=() ;;
         --first-tier) wanted=$for_building$for_first_tier parts=(python_tools) ;;

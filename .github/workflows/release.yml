@@ -46,12 +46,33 @@ jobs:
       - run: cp -r .build/release-files release-files
       - uses: actions/upload-artifact@v4
         with:
+          name: built-files
+          path: release-files
+          if-no-files-found: error
+
+  # The job above runs in a container, which has no engine.
+  image:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: built-files
+          path: .build/release-files
+      - run: make release-image
+      - run: cp -r .build/release-files release-files
+      - uses: actions/upload-artifact@v4
+        with:
           name: release-files
           path: release-files
           if-no-files-found: error
 
   publish:
-    needs: [test, build]
+    needs: [test, image]
     if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 15

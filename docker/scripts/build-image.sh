@@ -13,6 +13,9 @@
 #
 # RENCLAVE_ENGINE, RUNTIME_IMAGE and SWIFT_IMAGE set the engine and the base images. BUILD_OPTIONS adds options to every
 # build, for example BUILD_OPTIONS='--isolation chroot --network host' if podman cannot run containers.
+#
+# scripts/package/release-image.sh sets RENCLAVE_RELEASE_BILL (see sbom.py), and RENCLAVE_POLICY, which has the
+# measurements for Nitro.
 set -uo pipefail
 
 cd "$(dirname "$0")/../.." || exit 1
@@ -67,6 +70,7 @@ lay_out_prebuilt() {
     install -d -m 0755 "$to/share" "$to/share/renclave"
     scripts/package/server-policy.sh "$to/bin" >"$folder/policy" || stop "cannot measure renclave-enclave-server"
     install -m 0644 "$folder/policy" "$to/share/renclave/renclave-server.policy.json"
+    [[ -z ${RENCLAVE_RELEASE_BILL:-} ]] || install -m 0644 "$RENCLAVE_POLICY" "$to/share/renclave/renclave.policy.json"
     install -m 0644 "$resolved" "$to/Package.resolved"
     cp -r LICENSE THIRD-PARTY-NOTICES.md docs "$context/"
     cp -r docker/scripts "$context/docker/"

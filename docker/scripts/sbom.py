@@ -9,6 +9,8 @@ EXECUTABLES is the folder of the executables, RESOLVED the Package.resolved of t
 /var/lib/dpkg/status of the image. Run it in the source tree, on the system that built the executables: Swift's runtime
 and some of its Debian libraries are linked into them. The same input gives the same bytes. The time is
 SOURCE_DATE_EPOCH, the time of the commit.
+
+On another system, set RENCLAVE_RELEASE_BILL to the bill of materials of the release that has the executables.
 """
 
 import datetime
@@ -40,7 +42,7 @@ def main():
     digests = "".join(sorted(file["checksums"][0]["checksumValue"] for file in files))
     code = hashlib.sha1(digests.encode()).hexdigest()
     product["packageVerificationCode"] = {"packageVerificationCodeValue": code}
-    linked = swift_packages(resolved) + debian_packages("Linked", BUILD_STATUS, LINKED)
+    linked = linked_packages(resolved)
     loaded = debian_packages("Image", status, ".*")
     related = [
         ("SPDXRef-DOCUMENT", "DESCRIBES", [image]),
@@ -81,6 +83,13 @@ def executable(path):
         "fileName": f"./app/bin/{path.name}",
         "checksums": [{"algorithm": name, "checksumValue": digest.hexdigest()} for name, digest in digests.items()],
     }
+
+
+def linked_packages(resolved: pathlib.Path) -> list[dict]:
+    if bill := os.environ.get("RENCLAVE_RELEASE_BILL"):
+        packages = json.loads(pathlib.Path(bill).read_text("utf-8"))["packages"]
+        return [each for each in packages if re.match("SPDXRef-(Swift|Linked)-", each["SPDXID"])]
+    return swift_packages(resolved) + debian_packages("Linked", BUILD_STATUS, LINKED)
 
 
 def swift_packages(resolved):

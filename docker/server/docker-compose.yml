@@ -13,7 +13,7 @@
 # The script "renclave" in this folder then runs the administrator's commands, such as "server init".
 #
 # Put further settings into docker-compose.override.yml. Another project name (-p) gives another instance, with its own
-# volumes and identity. ../docker-compose.yml explains the limits.
+# volumes and identity. docker/docker-compose.yml in the sources explains the limits.
 
 x-confined: &confined
   image: docker-renclave-v2
@@ -70,7 +70,7 @@ services:
       ENCLAVE_SOCKET: /run/renclave/enclave.sock
       ENCLAVE_SOCKET_GROUP: "10000"
       ENCLAVE_ALLOWED_UIDS: "10002"
-      MACHINE_NAME: ${MACHINE_NAME:?set it in docker/server/.env}
+      MACHINE_NAME: ${MACHINE_NAME:?set it in .env}
       AUTO_UNLOCK: ${AUTO_UNLOCK:-false}
     volumes:
       - enclave-socket:/run/renclave

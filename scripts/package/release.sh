@@ -34,6 +34,8 @@ check_inputs() {
     [[ ! -e .build/image/kernel.substitute ]] || fail "$(<.build/image/kernel.substitute)"
     grep -qxF "version = \"$version\"" clients/python/pyproject.toml ||
         fail "clients/python/pyproject.toml does not have the version $version"
+    [[ $(jq -r .version clients/typescript/package.json) == "$version" ]] ||
+        fail "clients/typescript/package.json does not have the version $version"
     for name in renclave{,-host,-enclave,-enclave-dev,-enclave-server} genesis_key_generator; do
         [[ $("$executables/$name" --version) == "$version" ]] ||
             fail "$executables/$name does not have the version $version; run \"make release\""
@@ -51,6 +53,21 @@ build_wheel() {
         "$tools/python" -B -c 'import sys, flit_core.buildapi as flit; flit.build_wheel(sys.argv[1])' "$made")
 }
 
+pack_typescript_client() {
+    cp -r clients/typescript "$made/source"
+    rm -rf "$made"/source/{dist,node_modules}
+    (cd "$made/source" && npm pack --offline --no-update-notifier --silent --pack-destination "$made" >/dev/null)
+    rm -r "$made/source"
+}
+
+# A release has no sources to build the image from. release-image.sh adds the image.
+copy_container_files() {
+    cp docker/member/renclave "$made/renclave-member"
+    cp docker/member/renclave.ps1 "$made/renclave-member.ps1"
+    cp docker/server/renclave "$made/renclave-compose"
+    sed '/# Only this service builds/,/target: runtime/d' docker/server/docker-compose.yml >"$made/docker-compose.yml"
+}
+
 # The measurements are the ones that the package gives to members' tools.
 copy_measurements() {
     cp .build/image/renclave.eif "$made/renclave-$version.eif"
@@ -66,6 +83,8 @@ mkdir -p "$made"
 trap 'rm -rf "$made"' EXIT
 
 build_wheel
+pack_typescript_client
+copy_container_files
 scripts/package/build-deb.sh "$made"
 copy_measurements
 scripts/package/build-archive.sh
@@ -77,4 +96,5 @@ printf '%s\n' "$sums" >"$made/SHA256SUMS"
 [[ -z $key ]] || scripts/package/sign.sh "$key" "$made"
 mv "$made" "$files"
 printf 'The release %s is in %s:\n%s\n' "$version" "$files" "$sums"
+printf 'To add the container image, on a machine with Docker: make release-image\n'
 [[ -n $key ]] || printf 'The checksums are not signed. To sign them: scripts/package/sign.sh KEY %s\n' "$files"

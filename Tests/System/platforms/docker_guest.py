@@ -10,7 +10,8 @@ from debian_guest import Guest, fresh_system
 from instances import ROOT, find_executables
 
 ENGINE = "docker.io", "docker-compose", "apparmor", "iptables"
-TOOLS = "curl", "jq", "iproute2", "procps", "openssl", "python3", "libsodium23", "libsqlite3-0", "tzdata"
+TOOLS = ("curl", "jq", "iproute2", "procps", "openssl", "python3", "libsodium23", "libsqlite3-0", "tzdata",
+         "openssh-client")
 PROGRAMS = "renclave", "renclave-host", "renclave-enclave-dev", "renclave-enclave-server", "genesis_key_generator"
 COMPOSE_5 = ROOT / ".build/tools/compose/bin/docker-compose"
 # The limits on time are for emulation.
