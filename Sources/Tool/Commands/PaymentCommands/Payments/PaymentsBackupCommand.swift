@@ -15,8 +15,8 @@ struct PaymentsBackupCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Back up a signer's journal, even while the signer is running.",
         discussion: """
-            The copy is verified and marked as a backup. A signer that starts from a backup doesn't sign anything \
-            until you run renclave payments recover.
+            The copy is verified and marked as a backup. A signer that starts from a backup first catches up from \
+            the audit log.
             """,
         examples: ["renclave payments backup payments-backup.sqlite --force"])
 
