@@ -77,6 +77,8 @@ RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/de
     done \
     && rm -rf /usr/lib/*/gconv /var/lib/apt /var/cache/apt /var/cache/debconf /var/log/* /etc/apt \
         /etc/group- /etc/gshadow- /etc/passwd- /etc/shadow- /var/lib/dpkg/*-old \
+        /var/lib/dpkg/info/*.symbols /var/lib/dpkg/info/*.templates /usr/share/bash-completion /usr/share/debconf \
+        /usr/share/lintian /usr/share/perl5 /usr/share/zoneinfo/right \
     && find / -xdev -perm /6000 -type f -exec chmod a-s {} + \
     && test -s /etc/ssl/certs/ca-certificates.crt \
     && ! LD_BIND_NOW=1 LD_PRELOAD=libpq.so.5 /bin/true 2>&1 | grep .

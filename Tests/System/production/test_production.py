@@ -283,7 +283,7 @@ def replace_machine(readers, guest, program, key_check):
     for name in "alice", "bob":
         # Without a terminal, it doesn't ask about the old machine's budgets.
         readers.type(name, f"echo the long passphrase of {name} >passphrase; "
-                           "renclave unlock --passphrase-file passphrase </dev/null")
+                           "renclave unlock --restore-rules --passphrase-file passphrase </dev/null")
     assert program.information()["key_check"] == key_check
     readers.say("under a new identity that members approved, their shares brought the key back")
     guest.type("sudo apt purge --yes renclave-server")
