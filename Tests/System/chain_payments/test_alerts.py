@@ -70,7 +70,7 @@ def test_a_healthy_pair_fires_nothing_and_a_sender_without_its_gateway_fires_and
     route.answer = raising(Hangup)
     assert payer.order("invoice", "1 ETH")["state"] == "waiting"
     payer.until("the standby sends", lambda: standby.ask("ready")[0] == 200)
-    payer.reaches("invoice", "sent")
+    payer.is_broadcast("invoice")
     payer.until("the other one waits for people", lambda: payer.payment("large")["reason"] == "approval_required")
     assert alerts(sender, standby) == {"RenclaveSignerCutOff"} and payer.paid() == [10**18]
 

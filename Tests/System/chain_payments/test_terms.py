@@ -13,8 +13,7 @@ DECIMALS = "0x313ce567"
 
 def test_a_payment_on_solana_or_tron_reports_its_fee_and_its_block_time(payer, chain):
     payer.order("coin", f"1.5 {chain.coin}")
-    payer.reaches("coin", "sent")
-    chain.mine()
+    payer.until("it is mined", lambda: chain.mine() or chain.mined())
     payment = payer.reaches("coin", "mined")
     fee, symbol = payment["fee"].split()
     assert (payment["quantity"], payment["symbol"], symbol) == ("1.5", chain.coin, chain.coin)

@@ -29,7 +29,7 @@ def test_a_payment_whose_response_is_lost_has_an_unknown_outcome_and_its_repeat_
     for name, (relay.fault, timeout) in faults.items():
         with pytest.raises(client.OutcomeUnknown, match="same ID"):
             client.Signer(relay.url, timeout=timeout).pay("1 USDC", to=ANN, id=name)
-        payer.reaches(name, "sent")
+        payer.is_broadcast(name)
         assert signer.pay("1 USDC", to=ANN, id=name).state == "sent"
     assert len(payer.settle()) == len(faults) and payer.dollars(ANN) == len(faults) * DOLLAR
 

@@ -307,6 +307,11 @@ class Payer:
             raise
         return seen[-1]
 
+    def is_broadcast(self, name):
+        """A payment is "sent" once its signed bytes are stored, which is before the node has them."""
+        self.until(f"the node has {name}", lambda: self.payment(name).get("transaction_id") in [
+            each.hash for each in self.node.pooled()])
+
     def is_confirmed(self, name, times):
         self.until(f"{name} has {times} confirmations", lambda: self.payment(name)["confirmations"] == times)
 

@@ -230,7 +230,7 @@ def test_a_recovery_of_a_whole_journal_leaves_its_payments_as_they_are(office, p
     assert not json.loads(run(payer, "payments recover --json").stdout)["obstacles"] and states(payer) == before
     office.approve(request)
     assert payer.order("waiting", "2 ETH")["state"] in ("waiting", "sent")
-    payer.reaches("waiting", "sent")
+    payer.is_broadcast("waiting")
     assert payer.paid() == [1, 2, 3, LARGE]
 
 

@@ -60,7 +60,7 @@ def test_a_standby_answers_repeats_and_continues_open_payments_when_the_sender_d
     assert payer.pay("first", 1) == first and payer.refusal("second", 2)["reason"] == "address_in_use"
     sender.process.kill()
     office.approve(request)
-    payer.reaches("large", "sent")
+    payer.is_broadcast("large")
     payer.pay("second", 2)
     assert sorted(payer.paid()) == [1, 2, 2 * 10**18] and payer.metric("standby") == 0
 
@@ -195,7 +195,7 @@ def test_a_moved_journal_keeps_its_payments_and_cursors_and_the_file_signs_nothi
     assert payer.start().pay("first", 1) == first
     assert payer.signer.ask(f"events?after={cursor}")[1]["events"][0]["data"]["id"] == "large"
     office.approve(request)
-    payer.reaches("large", "sent")
+    payer.is_broadcast("large")
     assert payer.order("second", "0.1 ETH")["number"] == 3 and len(payer.paid()) == 3
 
 

@@ -49,7 +49,7 @@ def test_a_payment_waits_while_the_gateway_lacks_a_field_and_says_what_to_upgrad
     del payer.gateway.refusals["/sign"]
     if amount == "2 ETH":
         payer.office.approve(payer.until("it is in the inbox", lambda: payer.payment("early").get("request")))
-    payer.reaches("early", "sent")
+    payer.is_broadcast("early")
     assert len(payer.paid()) == 1
 
 

@@ -31,7 +31,7 @@ def test_a_released_signer_or_tool_pays_a_list_once(trial, folder, stack, old, r
     with release_of("tool"):
         trial.run(payer.gateway.url, f"{send} --timeout 1 || true")
         payer.office.approve(payer.payment("large")["request"])
-        payer.reaches("large", "sent")
+        payer.is_broadcast("large")
         assert payer.paid() == [ETHER // 2, 2 * ETHER]
         payer.reaches("large", "mined")
         trial.run(payer.gateway.url, send)
@@ -46,7 +46,7 @@ def test_a_new_signer_pays_through_a_released_gateway_and_enclave(folder, stack,
         payer = new_payer(Company(folder / "t", PRODUCTION), folder, stack)
     payer.start().order("small")
     payer.office.approve(payer.order("large", "2 ETH")["request"])
-    payer.reaches("large", "sent")
+    payer.is_broadcast("large")
     assert payer.paid() == [ETHER // 2, 2 * ETHER]
 
 
