@@ -167,6 +167,7 @@ signer_accepts() { curl -sf -o /dev/null -H "Authorization: Bearer $1" http://12
 # Runs inside a sandbox, which supplies the gateway and the node.
 test_signer() {
     local unit=renclave-signer@payouts secrets=/etc/renclave-signer/private/payouts first second pid
+    local state=/var/lib/renclave-signer/payouts
     install -D -m 644 "${RENCLAVE_QUORUM:?}" /etc/renclave-signer/treasury.quorum
     cd /etc/renclave-signer || exit 1
     install -m 600 "${RENCLAVE_CALLER:?}" payouts.pem
@@ -190,6 +191,13 @@ test_signer() {
     systemctl reload "$unit"
     equal "a reload adds a token without a restart" "$pid" \
         "$(soon signer_accepts "$second" && property signer@payouts MainPID)"
+    systemctl stop "$unit"
+    /usr/bin/renclave payments backup "$folder/backup.sqlite" --state "$state" >/dev/null 2>&1
+    rm "$state"/payments.sqlite*
+    cp "$folder/backup.sqlite" "$state/payments.sqlite"
+    systemctl start "$unit"
+    equal "a journal that root restored belongs to the signer again" "$(stat -Lc %u "$state")" \
+        "$(soon signer_accepts "$second" && stat -c %u "$state/payments.sqlite")"
     systemctl stop "$unit"
     rm -rf /etc/renclave-signer /run/renclave-signer /run/renclave-secrets
 }
