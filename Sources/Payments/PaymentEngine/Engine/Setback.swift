@@ -248,15 +248,24 @@ extension SignerError {
             "The ID \((payment.id ?? "").quoted) belongs to another payment: \(amount)to "
                 + "\(payment.summary.recipient ?? "a new contract") from \(account), which is "
                 + "\(payment.state.name.rawValue).",
-            hint: payment.effect.isEmpty
-                ? """
-                that payment was recovered from the audit log, which doesn't record its data, so a retry can't be \
-                compared with it
-                """
-                : "to make another payment, use a new ID; to retry this one, repeat the original request")
+            hint: payment.conflictHint)
     }
 }
 
 extension Payment {
+    fileprivate var conflictHint: String {
+        if effect.isEmpty {
+            return """
+                that payment was recovered from the audit log, which doesn't record its data, so a retry can't be \
+                compared with it
+                """
+        }
+        let correction =
+            StateName.open.contains(state.name)
+            ? "to correct it, cancel it first, and use a new ID once it's cancelled; another payment needs a new ID too"
+            : "a corrected or additional payment needs a new ID"
+        return correction + "; to retry this one, repeat the original request"
+    }
+
     fileprivate var lastSlotText: String { attempts.last.map { "\($0.slot)" } ?? "?" }
 }
