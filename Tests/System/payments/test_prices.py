@@ -79,6 +79,7 @@ def test_a_raise_stays_within_what_approvers_signed_and_asks_no_one(office, paye
     payer.reaches("large", "sent")
     set_base_fee(payer, 100)
     explains(payer, "large", "what approvers have signed")
+    assert "what approvers have signed" in " ".join(payer.tool("show large").stdout.split())
     set_base_fee(payer, 8)
     mined(payer, "large")
     assert payer.node.mined()[0].cap == 12 * GWEI and office.waiting() == []

@@ -163,6 +163,7 @@ def test_a_payment_that_is_approved_during_a_fee_spike_keeps_its_approvals(payer
     payer.node.tip = 3000 * GWEI
     payer.office.approve(request)
     payer.until("it waits for the fee", lambda: payer.payment("large")["reason"] == "fee_too_high")
+    assert "inbox approve" not in " ".join(payer.tool("show large").stdout.split())
     payer.node.tip = 1000 * GWEI
     payer.reaches("large", "sent")
 

@@ -52,7 +52,7 @@ extension InboxPage {
             "\(list.identifier)  list",
             [
                 ("Name", list.name.readableQuote), ("Caller", list.caller),
-                ("Rows", states.joined(separator: ", ")),
+                ("Requests", states.joined(separator: ", ")),
             ])
         guard let reported else {
             return add("The whole list", [("", "Its signer hasn't reported it yet, so it may have more rows.")])

@@ -68,7 +68,7 @@ extension ReportedPayment {
                 continue.
                 """
             let stop = goesOn ? "\(open) To cancel it, run \(cancel)" : nil
-            guard let request = inboxRequest else { return stop }
+            guard needsApproval, let request = inboxRequest else { return stop }
             return (stop.map { "\($0). " } ?? "") + "Approvers run: renclave inbox approve \(request.shellWord)"
         case .stuck where isCancelling:
             return #"Do not pay again until its state is "cancelled", or you could pay twice."#
@@ -96,7 +96,8 @@ extension ReportedPayment {
         }
         add("ID", id?.quoted)
         add("State", state.rawValue)
-        add("", [.sent, .mined, .cancelled].contains(state) && !isCancelling ? nil : "It \(words)")
+        let isRoutine = [.mined, .cancelled].contains(state) || (state == .sent && explanation == nil)
+        add("", isRoutine && !isCancelling ? nil : "It \(words)")
         add("Amount", amount?.asMoney)
         add("To", receiver)
         add("From", "\(from) on \(chain?.description ?? "an unknown chain")")
