@@ -57,7 +57,7 @@ test_install() {
     clean "every user can read its folders" "$(find "$DESTDIR" -mindepth 1 -type d ! -perm 755)"
     clean "the units call the executables in $1" "$(grep -h '^Exec' "$DESTDIR$2"/*{.service,/renclave.conf} \
         "$DESTDIR$1"/lib/renclave/*.conf |
-        grep -vE "^Exec[A-Za-z]*=(-?$1/(bin|lib)/renclave|[-+]*/bin/(sh|mkdir|chmod|cp) |$)")"
+        grep -vE "^Exec[A-Za-z]*=(-?$1/(bin|lib)/renclave|[-+]*/bin/(sh|mkdir|chmod|chown|cp) |$)")"
     clean "make uninstall succeeds without output" "$(scripts/package/install.sh --uninstall 2>&1)"
     clean "it removes all files" "$(find "$DESTDIR" -type f -o -path '*/[a-z]*/renclave' ! -path "$DESTDIR$1")"
 
