@@ -81,6 +81,7 @@ $user = $IsWindows ? '1000:1000' : "$(id -u):$(id -g)"
 $options = @(
     '--rm', '--interactive', '--init', '--pull', 'never', '--log-driver', 'none'
     '--no-healthcheck', '--network', 'host', '--read-only', '--cap-drop', 'ALL', '--security-opt', 'no-new-privileges'
+    '--tmpfs', '/run/renclave-temporary:mode=1777', '--env', 'TMPDIR=/run/renclave-temporary'
     '--ulimit', 'memlock=8388608', '--ulimit', 'core=0', '--user', $user, '--workdir', (ConvertTo-InnerPath $here)
     '--env', "XDG_DATA_HOME=$(ConvertTo-InnerPath $data)", '--env', "XDG_STATE_HOME=$(ConvertTo-InnerPath $state)"
     '--env', 'RENCLAVE_SIGNER_STATE=', '--entrypoint', '/app/bin/renclave'

@@ -45,11 +45,11 @@ def test_a_member_loads_the_image_and_makes_a_sandbox_payment_with_the_releases_
     from_release(guest, """
         inside() { docker run --rm --network none docker-renclave-v2 cat "/app/$1"; }
         for name in renclave renclave-server; do inside share/renclave/$name.policy.json | cmp - $name.policy.json; done
-        dpkg-deb --fsys-tarfile renclave_*.deb | tar -xO ./usr/bin/renclave | cmp - <(inside bin/renclave)
-        rm /usr/local/bin/renclave""")
+        dpkg-deb --fsys-tarfile renclave_*.deb | tar -xO ./usr/bin/renclave | cmp - <(inside bin/renclave)""")
 
 
 def test_an_administrator_starts_a_server_with_the_releases_compose_file(guest):
+    from_release(guest, "rm -f /usr/local/bin/renclave")  # a member's wrapper
     try:
         assert "alice.invitation" in from_release(guest, commands("operating/containers.md", "## The server level"))
     finally:
