@@ -66,7 +66,8 @@ FAULTS = {
         "AtMostOnce", "!isDead(attempt)", "!isDead(attempt) && (attempt.id != nil || attempt.status != .open)"),
     "an attempt is dead before its rival is final": ("AtMostOnce", "id == nil", "true"),
     "the journal drops an attempt without a signature": (
-        "PaymentRows", "payment.attempts.enumerated()", "payment.attempts.filter { $0.id != nil }.enumerated()"),
+        "PaymentChanges", "payment.attempts.enumerated()",
+        "payment.attempts.filter { $0.id != nil }.enumerated()"),
     "twelve blocks count as final": ("EVMSurvey", "finalized.number", "view.head - 11"),
     "a block count stands in while a node has no finalized block": ("EVMSurvey", "!request.hasFinalizedTag", "true"),
     "a receipt becomes final without its block's hash": (
