@@ -21,7 +21,8 @@ QUICK = {"name": "quick", "limit": "100 USD", "window": "10s"}
 TOKENS = SUBJECTS | {"name": "tokens", "chain_ids": [1], "contract": "USD", "method": "transfer(address,uint256)",
                      "max_fee": "1", "budgets": ["quick"]}
 LIMITS = {"ETH": (10 * ETHER, 86_400), "USD": (100 * 10**6, 10)}  # with the window in seconds
-QUESTION = re.compile(r"(to confirm|yes or no|(additional|further) files|Enter to skip|or nothing|count all as spent): $")
+QUESTION = re.compile(
+    r"(to confirm|yes or no|(additional|further) files|Enter to skip|or nothing|count all as spent): $")
 ARE_ALL_GONE = re.compile("Are they all|Are all the other enclaves"
                           "|(Have they all|and any copy of a machine,) been wiped|Are you sure that no copy of")
 
