@@ -82,6 +82,16 @@ struct PaymentSimulationTests {
         try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
     }
 
+    @Test("payments resume once a reorg has freed a suspect nonce that the audit log explains")
+    func freedSuspect() async throws {
+        try await Script<SimulatedEVM>().freeSuspectNonceOfLostJournal()
+    }
+
+    @Test("a reorg doesn't clear a suspect nonce that the audit log doesn't explain")
+    func unloggedSuspect() async throws {
+        try await Script<SimulatedEVM>().freeSuspectNonceThatIsNotLogged()
+    }
+
     @Test("dozens of recovered payments that are bound to their nonces follow each other without a backoff")
     func recoveredRow() async throws {
         try await Script<SimulatedEVM>().resumeRecoveredRow()
