@@ -48,6 +48,7 @@ def test_a_transaction_is_durable_before_its_signature_is_asked_for(payer):
     payer.node.pass_blocks(FINALITY)
     assert payer.start().payment("invoice").get("id") == "invoice"
     assert payer.refusal("invoice")["reason"] == "outcome_unknown" and payer.paid() == [1]
+    assert "may have been paid" in payer.order("invoice", "3 ETH")["hint"]
 
 
 def test_a_signer_that_is_killed_when_an_honest_gateway_has_signed_pays_at_the_repeat(payer):

@@ -260,6 +260,9 @@ extension Payment {
                 compared with it
                 """
         }
+        if state.name == .outcomeUnknown {
+            return "it may have been paid, so find its outcome before you use a new ID for a correction"
+        }
         let correction =
             StateName.open.contains(state.name)
             ? "to correct it, cancel it first, and use a new ID once it's cancelled; another payment needs a new ID too"
