@@ -45,8 +45,7 @@ let plantedFault = Int(CommandLine.arguments[3]) ?? 0
                 case "restoredBackup": try await Script<SimulatedEVM>().restoreBackupWithOutdatedCancellation()
                 case "backupDuringRecovery": try await Script<SimulatedTron>().restoreBackupTakenDuringRecovery()
                 case "freedNonce": try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
-                case "freedSuspect": try await Script<SimulatedEVM>().freeSuspectNonceOfLostJournal()
-                case "unloggedSuspect": try await Script<SimulatedEVM>().freeSuspectNonceThatIsNotLogged()
+                case "freedSuspect": try await Script<SimulatedEVM>().freeSuspectNonce()
                 case "recoveredRow": try await Script<SimulatedEVM>().resumeRecoveredRow()
                 default: try await Simulation<SimulatedEVM>(seed: seed).run()
                 }
@@ -117,9 +116,8 @@ FAULTS_IN_SCRIPTS = {
         "a newer attempt hides an unexplained one": (
             "EVMFamily+Outcomes", "book.hasAttempt(.unexplained, in: $0)", "!book.hasAttempt(.open, in: $0)")},
     "freedSuspect": {
-        "a freed nonce stays suspect": ("EVMFamily+Outcomes", "freed.intersection(loggedSuspects)", "Set<Slot>()")},
-    "unloggedSuspect": {
-        "a reorg clears every suspicion": ("EVMFamily+Outcomes", "stored.logged.contains($0)", "true")},
+        "a suspicion holds up lower nonces": ("NonceLedger", "nonce < lowestSuspect", "false"),
+        "a suspicion lets every ID pass": ("Engine+Paying", "order.id != nil && !isExempt", "false")},
     "recoveredRow": {
         "a signature doesn't wake the payment with the next nonce": (
             "Engine+Signing", "schedule.wake(next.key)", "()")},

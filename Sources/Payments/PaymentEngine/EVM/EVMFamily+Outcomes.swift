@@ -174,18 +174,11 @@ extension EVMFamily {
     }
 
     /// A reorg can undo the transaction that the signer never identified. Its nonce then holds up all later ones.
-    ///
-    /// A suspect nonce that is free gets no receipt while its suspicion keeps lower nonces from being signed again. So
-    /// the suspicion ends if the audit log has another journal's transaction for it, which explains the node's refusal.
     private mutating func findingsOfFreedSlots(_ view: ChainView, _ book: Book<Self>, _ now: Moment) -> [Finding] {
         let used = max(view.count, stored.minedCount, stored.finalCount)
-        let unexplained = book.undecided.filter { $0 >= used && book.hasAttempt(.unexplained, in: $0) }
-        let loggedSuspects = stored.suspects.filter { $0 >= used && stored.logged.contains($0) }
-        let unused = unexplained.union(loggedSuspects)
-        unusedSince = Dictionary(uniqueKeysWithValues: unused.map { ($0, unusedSince[$0] ?? now) })
-        let freed = Set(unusedSince.filter { now.hasReached($0.value.adding(Self.longestLag)) }.keys)
-        stored.suspects.subtract(freed.intersection(loggedSuspects))
-        return freed.intersection(unexplained).sorted().map { slot in
+        let freed = book.undecided.filter { $0 >= used && book.hasAttempt(.unexplained, in: $0) }.sorted()
+        unusedSince = Dictionary(uniqueKeysWithValues: freed.map { ($0, unusedSince[$0] ?? now) })
+        return freed.filter { now.hasReached((unusedSince[$0] ?? now).adding(Self.longestLag)) }.map { slot in
             nextLookups[slot] = nil
             return Finding(slot: slot, status: .open)
         }

@@ -56,7 +56,7 @@ package struct EVMFamily: ChainFamily {
     var lastSurvey: SurveyMark?
     /// Since when the node's chain has ended below a block that it had shown.
     var shorterSince: Moment?
-    /// Since when every survey has shown an unexplained or suspect nonce as unused.
+    /// Since when every survey has shown an unexplained nonce as unused.
     var unusedSince: [Slot: Moment] = [:]
     /// The one that was requested last.
     private(set) var newestReading: AccountReading?

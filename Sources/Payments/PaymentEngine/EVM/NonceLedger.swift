@@ -183,6 +183,16 @@ extension EVMFamily {
         ).marked(as: .unexplainedNonce)
     }
 
+    /// A reorg can free a suspect nonce together with lower ones that only the audit log has. The suspect then gets no
+    /// receipt until those are signed again. That is safe: each was signed for its nonce before, and can be mined only
+    /// on a chain that has nothing in the suspect nonces.
+    package func precedesUnknownTransactions(_ payment: Payment<Self>) -> Bool {
+        guard stored.discrepancy == nil, !hasUnknownInPool, let lowestSuspect = stored.suspects.min(),
+            case .only(let nonce) = payment.permittedSlots, nonce < lowestSuspect
+        else { return false }
+        return payment.attempts.contains { $0.slot == nonce && $0.id != nil }
+    }
+
     package mutating func confirm(
         lacking: LackingTransactions?, by quote: EVMQuote, in book: Book<Self>
     ) throws(SignerError) -> ConfirmationResult {

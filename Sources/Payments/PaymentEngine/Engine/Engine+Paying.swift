@@ -97,7 +97,7 @@ extension Engine {
         _ clearance: Job<Family>.Clearance?
     ) throws(SignerError) {
         let earlier = activePayment
-        try family.requireMatchingChain(forID: order.id != nil)
+        try requireMatchingChain(for: order)
         let goal = Goal.pay(order, earlier: earlier, age: retry.age)
         guard var draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
         while draft.refusedFees < clearance?.refusedFees ?? 0, let cheaper = draft.cheaper { draft = cheaper }
@@ -111,12 +111,17 @@ extension Engine {
         job.stage = .ready(needsDryRun ? .drafted(draft) : .cleared(draft, clearance?.route ?? .toSignature))
     }
 
+    private func requireMatchingChain(for order: Order<Family>) throws(SignerError) {
+        let isExempt = activePayment.map(family.precedesUnknownTransactions) ?? false
+        try family.requireMatchingChain(forID: order.id != nil && !isExempt)
+    }
+
     /// - Returns: the payment as the journal must have it before the request leaves.
     private mutating func beginRequest(
         for draft: Draft<Family>, of order: Order<Family>
     ) throws(SignerError) -> (Job<Family>.Signing, Payment<Family>) {
         // A survey can have ended since the draft was built.
-        try family.requireMatchingChain(forID: order.id != nil)
+        try requireMatchingChain(for: order)
         let earlier = activePayment
         var payment = earlier ?? newPayment(for: order)
         // If the signer crashes now, a first `POST payments` has had no response, so it is not continued.

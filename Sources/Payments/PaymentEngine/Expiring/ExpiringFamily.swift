@@ -255,6 +255,8 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     package func requireMatchingChain(forID hasID: Bool) {}
 
+    package func precedesUnknownTransactions(_ payment: Payment<Self>) -> Bool { false }
+
     package func requireUnused(_ slot: Slot, by quote: ExpiringQuote<Chain>, in book: Book<Self>) {}
 
     package func confirm(

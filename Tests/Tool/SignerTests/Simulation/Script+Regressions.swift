@@ -90,60 +90,44 @@ extension Script where World == SimulatedEVM {
 
     /// A lost journal's transaction takes the nonce of a new payment. A reorg undoes it before its receipt is seen, and
     /// also an earlier one, which must be signed again.
-    func freeSuspectNonceOfLostJournal() async throws {
-        let (first, second, new) = (invoice(of: 1), invoice(of: 2), invoice(of: 4))
+    func freeSuspectNonce() async throws {
+        let (first, second) = (invoice(of: 1), invoice(of: 2, continues: false))
+        let (new, other) = (invoice(of: 4), invoice(of: 5))
         try await pay(first)
         try await pay(second)
+        let lost = Array(chain.signed.values)
         try replaceDisk(withBackup: false)
         chain.pool[1] = nil
         try await beginRecovery()
         try await finishRecovery()
         try await wait(seconds: 20)
-        try await payWithSuspectNonce(new, mining: Array(chain.signed.values))
-        try await reach("the audit log explains the suspect nonce 1", within: 0) {
-            ledger?.suspects == [1] && ledger?.logged.contains(1) == true
-        }
-        try await wait(seconds: 60)
-        try await expect("a suspicion stays while the chain counts its nonce") { ledger?.suspects == [1] }
 
-        undoLastBlock()
-        makesBlocks = true
-        try await reach("nonce 0 needs a new signature, and holds up nonce 1") {
-            try payment(first).state.name == .waiting && chain.head.count == 0 && chain.pool[0] == nil
-        }
-        try await pay(first)
-        try await pay(second)
-        try await expect("all three are mined without a confirmation", within: 120) { simulation.unsettled.isEmpty }
-        try simulation.invoices.checkTotals(on: chain)
-    }
-
-    /// No logged transaction explains why the nonce was used, so what the reorg has undone may be anybody's.
-    func freeSuspectNonceThatIsNotLogged() async throws {
-        try await payWithSuspectNonce(invoice(of: 1), mining: nil)
-        try await reach("nonce 0 is suspect", within: 0) { ledger?.suspects == [0] && ledger?.logged.isEmpty == true }
-        undoLastBlock()
-        try await wait(seconds: 120)
-        try await expect("the suspicion stays") { ledger?.suspects == [0] }
-    }
-
-    private var ledger: NonceLedger? { signer.engine?.family.stored }
-
-    /// A block comes between the signature and the broadcast, and the node has no receipts for it.
-    ///
-    /// - Parameter transactions: nil mines the payment's own.
-    private func payWithSuspectNonce(_ id: String, mining transactions: [ChainTransaction]?) async throws {
+        // The block comes between the signature and the broadcast, and the node has no receipts for it.
         simulation.node.faults.indexLag = 100
         simulation.node.beforeCall = { [gateway, chain] in
-            guard gateway.hasSigned(id), chain.head.count == 0 else { return }
-            chain.mine(atMost: .max, direct: transactions ?? Array(chain.signed.values))
+            if gateway.hasSigned(new), chain.head.count == 0 { chain.mine(atMost: .max, direct: lost) }
         }
-        try await pay(id)
+        try await pay(new)
         simulation.node.beforeCall = {}
-    }
-
-    private func undoLastBlock() {
         chain.reorganize(depth: 1, returnsToPool: false)
         simulation.node.faults.indexLag = 0
+        makesBlocks = true
+        try await wait(seconds: 120)
+        try await reach("the free nonce 1 is still suspect, and nonce 0 needs a new signature", within: 0) {
+            signer.engine?.family.stored.suspects == [1] && chain.head.count == 0 && chain.pool[0] == nil
+        }
+
+        for id in [second, other] { try await pay(id) }
+        try await expect("the IDs that weren't signed for a lower nonce are refused") {
+            try payment(other).refusal?.reason == "needs_confirmation" && gateway.log.count == 3
+        }
+        try await pay(first)
+        try await expect("the suspicion ends without a confirmation", within: 120) {
+            simulation.unsettled == [second] && signer.engine?.family.stored.suspects.isEmpty == true
+        }
+        try await pay(second)
+        try await expect("the ID that has lost its nonce is paid too", within: 60) { simulation.unsettled.isEmpty }
+        try simulation.invoices.checkTotals(on: chain)
     }
 
     /// After a recovery, each payment of a row waits for the nonce before its own, and the first is repeated late.

@@ -82,14 +82,9 @@ struct PaymentSimulationTests {
         try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
     }
 
-    @Test("payments resume once a reorg has freed a suspect nonce that the audit log explains")
+    @Test("after a reorg has freed a suspect nonce, only the IDs with lower nonces are signed again, which clears it")
     func freedSuspect() async throws {
-        try await Script<SimulatedEVM>().freeSuspectNonceOfLostJournal()
-    }
-
-    @Test("a reorg doesn't clear a suspect nonce that the audit log doesn't explain")
-    func unloggedSuspect() async throws {
-        try await Script<SimulatedEVM>().freeSuspectNonceThatIsNotLogged()
+        try await Script<SimulatedEVM>().freeSuspectNonce()
     }
 
     @Test("dozens of recovered payments that are bound to their nonces follow each other without a backoff")
