@@ -45,7 +45,8 @@ let plantedFault = Int(CommandLine.arguments[3]) ?? 0
                 case "restoredBackup": try await Script<SimulatedEVM>().restoreBackupWithOutdatedCancellation()
                 case "backupDuringRecovery": try await Script<SimulatedTron>().restoreBackupTakenDuringRecovery()
                 case "freedNonce": try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
-                case "freedSuspect": try await Script<SimulatedEVM>().freeSuspectNonce()
+                case "freedSuspect": try await Script<SimulatedEVM>().freeLoggedSuspect()
+                case "unloggedSuspect": try await Script<SimulatedEVM>().freeUnloggedSuspect()
                 case "recoveredRow": try await Script<SimulatedEVM>().resumeRecoveredRow()
                 default: try await Simulation<SimulatedEVM>(seed: seed).run()
                 }
@@ -118,6 +119,9 @@ FAULTS_IN_SCRIPTS = {
     "freedSuspect": {
         "a suspicion holds up lower nonces": ("NonceLedger", "nonce < lowestSuspect", "false"),
         "a suspicion lets every ID pass": ("Engine+Paying", "order.id != nil && !isExempt", "false")},
+    "unloggedSuspect": {
+        "a suspicion lets lower nonces pass without the audit log": (
+            "NonceLedger", "stored.suspects.allSatisfy(stored.logged.contains)", "true")},
     "recoveredRow": {
         "a signature doesn't wake the payment with the next nonce": (
             "Engine+Signing", "schedule.wake(next.key)", "()")},

@@ -184,10 +184,11 @@ extension EVMFamily {
     }
 
     /// A reorg can free a suspect nonce together with lower ones that only the audit log has. The suspect then gets no
-    /// receipt until those are signed again. That is safe: each was signed for its nonce before, and can be mined only
-    /// on a chain that has nothing in the suspect nonces.
+    /// receipt until those are signed again. But that also lets the transaction in the suspect nonce be mined again. So
+    /// the audit log must account for that nonce, which is all that ``compare`` asks of a nonce that isn't suspect.
     package func precedesUnknownTransactions(_ payment: Payment<Self>) -> Bool {
         guard stored.discrepancy == nil, !hasUnknownInPool, let lowestSuspect = stored.suspects.min(),
+            stored.suspects.allSatisfy(stored.logged.contains),
             case .only(let nonce) = payment.permittedSlots, nonce < lowestSuspect
         else { return false }
         return payment.attempts.contains { $0.slot == nonce && $0.id != nil }

@@ -90,33 +90,9 @@ extension Script where World == SimulatedEVM {
 
     /// A lost journal's transaction takes the nonce of a new payment. A reorg undoes it before its receipt is seen, and
     /// also an earlier one, which must be signed again.
-    func freeSuspectNonce() async throws {
-        let (first, second) = (invoice(of: 1), invoice(of: 2, continues: false))
-        let (new, other) = (invoice(of: 4), invoice(of: 5))
-        try await pay(first)
-        try await pay(second)
-        let lost = Array(chain.signed.values)
-        try replaceDisk(withBackup: false)
-        chain.pool[1] = nil
-        try await beginRecovery()
-        try await finishRecovery()
-        try await wait(seconds: 20)
-
-        // The block comes between the signature and the broadcast, and the node has no receipts for it.
-        simulation.node.faults.indexLag = 100
-        simulation.node.beforeCall = { [gateway, chain] in
-            if gateway.hasSigned(new), chain.head.count == 0 { chain.mine(atMost: .max, direct: lost) }
-        }
-        try await pay(new)
-        simulation.node.beforeCall = {}
-        chain.reorganize(depth: 1, returnsToPool: false)
-        simulation.node.faults.indexLag = 0
-        makesBlocks = true
-        try await wait(seconds: 120)
-        try await reach("the free nonce 1 is still suspect, and nonce 0 needs a new signature", within: 0) {
-            signer.engine?.family.stored.suspects == [1] && chain.head.count == 0 && chain.pool[0] == nil
-        }
-
+    func freeLoggedSuspect() async throws {
+        let (first, second, other) = (invoice(of: 1), invoice(of: 2, continues: false), invoice(of: 5))
+        try await freeSuspectNonce(afterLosing: [first, second])
         for id in [second, other] { try await pay(id) }
         try await expect("the IDs that weren't signed for a lower nonce are refused") {
             try payment(other).refusal?.reason == "needs_confirmation" && gateway.log.count == 3
@@ -128,6 +104,44 @@ extension Script where World == SimulatedEVM {
         try await pay(second)
         try await expect("the ID that has lost its nonce is paid too", within: 60) { simulation.unsettled.isEmpty }
         try simulation.invoices.checkTotals(on: chain)
+    }
+
+    /// The audit log has no other transaction for the suspect nonce, so the one that was undone may pay any ID.
+    func freeUnloggedSuspect() async throws {
+        let first = invoice(of: 1)
+        try await freeSuspectNonce(afterLosing: [first])
+        try await pay(first)
+        try await wait(seconds: 120)
+        try await expect("the lower nonce isn't signed again") {
+            try payment(first).refusal?.reason == "needs_confirmation" && gateway.log.count == 2
+        }
+    }
+
+    /// Loses the journal that has sent these, and makes a new payment with nonce 1.
+    private func freeSuspectNonce(afterLosing ids: [String]) async throws {
+        for id in ids { try await pay(id) }
+        let (lost, new) = (Array(chain.signed.values), invoice(of: 4))
+        try replaceDisk(withBackup: false)
+        chain.pool[1] = nil
+        try await beginRecovery()
+        try await finishRecovery()
+        try await wait(seconds: 20)
+
+        // The block comes between the signature and the broadcast, and the node has no receipts for it.
+        simulation.node.faults.indexLag = 100
+        simulation.node.beforeCall = { [gateway, chain] in
+            guard gateway.hasSigned(new), chain.head.count == 0 else { return }
+            chain.mine(atMost: .max, direct: lost + chain.signed.values)
+        }
+        try await pay(new)
+        simulation.node.beforeCall = {}
+        chain.reorganize(depth: 1, returnsToPool: false)
+        simulation.node.faults.indexLag = 0
+        makesBlocks = true
+        try await wait(seconds: 120)
+        try await reach("the free nonce 1 is still suspect, and nonce 0 needs a new signature", within: 0) {
+            signer.engine?.family.stored.suspects == [1] && chain.head.count == 0 && chain.pool[0] == nil
+        }
     }
 
     /// After a recovery, each payment of a row waits for the nonce before its own, and the first is repeated late.

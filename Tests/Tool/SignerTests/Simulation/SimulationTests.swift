@@ -82,9 +82,14 @@ struct PaymentSimulationTests {
         try await Script<SimulatedEVM>().freeNonceUnderNewerAttempt()
     }
 
-    @Test("after a reorg has freed a suspect nonce, only the IDs with lower nonces are signed again, which clears it")
+    @Test("if a reorg frees a suspect nonce that the audit log accounts for, only lower nonces are signed again")
     func freedSuspect() async throws {
-        try await Script<SimulatedEVM>().freeSuspectNonce()
+        try await Script<SimulatedEVM>().freeLoggedSuspect()
+    }
+
+    @Test("if the audit log doesn't account for that nonce, no ID is signed")
+    func unloggedSuspect() async throws {
+        try await Script<SimulatedEVM>().freeUnloggedSuspect()
     }
 
     @Test("dozens of recovered payments that are bound to their nonces follow each other without a backoff")
