@@ -95,8 +95,9 @@ class Release:
                 process.kill()
 
     def information(self, pod):
-        """It is empty while the gateway or its enclave is down."""
-        if self.get(f"pods/{pod}").get("status", {}).get("phase") != "Running":
+        """It is empty while the pod doesn't exist, or the gateway or its enclave is down."""
+        phases = {each["metadata"]["name"]: each["status"].get("phase") for each in self.get("pods")["items"]}
+        if phases.get(pod) != "Running":
             return {}
         with self.port_of(pod) as port:
             status, _, body = ask(port, "GET", "/enclave/info", None, {"Authorization": f"Bearer {self.token()}"})
