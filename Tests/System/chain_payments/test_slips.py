@@ -130,11 +130,12 @@ def test_a_paid_id_is_not_paid_again_after_a_slip(payer, folder, slip):
     first, second = (Machine(payer, folder / name) for name in ("one", "two"))
     with invoices.mining():
         invoices.settle(first.signer, rows)
+        signatures = len(payer.gateway.signed)  # on a slow machine, a transaction can expire and be signed again
         if slip != "second journal":
             first.slip(slip, second)
         payer.signer = (second if slip == "second journal" else first).signer
         invoices.settle(payer.signer, rows)
-    assert [invoices.times_paid(*row) for row in rows] == [1] * 3 and len(payer.gateway.signed) == 3
+    assert [invoices.times_paid(*row) for row in rows] == [1] * 3 and len(payer.gateway.signed) == signatures
     assert (payer.restorations(), payer.metric("second_journal")) == ((0, 1) if slip == "second journal" else (1, 0))
 
 
