@@ -121,7 +121,7 @@ FAULTS_IN_SCRIPTS = {
         "a suspicion lets every ID pass": ("Engine+Paying", "order.id != nil && !isExempt", "false")},
     "unloggedSuspect": {
         "a suspicion lets lower nonces pass without the audit log": (
-            "NonceLedger", "stored.suspects.allSatisfy(stored.logged.contains)", "true")},
+            "NonceLedger", "isLogged($0, in: book)", "true")},
     "recoveredRow": {
         "a signature doesn't wake the payment with the next nonce": (
             "Engine+Signing", "schedule.wake(next.key)", "()")},
@@ -183,7 +183,8 @@ def with_faults(texts):
 def test_payments_are_mined_at_most_once_with_true_states_and_settle(program, chain, payments):
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         firsts = range(0, payments // PAYMENTS_PER_SEED, 50)
-        assert "".join(pool.map(lambda first: violation(program, first, first + 50, chain=chain), firsts)) == ""
+        found = "".join(pool.map(lambda first: violation(program, first, first + 50, chain=chain), firsts))
+    assert not found, found  # pytest would shorten a comparison to the first seed
 
 
 def test_no_rejected_id_is_mined_without_new_approvals(program):

@@ -186,12 +186,17 @@ extension EVMFamily {
     /// A reorg can free a suspect nonce together with lower ones that only the audit log has. The suspect then gets no
     /// receipt until those are signed again. But that also lets the transaction in the suspect nonce be mined again. So
     /// the audit log must account for that nonce, which is all that ``compare`` asks of a nonce that isn't suspect.
-    package func precedesUnknownTransactions(_ payment: Payment<Self>) -> Bool {
+    package func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool {
         guard stored.discrepancy == nil, !hasUnknownInPool, let lowestSuspect = stored.suspects.min(),
-            stored.suspects.allSatisfy(stored.logged.contains),
+            stored.suspects.allSatisfy({ isLogged($0, in: book) }),
             case .only(let nonce) = payment.permittedSlots, nonce < lowestSuspect
         else { return false }
         return payment.attempts.contains { $0.slot == nonce && $0.id != nil }
+    }
+
+    /// The ledger forgets a logged nonce once a later one was mined, but the book keeps its transaction.
+    private func isLogged(_ nonce: Slot, in book: Book<Self>) -> Bool {
+        stored.logged.contains(nonce) || book.occupants(of: nonce).contains { !$0.attempt.isSent }
     }
 
     package mutating func confirm(

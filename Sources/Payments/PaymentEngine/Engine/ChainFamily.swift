@@ -70,7 +70,7 @@ package protocol ChainFamily: ChainTypes {
     /// Throws if the journal doesn't fit the chain well enough for a payment.
     func requireMatchingChain(forID hasID: Bool) throws(SignerError)
     /// Whether the payment may be signed again although the journal may not know every ID that was paid.
-    func precedesUnknownTransactions(_ payment: Payment<Self>) -> Bool
+    func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool
     /// Throws unless the quote shows that no transaction has taken the slot, so far.
     func requireUnused(_ slot: Slot, by quote: Quote, in book: Book<Self>) throws(SignerError)
     /// Takes note that the book has new attempts from the audit log, and of the slots that the log accounts for.

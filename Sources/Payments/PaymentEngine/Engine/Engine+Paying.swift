@@ -112,7 +112,7 @@ extension Engine {
     }
 
     private func requireMatchingChain(for order: Order<Family>) throws(SignerError) {
-        let isExempt = activePayment.map(family.precedesUnknownTransactions) ?? false
+        let isExempt = activePayment.map { family.precedesUnknownTransactions($0, in: book) } ?? false
         try family.requireMatchingChain(forID: order.id != nil && !isExempt)
     }
 

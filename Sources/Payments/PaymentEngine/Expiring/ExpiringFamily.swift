@@ -255,7 +255,7 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     package func requireMatchingChain(forID hasID: Bool) {}
 
-    package func precedesUnknownTransactions(_ payment: Payment<Self>) -> Bool { false }
+    package func precedesUnknownTransactions(_ payment: Payment<Self>, in book: Book<Self>) -> Bool { false }
 
     package func requireUnused(_ slot: Slot, by quote: ExpiringQuote<Chain>, in book: Book<Self>) {}
 
