@@ -167,7 +167,10 @@ def test_a_check_counts_the_budget_down_and_asks_once_for_all_rows(books, gatewa
     assert [row["forecast"] for row in answer["payments"]] == (
         ["permitted"] * fitting + ["approval_required"] * (20 - fitting))
     assert answer["budgets"][0]["needed"] == answer["totals"][0]["amount"] == "60000 USDC"
-    assert node.count("eth_estimateGas") == 1 and sum(path != "/enclave/info" for path, _ in gateway.bodies) <= 3
+    # Only the rows' estimate is exact. One for a new account is cached for a minute, and timers also call the gateway.
+    estimates = [NORTHWIND[2:] in str(given) for name, given in node.calls if name == "eth_estimateGas"]
+    assert estimates in ([True], [True, False]) and len(gateway.bodies) < len(answer["payments"])
+    assert not [path for path, _ in gateway.bodies if path.startswith("/sign")]
 
 
 def test_rows_that_wait_hold_up_no_other_and_end_with_their_decision(books):

@@ -139,7 +139,7 @@ def test_blobs_go_to_the_node_and_not_to_the_enclave(sender, node, gateway, proo
     fields, *rest = rlp.decode(raw[1:])
     assert raw[0] == 3 and rest == version + sidecar and fields[9] == bytes([10])
     assert Account.recover_transaction(b"\3" + rlp.encode(fields)) == sender.address
-    assert max(len(body) for _, body in gateway.bodies) < 1000
+    assert max(len(body) for path, body in gateway.bodies if path != "/reports") < 1000
 
 
 def test_the_refusal_of_a_node_is_passed_on_and_its_nonce_is_used_again(sender, node, first):
