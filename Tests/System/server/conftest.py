@@ -4,6 +4,7 @@
 
 import contextlib
 import shutil
+import time
 
 import pytest
 import servers
@@ -30,5 +31,7 @@ def team(once, folder, stack):
         with contextlib.ExitStack() as stack:
             Team(folder, stack).create_key()
 
-    shutil.copytree(once("team", found), folder, dirs_exist_ok=True)
+    # A server doesn't unlock itself from state that is an hour old, so a slow run needs a new ceremony.
+    half_hour = int(time.time()) // 1800
+    shutil.copytree(once(f"team-{half_hour}", found), folder, dirs_exist_ok=True)
     return Team(folder, stack)
