@@ -58,11 +58,16 @@ class HostileGateway(JSONServer):
     """Passes calls on to an instance. changes[path](answer) replaces an answer, and refusals[path] the call."""
 
     HEADERS = ("Authorization", "Renclave-Position")
+    TIMED = ("/reports", "/enclave/info", "/rules", "/budgets", "/audit/")
     hides_log = False
 
     def __init__(self, instance):
         super().__init__()
         self.instance, self.changes, self.refusals, self.bodies = instance, {}, {}, []
+
+    def untimed(self):
+        """`bodies` without the paths that a signer with a node also calls on timers."""
+        return [(path, body) for path, body in self.bodies if not path.startswith(self.TIMED)]
 
     def answer(self, method, path, headers, body):
         self.bodies.append((path, body))

@@ -167,10 +167,12 @@ def test_a_check_counts_the_budget_down_and_asks_once_for_all_rows(books, gatewa
     assert [row["forecast"] for row in answer["payments"]] == (
         ["permitted"] * fitting + ["approval_required"] * (20 - fitting))
     assert answer["budgets"][0]["needed"] == answer["totals"][0]["amount"] == "60000 USDC"
-    # Only the rows' estimate is exact. One for a new account is cached for a minute, and timers also call the gateway.
+    # A second estimate, for a new account, is cached for a minute.
     estimates = [NORTHWIND[2:] in str(given) for name, given in node.calls if name == "eth_estimateGas"]
-    assert estimates in ([True], [True, False]) and len(gateway.bodies) < len(answer["payments"])
-    assert not [path for path, _ in gateway.bodies if path.startswith("/sign")]
+    assert estimates in ([True], [True, False]) and not gateway.untimed()
+    # The check reads each once, and the timers for balances and health may do so too.
+    for read in "/rules", "/budgets":
+        assert sum(path.startswith(read) for path, _ in gateway.bodies) <= 3
 
 
 def test_rows_that_wait_hold_up_no_other_and_end_with_their_decision(books):

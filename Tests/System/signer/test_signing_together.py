@@ -28,13 +28,8 @@ def messages(signer, count=2):
     return [("eth_sign", signer.address, f"message {number}") for number in range(count)]
 
 
-def signing_calls(gateway):
-    """A signer with a node also reports, probes and reads the audit log, at times of its own."""
-    return [(path, body) for path, body in gateway.bodies if path.startswith("/sign")]
-
-
 def paths(gateway):
-    return [path for path, _ in signing_calls(gateway)]
+    return [path for path, _ in gateway.bodies]
 
 
 def test_each_call_gets_what_it_would_get_alone(signer, gateway):
@@ -66,7 +61,7 @@ def test_a_transaction_that_is_sent_keeps_its_place(sender, node, gateway):
     send = "eth_sendTransaction", {"from": sender.address, "to": ANN, "value": "0x1"}
     first = node.eth.get_transaction_count(sender.address)
     results = batch(sender, *messages(sender), send, send, *messages(sender))
-    assert paths(gateway) == ["/sign/batch", "/sign", "/sign", "/sign/batch"]
+    assert [path for path, _ in gateway.untimed()] == ["/sign/batch", "/sign", "/sign", "/sign/batch"]
     assert [node.eth.get_transaction(each).nonce for each in results[2:4]] == [first, first + 1]
 
 
@@ -108,7 +103,7 @@ def test_the_proxy_signs_a_batch_with_its_wallet_and_on_its_chain(bench, sender,
     assert status == 200 and [(each["status"], each.get("reason")) for each in results] == [
         (400, "bad_chain_id"), (200, None), (400, "unknown_field"), (403, "not_permitted"), (200, None)]
     assert results[1]["address"] == sender.address != results[4]["address"] and "Address" not in json.dumps(answer)
-    (_, body), = signing_calls(gateway)
+    (_, body), = gateway.untimed()
     assert len(json.loads(body)["requests"]) == 3
     bench.trial.run("", f"renclave audit verify first.jsonl --receipt '{json.dumps(answer['receipt'])}'")
     _, answer = sender.ask("sign/batch", {"requests": [payment()]} | other)
