@@ -48,7 +48,8 @@ final class LogFence: Sendable {
             try await audit.written(nil, on: loops.any()).get()
             return .refusing(refusal)
         } catch {
-            return .refusing(error)
+            // If the file is writable, the enclave didn't give its entries, as just after this gateway has started.
+            return .refusing(audit.isWritable ? EnclaveCallError.unavailable : error)
         }
     }
 }

@@ -13,7 +13,7 @@ import tempfile
 import pytest
 from audit_chain import verified_entries
 from calls import SMALL, entries, payment
-from instances import wait_until
+from instances import ask, wait_until
 from needs import needs_root
 
 VERIFY = "renclave audit verify first.jsonl"
@@ -39,6 +39,17 @@ def test_no_signature_leaves_while_the_disk_is_full_and_the_log_is_whole_afterwa
     resource.prlimit(gateway, resource.RLIMIT_FSIZE, before)
     wait_until("it signs again", lambda: caller.ask("/sign", payment())[0] == 200, 0.05)
     trial.run(instance.url, f"{VERIFY} --head")
+
+
+def test_a_signer_that_must_read_the_log_is_not_told_that_the_log_has_failed_when_the_enclave_is_away(instance, caller):
+    def reason():
+        body = json.dumps(caller.source | payment())
+        headers = caller.headers("/sign", body) | {"Renclave-Position": f"ethereum 0x{'00' * 20} unread"}
+        return json.loads(ask(instance.port, "POST", "/sign", body, headers)[2])["reason"]
+
+    assert reason() == "log_unread"
+    instance.kill("enclave")
+    assert reason() == "enclave_unavailable"
 
 
 @contextlib.contextmanager
