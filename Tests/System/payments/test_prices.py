@@ -156,7 +156,8 @@ def test_a_read_is_repeated_after_a_passing_failure_but_a_broadcast_is_not(payer
     payer.node.faults[SEND] = raising(failure)
     assert payer.refusal(None, 2)["reason"] == "outcome_unknown"
     made = payer.node.calls
-    assert made[made.index("eth_getTransactionByHash") - 2] != SEND
+    # Each payment was broadcast once before the signer asked for the second. Its watch can call at any time between.
+    assert made[:made.index("eth_getTransactionByHash")].count(SEND) == 2
 
 
 def test_a_host_name_that_geth_does_not_list_is_named_as_the_cause(payer):
