@@ -5,7 +5,6 @@
 import collections
 import datetime
 import json
-import math
 import struct
 import time
 
@@ -63,8 +62,6 @@ def play_month(business):
 
 def test_the_statement_of_a_month_equals_the_chain_to_the_last_unit(business):
     ledger = business.ledger
-    if ledger.network == "ethereum":
-        ledger.node.kept_states = math.inf  # it mines by the clock, so a slow machine makes the month longer
     assert business.reconcile("--state state.json")["result"] == "clean"
     # The Tron mock's blocks are ahead of the clock, and the period begins with the last one that was checked.
     start = json.loads((business.trial.home / "state.json").read_text())["chains"][0]["time_ms"]

@@ -94,11 +94,12 @@ class GethNode(JSONServer):
             return [receipt.transaction for block in self.chain.blocks for receipt in block.receipts]
 
     @contextlib.contextmanager
-    def mining(self, seconds: float) -> Iterator[None]:
-        """A thread makes blocks at this interval."""
+    def mining(self, seconds: float, on_demand: bool = False) -> Iterator[None]:
+        """A thread makes blocks at this interval; on demand, only until all transactions are final."""
         def mine() -> None:
             while not ended.wait(seconds):
-                self.mine()
+                if not on_demand or self._needs_block():
+                    self.mine()
 
         ended, thread = threading.Event(), threading.Thread(target=mine)
         thread.start()
@@ -107,6 +108,11 @@ class GethNode(JSONServer):
         finally:
             ended.set()
             thread.join()
+
+    def _needs_block(self) -> bool:
+        with self.lock:
+            unfinalized = self.chain.blocks[self.chain.finalized + 1:]
+            return bool(self.pool.executable()) or any(block.receipts for block in unfinalized)
 
     def answer(self, _method: str, _path: str, headers: Any, body: bytes) -> tuple[int, bytes]:
         calls, self.last_headers = json.loads(body), headers

@@ -99,7 +99,8 @@ class EVM(Ledger):
         self.node.pass_blocks(FINALITY)
 
     def mining(self):
-        return self.node.mining(0.05)
+        """On demand, because otherwise a slow command would outlast the states that the node keeps."""
+        return self.node.mining(0.05, on_demand=True)
 
     def count(self):
         return len(self.node.mined())
