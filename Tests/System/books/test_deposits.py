@@ -15,6 +15,7 @@ from eth_account import Account
 from evm import DOLLAR
 from geth_pool import NO_FUNDS, Refusal
 from instances import ROOT, wait_until
+from payer import TOKEN
 from run_length import run_length
 from signer_process import running_signer
 
@@ -142,6 +143,29 @@ def test_a_move_that_the_node_refuses_for_an_unknown_fee_is_topped_up_by_the_nex
     assert "Run the command again" in on_evm.sweep("--data 1", code=1)["1"]["error"]
     result = on_evm.sweep("--data 1")["1"]
     assert result["top_up"]["id"].endswith(":gas2") and ledger.dollars(on_evm.hot) == 250 * DOLLAR
+
+
+@pytest.mark.parametrize("method", ["eth_call", "eth_estimateGas"], ids=["its balance", "its fee"])
+def test_a_stuck_move_that_is_mined_while_the_sweep_reads_the_wallet_is_reported_as_swept(on_evm, method):
+    ledger, node, deposit = on_evm.ledger, on_evm.ledger.node, on_evm.deposit_address(1)
+    ledger.deposit(on_evm.hot, coins=1)
+    ledger.deposit(deposit, dollars=250)
+
+    def refuse_move(transaction):
+        if transaction.to == TOKEN.lower():
+            raise Refusal(NO_FUNDS)
+
+    def mine_move_first(parameters):
+        with node.lock:
+            if ledger.coins(deposit) > first_top_up and move not in node.mined():
+                node.mine(move)
+            return node.honest(method, parameters)
+
+    node.pool._require_funds = refuse_move
+    on_evm.sweep("--data 1", code=1)
+    move, first_top_up = node.offered[-1], ledger.coins(deposit)
+    node.faults[method] = mine_move_first
+    assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and ledger.dollars(on_evm.hot) == 250 * DOLLAR
 
 
 @pytest.mark.random

@@ -6,6 +6,7 @@ import Contract
 import GatewayAccess
 import Intent
 import NodeAccess
+import NodeCache
 import PaymentEngine
 import PaymentLists
 import QuotedText
@@ -169,7 +170,7 @@ struct DepositSweep: Sendable {
                 again.\(wayToCancel)
                 """)
         }
-        plan.move = try result.move.map { try Self.recorded($0, in: route.asset) }
+        plan.move = try result.move.map { try SweepPlan.Recorded($0, in: route.asset) }
         guard !plan.isCoin, plan.move.map({ [.needsRequest, .lacksCoins].contains($0.stage) }) ?? true else { return }
         // Showing a final payment costs the signer a call to the node.
         if result.topUp?.isFinal == false { result.topUp = try await route.funder.find(topUpID(topUpCount)) }
@@ -177,7 +178,7 @@ struct DepositSweep: Sendable {
             topUpCount += 1
             result.topUp = next
         }
-        plan.topUp = try result.topUp.map { try Self.recorded($0, in: route.names.coin) }
+        plan.topUp = try result.topUp.map { try SweepPlan.Recorded($0, in: route.names.coin) }
     }
 
     /// The last sweep, or the one after it if that is final. The numbers have no gaps, so it bisects.
@@ -196,28 +197,16 @@ struct DepositSweep: Sendable {
             last = try await route.mover.show(moveID(known))
             if isUpToDate { break }
         }
-        return Self.isOver(last) ? known + 1 : known
+        return last.isOver ? known + 1 : known
     }
 
-    /// A payment that was cancelled before its signature becomes final only when the next one takes its nonce.
-    private static func isOver(_ payment: ReportedPayment) -> Bool { payment.isFinal || payment.state == .cancelled }
-
-    private static func recorded(_ payment: ReportedPayment, in asset: Currency) throws -> SweepPlan.Recorded {
-        guard payment.symbol == asset.symbol, let quantity = payment.quantity,
-            let amount = Amount(quantity, decimals: asset.decimals)
-        else { throw CommandFailure.failed("The journal already has a different payment with this sweep's ID.") }
-        let lacksFunds = payment.lacksFunds
-        let stage: SweepPlan.Recorded.Stage =
-            switch payment.state {
-            case .mined: .mined
-            case .waiting where payment.goesOn && lacksFunds, .stuck where lacksFunds && !payment.hasExpiredTooOften:
-                .lacksCoins
-            case .waiting: payment.goesOn ? .underWay : .needsRequest
-            case .sent, .stuck: payment.hasExpiredTooOften ? .needsRequest : .underWay
-            case .rejected: .needsRequest
-            case .failed, .replaced, .cancelled, .outcomeUnknown: .ended
-            }
-        return SweepPlan.Recorded(stage: stage, amount: amount, isFinal: isOver(payment))
+    /// The signer retries a move by itself, so that may have just been mined.
+    private mutating func isDecidedAfterSurvey() async throws -> Bool {
+        guard plan.move != nil else { return false }
+        try await Task.sleep(for: .sameSurvey) // or the survey could reuse a head from before that block
+        _ = try await route.chain.lookUpMore(for: payer)
+        try await readJournal()
+        return plan.stepWithoutBalances != nil
     }
 
     // MARK: The claim
@@ -295,11 +284,7 @@ struct DepositSweep: Sendable {
     /// nil if there is nothing left to price.
     private mutating func readWallet() async throws -> Reading? {
         try await readDeposit()
-        if let move = plan.move, deposit < move.amount {
-            // The signer retries by itself, so the move may have just been mined.
-            try await readJournal()
-            guard plan.stepWithoutBalances == nil else { return nil }
-        }
+        if let move = plan.move, deposit < move.amount, try await isDecidedAfterSurvey() { return nil }
         guard plan.isWorthSweeping(deposit) else { return nil }
         if route.order.confirmsJournal { try await route.confirm(payer) }
         // No coins go to a deposit from which this signer may not send.
@@ -307,7 +292,13 @@ struct DepositSweep: Sendable {
         let coins = plan.isCoin ? deposit : try await readCoins()
         // A node refuses to estimate a payment of all coins, because that leaves none for the fee.
         let transfer = try await route.transfer(of: plan.isCoin ? Amount(1) : rank.size, from: payer)
-        let reserve = try await transfer.reserve()
+        let reserve: FeeReserve
+        do {
+            reserve = try await transfer.reserve()
+        } catch {
+            guard try await isDecidedAfterSurvey() else { throw error }
+            return nil
+        }
         let step = plan.step(deposit: deposit, coins: coins, reserve: reserve.usual, least: reserve.least)
         return Reading(step: step, coins: coins, reserve: reserve, transfer: transfer)
     }
