@@ -13,9 +13,10 @@ from calls import entries
 from embit import bip32, bip39
 from eth_account import Account
 from evm import DOLLAR
+from geth_node import HTTPFailure
 from geth_pool import NO_FUNDS, Refusal
 from instances import ROOT, wait_until
-from payer import TOKEN
+from payer import TOKEN, raising
 from run_length import run_length
 from signer_process import running_signer
 
@@ -145,27 +146,43 @@ def test_a_move_that_the_node_refuses_for_an_unknown_fee_is_topped_up_by_the_nex
     assert result["top_up"]["id"].endswith(":gas2") and ledger.dollars(on_evm.hot) == 250 * DOLLAR
 
 
-@pytest.mark.parametrize("method", ["eth_call", "eth_estimateGas"], ids=["its balance", "its fee"])
-def test_a_stuck_move_that_is_mined_while_the_sweep_reads_the_wallet_is_reported_as_swept(on_evm, method):
-    ledger, node, deposit = on_evm.ledger, on_evm.ledger.node, on_evm.deposit_address(1)
-    ledger.deposit(on_evm.hot, coins=1)
-    ledger.deposit(deposit, dollars=250)
-
+def stuck_move(business):
+    """The node refuses it, whatever gas the deposit has."""
     def refuse_move(transaction):
         if transaction.to == TOKEN.lower():
             raise Refusal(NO_FUNDS)
 
+    ledger = business.ledger
+    ledger.deposit(business.hot, coins=1)
+    ledger.deposit(business.deposit_address(1), dollars=250)
+    ledger.node.pool._require_funds = refuse_move
+    business.sweep("--data 1", code=1)
+    return ledger.node.offered[-1]
+
+
+@pytest.mark.parametrize("method", ["eth_call", "eth_estimateGas"], ids=["its balance", "its fee"])
+def test_a_stuck_move_that_is_mined_while_the_sweep_reads_the_wallet_is_reported_as_swept(on_evm, method):
     def mine_move_first(parameters):
         with node.lock:
             if ledger.coins(deposit) > first_top_up and move not in node.mined():
                 node.mine(move)
             return node.honest(method, parameters)
 
-    node.pool._require_funds = refuse_move
-    on_evm.sweep("--data 1", code=1)
-    move, first_top_up = node.offered[-1], ledger.coins(deposit)
+    ledger, node, deposit = on_evm.ledger, on_evm.ledger.node, on_evm.deposit_address(1)
+    move, first_top_up = stuck_move(on_evm), ledger.coins(deposit)
     node.faults[method] = mine_move_first
     assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and ledger.dollars(on_evm.hot) == 250 * DOLLAR
+
+
+def test_a_stuck_move_that_would_revert_is_reported_so_even_if_the_next_survey_fails(on_evm):
+    def revert(_):
+        node.faults["eth_getTransactionCount"] = raising(HTTPFailure(502))
+        raise Refusal("execution reverted", 3)
+
+    node = on_evm.ledger.node
+    stuck_move(on_evm)
+    node.faults["eth_estimateGas"] = revert
+    assert "the transfer reverts" in on_evm.sweep("--data 1", code=1)["1"]["error"]
 
 
 @pytest.mark.random

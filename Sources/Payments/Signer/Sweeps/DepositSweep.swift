@@ -201,12 +201,11 @@ struct DepositSweep: Sendable {
     }
 
     /// The signer retries a move by itself, so that may have just been mined.
-    private mutating func isDecidedAfterSurvey() async throws -> Bool {
-        guard plan.move != nil else { return false }
+    private mutating func readJournalAfterSurvey() async throws {
         try await Task.sleep(for: .sameSurvey) // or the survey could reuse a head from before that block
-        _ = try await route.chain.lookUpMore(for: payer)
+        // A survey that fails keeps what it has found, and its error would hide the one that led here.
+        _ = try? await route.chain.lookUpMore(for: payer)
         try await readJournal()
-        return plan.stepWithoutBalances != nil
     }
 
     // MARK: The claim
@@ -284,7 +283,10 @@ struct DepositSweep: Sendable {
     /// nil if there is nothing left to price.
     private mutating func readWallet() async throws -> Reading? {
         try await readDeposit()
-        if let move = plan.move, deposit < move.amount, try await isDecidedAfterSurvey() { return nil }
+        if let move = plan.move, deposit < move.amount {
+            try await readJournalAfterSurvey()
+            guard plan.stepWithoutBalances == nil else { return nil }
+        }
         guard plan.isWorthSweeping(deposit) else { return nil }
         if route.order.confirmsJournal { try await route.confirm(payer) }
         // No coins go to a deposit from which this signer may not send.
@@ -295,8 +297,9 @@ struct DepositSweep: Sendable {
         let reserve: FeeReserve
         do {
             reserve = try await transfer.reserve()
-        } catch {
-            guard try await isDecidedAfterSurvey() else { throw error }
+        } catch let error where plan.move != nil && (error as? any NodeDelay)?.nodePause == nil {
+            try await readJournalAfterSurvey()
+            guard plan.move?.stage == .mined else { throw error }
             return nil
         }
         let step = plan.step(deposit: deposit, coins: coins, reserve: reserve.usual, least: reserve.least)
