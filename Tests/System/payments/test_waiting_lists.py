@@ -27,11 +27,12 @@ def test_a_waiting_list_is_summarized_reported_and_cancelled_during_a_freeze(off
     payer.order("shared", "3000 USD", "Ben")
     with payer.node.mining(0.05):
         waiting = run(payer, f"{send} --timeout 0", 1)
-        found = payer.until("the fee is reported", lambda: "'fee'" in str(each := report(payer)) and each)
+        found = payer.until("the fee and all 13 open payments are reported",
+                            lambda: "'fee'" in str(each := report(payer)) and each["open"]["count"] == 13 and each)
     assert re.match(r"12 payments are waiting for approval\. .* approve --list 'May run-\w{6}'\n", waiting.stdout)
     assert waiting.stderr.count("Approvers run") == 1
     assert re.search("^Within limits +1 payment, for 1 USD$", waiting.stderr, re.MULTILINE), waiting.stderr
-    assert (found["open"]["count"], found["open"]["totals"][0]["amount"]) == (13, "27066 USD")
+    assert found["open"]["totals"][0]["amount"] == "27066 USD"
 
     run(payer, "freeze --as carol --yes")
     shown = run(payer, "unfreeze --as alice --yes").stderr
