@@ -14,6 +14,7 @@ import urllib.parse
 
 from instances import PATIENCE, Failure, ask, free_port, wait_until
 from needs import find_tool, lacks_tool
+from selenium.common.exceptions import StaleElementReferenceException
 from selenium.webdriver import ActionChains, Chrome, ChromeOptions, ChromeService, Keys
 
 # It resolves only localhost, and calls no service of its makers.
@@ -88,7 +89,14 @@ class Browser:
         return self.driver.find_element("css selector", what)
 
     def click(self, what):
-        self.find(what).click()
+        """If the page is drawn again before the click, the driver doesn't click, so the new element is looked up."""
+        def has_clicked():
+            with contextlib.suppress(StaleElementReferenceException):
+                self.find(what).click()
+                return True
+            return False
+
+        self.wait(f"{what} is clicked", has_clicked)
 
     def view(self, name, subject=""):
         """Follow a link to a view. It is loaded again if it is open."""
