@@ -3,12 +3,14 @@
 """Reconciliation on a node that keeps only its last 128 states."""
 
 import json
+import time
 
 import pytest
 from bookkeeping import PAYOUTS, found, fund
 from evm import DOLLAR
 from geth_pool import Refusal
 from http_double import JSONServer
+from instances import wait_until
 
 HOURLY, THIEF = "--state state.json", b"\6" * 32
 
@@ -81,8 +83,7 @@ def test_a_month_stays_explained_when_a_used_key_is_imported_later(on_evm):
     fund(on_evm)
     ledger.deposit(ledger.address_of(key), dollars=50, coins=ledger.float)
     earlier = ledger.pay(key, ledger.address_of(THIEF), DOLLAR)
-    for block in ledger.node.chain.blocks:
-        block.time -= 1
+    wait_until("that block's second is over", lambda: time.time() >= ledger.node.chain.head.time + 1)
     on_evm.run(f"echo {key.hex()} | renclave wallet import old.wallet --key-file - --chain ethereum {PAYOUTS}; "
                "renclave rules add wallet old.wallet")
     on_evm.change_rules()
