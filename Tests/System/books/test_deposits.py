@@ -174,6 +174,26 @@ def test_a_stuck_move_that_is_mined_while_the_sweep_reads_the_wallet_is_reported
     assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and ledger.dollars(on_evm.hot) == 250 * DOLLAR
 
 
+def test_a_stuck_move_that_is_mined_but_cannot_be_looked_up_is_reported_with_the_error_of_the_node(on_evm):
+    def mine_move_first(parameters):
+        with node.lock:
+            if ledger.coins(deposit) > first_top_up and move not in node.mined():
+                node.mine(move)
+            return node.honest("eth_call", parameters)
+
+    def fail_once_mined(parameters):
+        with node.lock:
+            if move in node.mined():
+                raise HTTPFailure(502)
+            return node.honest("eth_getTransactionReceipt", parameters)
+
+    ledger, node, deposit = on_evm.ledger, on_evm.ledger.node, on_evm.deposit_address(1)
+    move, first_top_up = stuck_move(on_evm), ledger.coins(deposit)
+    node.faults |= {"eth_call": mine_move_first, "eth_getTransactionReceipt": fail_once_mined}
+    assert "502" in on_evm.sweep("--data 1", code=1)["1"]["error"]
+    assert ledger.dollars(on_evm.hot) == 250 * DOLLAR
+
+
 def test_a_stuck_move_that_would_revert_is_reported_so_even_if_the_next_survey_fails(on_evm):
     def revert(_):
         node.faults["eth_getTransactionCount"] = raising(HTTPFailure(502))

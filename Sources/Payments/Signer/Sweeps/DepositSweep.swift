@@ -203,8 +203,7 @@ struct DepositSweep: Sendable {
     /// The signer retries a move by itself, so that may have just been mined.
     private mutating func readJournalAfterSurvey() async throws {
         try await Task.sleep(for: .sameSurvey) // or the survey could reuse a head from before that block
-        // A survey that fails keeps what it has found, and its error would hide the one that led here.
-        _ = try? await route.chain.lookUpMore(for: payer)
+        _ = try await route.chain.lookUpMore(for: payer)
         try await readJournal()
     }
 
@@ -298,7 +297,11 @@ struct DepositSweep: Sendable {
         do {
             reserve = try await transfer.reserve()
         } catch let error where plan.move != nil && (error as? any NodeDelay)?.nodePause == nil {
-            try await readJournalAfterSurvey()
+            do {
+                try await readJournalAfterSurvey()
+            } catch let other where (other as? any NodeDelay)?.nodePause == nil {
+                throw error // says more than the survey's
+            }
             guard plan.move?.stage == .mined else { throw error }
             return nil
         }
