@@ -160,38 +160,45 @@ def stuck_move(business):
     return ledger.node.offered[-1]
 
 
-@pytest.mark.parametrize("method", ["eth_call", "eth_estimateGas"], ids=["its balance", "its fee"])
-def test_a_stuck_move_that_is_mined_while_the_sweep_reads_the_wallet_is_reported_as_swept(on_evm, method):
+def mine_during(method, business):
+    """Mines a stuck move at the first such call after its second top-up. Returns the move."""
     def mine_move_first(parameters):
         with node.lock:
             if ledger.coins(deposit) > first_top_up and move not in node.mined():
                 node.mine(move)
             return node.honest(method, parameters)
 
-    ledger, node, deposit = on_evm.ledger, on_evm.ledger.node, on_evm.deposit_address(1)
-    move, first_top_up = stuck_move(on_evm), ledger.coins(deposit)
+    ledger, node, deposit = business.ledger, business.ledger.node, business.deposit_address(1)
+    move, first_top_up = stuck_move(business), ledger.coins(deposit)
     node.faults[method] = mine_move_first
-    assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and ledger.dollars(on_evm.hot) == 250 * DOLLAR
+    return move
+
+
+def fail_once_mined(node, move, method, first_parameter):
+    def answer(parameters):
+        with node.lock:
+            if parameters[0] == first_parameter and move in node.mined():
+                raise HTTPFailure(502)
+            return node.honest(method, parameters)
+
+    node.faults[method] = answer
+
+
+@pytest.mark.parametrize("loses_finality", [False, True], ids=["a whole survey", "a survey that fails in part"])
+@pytest.mark.parametrize("method", ["eth_call", "eth_estimateGas"], ids=["its balance", "its fee"])
+def test_a_stuck_move_that_is_mined_while_the_sweep_reads_the_wallet_is_reported_as_swept(
+        on_evm, method, loses_finality):
+    move = mine_during(method, on_evm)
+    if loses_finality:
+        fail_once_mined(on_evm.ledger.node, move, "eth_getBlockByNumber", "finalized")
+    assert states(on_evm.sweep("--data 1")) == {"1": "swept"} and on_evm.ledger.dollars(on_evm.hot) == 250 * DOLLAR
 
 
 def test_a_stuck_move_that_is_mined_but_cannot_be_looked_up_is_reported_with_the_error_of_the_node(on_evm):
-    def mine_move_first(parameters):
-        with node.lock:
-            if ledger.coins(deposit) > first_top_up and move not in node.mined():
-                node.mine(move)
-            return node.honest("eth_call", parameters)
-
-    def fail_once_mined(parameters):
-        with node.lock:
-            if move in node.mined():
-                raise HTTPFailure(502)
-            return node.honest("eth_getTransactionReceipt", parameters)
-
-    ledger, node, deposit = on_evm.ledger, on_evm.ledger.node, on_evm.deposit_address(1)
-    move, first_top_up = stuck_move(on_evm), ledger.coins(deposit)
-    node.faults |= {"eth_call": mine_move_first, "eth_getTransactionReceipt": fail_once_mined}
-    assert "502" in on_evm.sweep("--data 1", code=1)["1"]["error"]
-    assert ledger.dollars(on_evm.hot) == 250 * DOLLAR
+    move = mine_during("eth_call", on_evm)
+    fail_once_mined(on_evm.ledger.node, move, "eth_getTransactionReceipt", move.hash)
+    assert "HTTP 502" in on_evm.sweep("--data 1", code=1)["1"]["error"]
+    assert on_evm.ledger.dollars(on_evm.hot) == 250 * DOLLAR
 
 
 def test_a_stuck_move_that_would_revert_is_reported_so_even_if_the_next_survey_fails(on_evm):

@@ -203,8 +203,10 @@ struct DepositSweep: Sendable {
     /// The signer retries a move by itself, so that may have just been mined.
     private mutating func readJournalAfterSurvey() async throws {
         try await Task.sleep(for: .sameSurvey) // or the survey could reuse a head from before that block
-        _ = try await route.chain.lookUpMore(for: payer)
-        try await readJournal()
+        var failure: (any Error)?
+        do { _ = try await route.chain.lookUpMore(for: payer) } catch { failure = error }
+        try await readJournal() // a survey that fails keeps what it has found
+        if let failure, plan.move?.stage != .mined { throw failure }
     }
 
     // MARK: The claim
