@@ -93,6 +93,37 @@ def test_a_paid_transaction_that_the_node_does_not_show_is_not_built_again(payer
     assert payer.is_final("invoice")["state"] == "mined" and len(payer.gateway.signed) == 1
 
 
+def test_payments_in_a_short_hole_of_a_providers_history_wait_for_its_blocks_and_are_paid_once(payer, solana):
+    node, names = solana.node, ("first", "second", "third")
+    node.holds = True
+    for name in names:
+        payer.order(name, "1 USDC")
+    payer.until("the node has them", lambda: len({*node.held}) == 3)
+    with node.chain.lock:
+        last = node.chain.head.slot
+        node.hole = range(last + 1, last + 21)
+        node.release()
+        solana.expire()
+    shown = [payer.until(name, lambda name=name: len(payer.gateway.signed) > 3 or (
+        (found := payer.payment(name))["state"] == "stuck" and found["explanation"])) for name in names]
+    node.hole = range(0)
+    with solana.mining():
+        assert [payer.is_final(name)["state"] for name in names] == ["mined"] * 3
+    assert solana.dollars(solana.ann) == 3 * DOLLAR
+    assert all(f"the one after slot {last} is missing" in each for each in shown)
+
+
+def test_empty_blocks_prove_that_a_dropped_payment_of_a_lost_journal_was_not_mined(payer, solana):
+    solana.node.drops, solana.node.chain.votes_per_block = True, 0
+    payer.order("invoice", "1 USDC")
+    payer.lose_disk()
+    solana.node.drops = False
+    payer.start().order("invoice", "1 USDC")
+    with solana.mining():
+        assert payer.reaches("invoice", "mined", "stuck")["state"] == "mined"
+    assert solana.dollars(solana.ann) == DOLLAR
+
+
 def test_a_balancer_whose_backends_have_different_histories_does_not_make_it_pay_twice(payer, solana):
     payer.order("invoice", "1 USDC")
     payer.kill()

@@ -37,6 +37,7 @@ class SolanaNode(JSONServer):
         self.has_archive = False  # long-term storage still serves the pruned slots
         self.unindexed = range(0)  # slots with blocks and transactions, but without statuses or histories
         self.gap = range(0)  # slots that the ledger doesn't have, as after a restart from a snapshot
+        self.hole = range(0)  # slots that a provider's store has lost, whose statuses no cache has either
         self.status_cache_blocks = 300  # getSignatureStatuses knows this many finalized blocks without the ledger
         self.priority_fee = 0  # micro-lamports per compute unit, in each recent block
         self.http_status: int | None = None  # what a proxy returns for every call, such as 429

@@ -116,7 +116,8 @@ class View:
             raise RPCError("This node keeps no transaction history", NO_HISTORY)
 
     def stores(self, block: Block) -> bool:
-        return block.slot not in self.node.gap and (self.node.has_archive or block.slot >= self.node.pruned_below)
+        is_lost = block.slot in self.node.gap or block.slot in self.node.hole
+        return not is_lost and (self.node.has_archive or block.slot >= self.node.pruned_below)
 
     def in_history(self, mined: Mined | None, tip: Block) -> bool:
         return bool(mined) and self.stores(mined.block) and mined.block.slot <= min(tip.slot, self.indexed.slot)
@@ -181,7 +182,8 @@ class View:
 
     def _status(self, mined: Mined | None, searches: bool) -> dict | None:
         forgotten = self.finalized.height - self.node.status_cache_blocks
-        is_cached = mined and forgotten < mined.block.height <= self.head.height
+        is_cached = (mined and forgotten < mined.block.height <= self.head.height
+                     and mined.block.slot not in self.node.hole)
         if not is_cached and not (searches and self.in_index(mined, self.finalized)):
             return None
         confirmation = self.confirmation(mined)

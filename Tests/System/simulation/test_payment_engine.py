@@ -28,9 +28,28 @@ PAYMENTS_PER_SEED = 200
 SEEDS_TO_CATCH = {"evm": 5000 // PAYMENTS_PER_SEED, "solana": 100, "tron": 100, "decisions": 500, "passing": 20}
 
 MAIN = """
+import Chains
 import Glibc
+import TextFormats
 
 let plantedFault = Int(CommandLine.arguments[3]) ?? 0
+
+extension SolanaNode {
+    /// Believes a missing status if the node knows transactions from both ends of the lifetime.
+    func askWitnesses(
+        about lookup: Lookup, _ transaction: SolanaTransaction, at finality: Finality, _ scan: inout SolanaScan
+    ) async throws(SignerError) -> Sighting? {
+        var witnesses: [TransactionID] = []
+        for slot in [transaction.firstSlot, finality.block] {
+            witnesses += try await calls.block(inSlot: slot)?.signatures.min().map { [Base58.usual.decode($0)!] } ?? []
+        }
+        if let id = lookup.id, witnesses.count == 2 {
+            let found = try await calls.statuses(of: [id] + witnesses).found
+            if found[0] == nil, found.dropFirst().allSatisfy({ $0?.isFinal == true }) { return .absent }
+        }
+        return try await search(for: lookup, after: lookup.searchedBlock ?? transaction.firstSlot, &scan)
+    }
+}
 
 @main struct Seeds {
     static func main() async {
@@ -84,7 +103,11 @@ FAULTS = {
 FAULTS_ON_SOLANA = {
     "a missing status proves absence": (
         "SolanaNode+Absence", "block.signatures.contains(Base58.usual.encode(id))", "false"),
-    "a status without its witnesses proves absence": ("SolanaNode+Absence", "$0?.isFinal == true", "true"),
+    "the statuses of other transactions prove absence": (
+        "SolanaNode+Absence",
+        "try await search(for: lookup, after: lookup.searchedBlock ?? transaction.firstSlot, &scan)",
+        "try await askWitnesses(about: lookup, transaction, at: finality, &scan)"),
+    "the search of blocks passes a hole": ("SolanaNode+Absence", "block.parent == last", "true"),
     "the search of blocks ends one early": (
         "SolanaNode+Absence", "block.height >= expiry", "block.height >= expiry - 1"),
     "a kept signature is not recognized": (

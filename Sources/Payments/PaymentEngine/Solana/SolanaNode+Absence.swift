@@ -7,10 +7,8 @@ import Primitives
 import SignerAPI
 import TextFormats
 
-// Proves that an expired transaction was never mined. A node doesn't say when its history has a gap, so an empty
-// status or history proves nothing by itself. Behind a load balancer, neither does any other call's response. So a
-// proof either reads the blocks, or asks for *witnesses* in the same call: other transactions from the ends of the
-// span. Every block has some, because validators vote with transactions.
+// Proves that an expired transaction was never mined. A provider's statuses and histories can have holes that no
+// response shows. So there is one proof: an unbroken row of finalized blocks, each of which names its parent.
 
 /// The blocks that one survey has read.
 struct SolanaScan {
@@ -26,76 +24,22 @@ struct SolanaScan {
 extension SolanaNode {
     /// How far from its entry in the audit log a transaction can have been mined, if the enclave's clock is wrong.
     private static var clockError: Duration { .seconds(600) }
-    /// More than the chain makes in twice `clockError`.
-    private static var blocksAroundLogEntry: Int64 { 8000 }
-    /// Agave's `MAX_CACHE_ENTRIES`, in runtime/src/status_cache.rs.
-    private static var cachedBlocks: Int64 { 300 }
-    private static var witnessesInHistory: Int { 5 }
 
     /// - Returns: nil if the survey has read enough blocks for other transactions.
     func outcome(
         of lookup: Lookup, _ transaction: SolanaTransaction, at finality: Finality, _ scan: inout SolanaScan
     ) async throws(SignerError) -> Sighting? {
-        if lookup.searchedBlock == nil {
-            let first = transaction.lastValidHeight - SolanaChain.blockhashLifetime
-            if let id = lookup.id {
-                if finality.mark - first < Self.cachedBlocks,
-                    let known = try await outcomeInCache(of: id, from: transaction.firstSlot, through: finality.block)
-                {
-                    return known
-                }
-            } else if let found = try await findInHistory(lookup, at: finality) {
-                return found
-            }
+        if lookup.searchedBlock == nil, lookup.id == nil, let found = try await findInHistory(lookup, at: finality) {
+            return found
         }
         return try await search(for: lookup, after: lookup.searchedBlock ?? transaction.firstSlot, &scan)
     }
 
-    // MARK: By witnesses
-
-    /// The status cache has no gaps, because a validator needs it to refuse duplicates. The attempt comes first in the
-    /// call, so a purge during the call removes the first witness before it can hide the attempt.
-    private func outcomeInCache(
-        of id: TransactionID, from first: Int64, through last: Int64
-    ) async throws(SignerError) -> Sighting? {
-        guard let witnesses = try await witnesses(in: [first, last]) else { return nil }
-        return Self.outcome(in: try await calls.cachedStatuses(of: [id] + witnesses))
-    }
-
-    /// - Parameter statuses: the attempt's, and then those of its witnesses.
-    private static func outcome(in statuses: [SolanaInclusion?]) -> Sighting? {
-        if let own = statuses[0] { return own.sighting }
-        return statuses.dropFirst().allSatisfy({ $0?.isFinal == true }) ? .absent : nil
-    }
-
-    /// One transaction from each block; nil if the node can't name them all.
-    private func witnesses(in slots: [Int64]) async throws(SignerError) -> [TransactionID]? {
-        var found: [TransactionID] = []
-        for slot in slots {
-            guard let text = try await block(in: slot)?.signatures.min(), let id = Base58.usual.decode(text) else {
-                return nil
-            }
-            found.append(id)
-        }
-        return found
-    }
-
-    /// The audit log tells only when a transaction was signed, so its span has thousands of blocks. Witnesses first
-    /// show whether the node would know its status. They can't rule out a gap between them, so the blocks must follow,
-    /// unless the answer can't lead to another payment.
+    /// The audit log tells only when a transaction was signed, so the search begins well before that.
     func beginProof(ofLogged lookup: Lookup, at finality: Finality) async throws(SignerError) -> Sighting {
         if let found = try await findInHistory(lookup, at: finality) { return found }
-        // A node's first block can't be read, and that one lies before the span.
-        guard let id = lookup.id, let slots = try await slots(around: lookup.requested, at: finality), slots.count > 1
-        else { return .missingBlocks }
-        let places = (0..<Self.witnessesInHistory).map { 1 + (slots.count - 2) * $0 / (Self.witnessesInHistory - 1) }
-        guard let witnesses = try await witnesses(in: places.map { slots[$0] }) else { return .missingBlocks }
-        let outcome = Self.outcome(in: try await calls.statuses(of: [id] + witnesses).found)
-        if outcome == .absent, !lookup.hasFinalSibling { return .searched(through: slots[0]) }
-        return outcome
-            ?? .unprovable(
-                reason: "The node has no transaction statuses from the time when this payment was signed, so it may "
-                    + "have been made. Add a node with a longer history, or look it up in a block explorer.")
+        let earliest = lookup.requested.adding(.zero - Self.clockError)
+        return try await slot(before: earliest, finality).map(Sighting.searched(through:)) ?? .missingBlocks
     }
 
     // MARK: By the blocks
@@ -124,7 +68,7 @@ extension SolanaNode {
                 }
             }
             guard let block = scan.successors[last] ?? nil, block.parent == last else {
-                return progress ?? .missingBlocks
+                return progress ?? Self.hole(after: last)
             }
             if let id = find(lookup, in: block, &scan) {
                 if let progress { return progress }
@@ -137,6 +81,13 @@ extension SolanaNode {
             last = block.slot
         }
         return progress
+    }
+
+    private static func hole(after slot: Int64) -> Sighting {
+        .unprovable(
+            reason: "The transaction has expired, but the node doesn't have all the blocks that could contain it: the "
+                + "one after slot \(slot) is missing. The payment may have been made, so it waits until a node has "
+                + "that block. Ask your provider to restore it, or add a node with a longer history.")
     }
 
     private func isLastBlock(_ block: SolanaBlock, for lookup: Lookup) -> Bool {
@@ -177,24 +128,7 @@ extension SolanaNode {
         return lookup.transaction.map { Ed25519.verify(id, of: $0.message, publicKey: chain.address) } ?? false
     }
 
-    // MARK: The span around a moment
-
-    /// nil unless the node has every block of it.
-    private func slots(around signed: Moment, at finality: Finality) async throws(SignerError) -> [Int64]? {
-        guard let first = try await slot(before: signed.adding(.zero - Self.clockError), finality),
-            let start = try await calls.height(ofSlot: first)
-        else { return nil }
-        let slots = try await calls.slots(from: first, count: Self.blocksAroundLogEntry).filter { $0 <= finality.block }
-        guard slots.first == first, let last = slots.last, try await hasNoGap(slots, from: start) else { return nil }
-        if last == finality.block { return slots }
-        return try await calls.time(ofSlot: last)?.hasReached(signed.adding(Self.clockError)) == true ? slots : nil
-    }
-
-    /// Across a gap, the same number of blocks would reach a greater height.
-    private func hasNoGap(_ slots: [Int64], from height: Int64) async throws(SignerError) -> Bool {
-        guard let last = slots.last else { return false }
-        return try await calls.height(ofSlot: last) == height + Int64(slots.count) - 1
-    }
+    // MARK: Where a search begins
 
     /// A block that is at most a little earlier than a moment; nil if the node has no earlier one.
     private func slot(before moment: Moment, _ finality: Finality) async throws(SignerError) -> Int64? {

@@ -17,8 +17,6 @@ package protocol SolanaCalls: ViewedNode {
     func failure(simulating message: [UInt8]) async throws(SignerError) -> String?
     /// - Returns: nil for a transaction that is not confirmed, which proves nothing.
     func statuses(of ids: [TransactionID]) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?])
-    /// The same from the status cache alone, which has every transaction of the node's last 300 blocks.
-    func cachedStatuses(of ids: [TransactionID]) async throws(SignerError) -> [SolanaInclusion?]
     /// An account's newest finalized transactions. It fails unless the node has reached `slot`.
     ///
     /// - Returns: nil if the node keeps no history.
@@ -26,8 +24,6 @@ package protocol SolanaCalls: ViewedNode {
     /// The slots of the finalized blocks that the node has, from this one on.
     func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64]
     /// nil if the node doesn't have the block, or hasn't indexed its transactions yet.
-    func height(ofSlot slot: Int64) async throws(SignerError) -> Int64?
-    /// nil in the same cases.
     func block(inSlot slot: Int64) async throws(SignerError) -> SolanaBlock?
     func time(ofSlot slot: Int64) async throws(SignerError) -> Moment?
     func firstAvailableSlot() async throws(SignerError) -> Int64
@@ -190,19 +186,26 @@ package struct SolanaNode<Calls: SolanaCalls>: ExpiringNode {
                 survey.sightings[lookup.slot] = .reorged
             }
         }
-        // Searches that are behind go first, so they catch up with the others, and then share their blocks.
-        expired.sort { $0.searchedBlock ?? 0 < $1.searchedBlock ?? 0 }
+        expired.sort { Self.turn(of: $0) < Self.turn(of: $1) }
         var (scan, historyCount) = (SolanaScan(), 0)
         await survey.findOutcomes(ofExpired: expired) { lookup throws(SignerError) in
             if let transaction = lookup.transaction {
                 return try await outcome(of: lookup, transaction, at: finality, &scan)
             }
-            if let searched = lookup.searchedBlock, !lookup.hasFinalSibling {
+            if let searched = lookup.searchedBlock {
                 return try await search(for: lookup, after: searched, &scan)
             }
             historyCount += 1
             return historyCount > Self.mostHistories ? nil : try await beginProof(ofLogged: lookup, at: finality)
         }
+    }
+
+    /// No one waits for an attempt whose payment is final, and a search for a logged one takes thousands of blocks. Of
+    /// equal searches, those that are behind go first, so they catch up with the others, and then share their blocks.
+    private static func turn(of lookup: Lookup) -> (rank: Int, block: Int64) {
+        let block = lookup.searchedBlock ?? 0
+        if lookup.hasFinalSibling { return (2, block) }
+        return (lookup.transaction == nil ? 1 : 0, block)
     }
 
     /// - Returns: those without a status, each with the newest slot of the node that said so.

@@ -137,10 +137,6 @@ extension Node: SolanaCalls {
         }
     }
 
-    func cachedStatuses(of ids: [TransactionID]) async throws(SignerError) -> [SolanaInclusion?] {
-        try await statuses(of: ids, searchesHistory: false).found
-    }
-
     private func statuses(
         of ids: [TransactionID], searchesHistory: Bool
     ) async throws(SignerError) -> (slot: Int64, found: [SolanaInclusion?]) {
@@ -178,13 +174,6 @@ extension Node: SolanaCalls {
     func slots(from first: Int64, count: Int64) async throws(SignerError) -> [Int64] {
         try await read("getBlocksWithLimit", [.number(first), .number(count), ["commitment": "finalized"]]) { result in
             try result.elements(atMost: Int(count)).map { try $0.count() }
-        }
-    }
-
-    func height(ofSlot slot: Int64) async throws(SignerError) -> Int64? {
-        let options: JSONValue = ["commitment": "finalized", "transactionDetails": "none", "rewards": false]
-        return try await unlessBlockIsMissing("getBlock", [.number(slot), options]) {
-            try $0.members(["blockHeight"]).count("blockHeight")
         }
     }
 

@@ -33,6 +33,8 @@ final class SimulatedNode {
         var hasReceipts = true
         /// Solana's histories of accounts.
         var hasHistories = true
+        /// The heights that a Solana provider has lost, with their statuses and histories.
+        var hole: Range<Int64> = 0..<0
         /// An EVM node refuses every transaction with this message.
         var refusal: String?
     }

@@ -96,25 +96,18 @@ extension SimulatedNode: SolanaCalls {
         return (2 * Int64(view.blocks.count - 1), ids.map { faults.hasReceipts ? inclusion(of: $0, in: view) : nil })
     }
 
-    /// It doesn't depend on the ledger.
-    func cachedStatuses(of ids: [TransactionID]) throws(SignerError) -> [SolanaInclusion?] {
-        let view = try view()
-        let oldest = lastFinalBlock(in: view).number - 300
-        return ids.map { id in
-            inclusion(of: id, in: view, needsLedger: false).flatMap {
-                faults.hasReceipts && $0.slot / 2 > oldest ? $0 : nil
-            }
-        }
+    /// Every third block is without a stranger's transaction, whose ID is its height. So many blocks are empty.
+    private static func strangers(at height: Int64) -> [TransactionID] {
+        height.isMultiple(of: 3) ? [] : [[1] + Amount(UInt64(height)).word.suffix(3)]
     }
 
-    /// Each block has one vote, whose ID is its height.
-    private static func vote(at height: Int64) -> TransactionID { [1] + Amount(UInt64(height)).word.suffix(3) }
+    private func hasStored(_ height: Int64) -> Bool { hasIndexed(height) && !faults.hole.contains(height) }
 
-    private func inclusion(of id: TransactionID, in view: View, needsLedger: Bool = true) -> SolanaInclusion? {
+    private func inclusion(of id: TransactionID, in view: View) -> SolanaInclusion? {
         let found =
             id.count == 4
             ? view.blocks.dropFirst(Int(Amount(bytes: Array(id[1...])).low)).first : block(of: id, in: view)
-        guard let block = found, !needsLedger || hasIndexed(block.number) else { return nil }
+        guard let block = found, hasStored(block.number) else { return nil }
         return SolanaInclusion(
             id: id, slot: 2 * block.number, succeeded: chain.signed[id]?.result == .paid,
             isFinal: block.number <= lastFinalBlock(in: view).number)
@@ -131,17 +124,14 @@ extension SimulatedNode: SolanaCalls {
 
     func slots(from first: Int64, count: Int64) throws(SignerError) -> [Int64] {
         let (start, end) = (max((first + 1) / 2, firstKeptBlock), lastFinalBlock(in: try view()).number)
-        return stride(from: start, through: end, by: 1).prefix(Int(count)).map { 2 * $0 }
-    }
-
-    func height(ofSlot slot: Int64) throws(SignerError) -> Int64? {
-        try slot / 2 <= lastFinalBlock(in: view()).number && hasIndexed(slot / 2) ? slot / 2 : nil
+        let stored = stride(from: start, through: end, by: 1).lazy.filter { [faults] in !faults.hole.contains($0) }
+        return stored.prefix(Int(count)).map { 2 * $0 }
     }
 
     func block(inSlot slot: Int64) throws(SignerError) -> SolanaBlock? {
         let height = slot / 2
-        guard try height <= lastFinalBlock(in: view()).number, hasIndexed(height) else { return nil }
-        let signatures = (chain.blocks[Int(height)].transactions.map(\.id) + [Self.vote(at: height)]).map {
+        guard try height <= lastFinalBlock(in: view()).number, hasStored(height) else { return nil }
+        let signatures = (chain.blocks[Int(height)].transactions.map(\.id) + Self.strangers(at: height)).map {
             Base58.usual.encode($0)
         }
         return SolanaBlock(

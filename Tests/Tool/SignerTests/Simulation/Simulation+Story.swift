@@ -207,6 +207,14 @@ extension Simulation {
 
     // MARK: Faults
 
+    /// A provider's stream loses the next seconds, and the hole usually outlasts the transactions in it.
+    private func nextHole() -> Range<Int64> {
+        if !node.faults.hole.isEmpty, dice.chance(85) { return node.faults.hole }
+        guard dice.chance(15) else { return 0..<0 }
+        let first = chain.head.number + 1
+        return first..<first + Int64(dice.number(1...40))
+    }
+
     private func changeFaults() {
         var faults = SimulatedNode.Faults()
         if dice.chance(40) { faults.limits = Double(dice.number(1...15)) }
@@ -223,6 +231,7 @@ extension Simulation {
             faults.hasHistories = faults.hasReceipts || dice.chance(50)
             isHalted = dice.chance(8)
         }
+        if World.name == SimulatedSolana.name { faults.hole = nextHole() }
         node.faults = faults
         gateway.keeps = dice.chance(30) ? 6 : 0
         gateway.logState = dice.chance(70) ? .complete : dice.chance(70) ? .hidden : .unreachable
