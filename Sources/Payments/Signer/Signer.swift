@@ -33,9 +33,9 @@ package struct Signer: Sendable {
     private let waiter: ApprovalWaiter
     private let lowBalances: [TypedAmount]
     private let screens: Bool
+    private let followers: [LogFollower]
     /// These are nil without a node.
     let paymentCalls: PaymentCalls?
-    private let follower: LogFollower?
     private let webhook: EventWebhook?
     private let health: HealthWatch?
 
@@ -54,10 +54,7 @@ package struct Signer: Sendable {
         paymentCalls = served.payments.map {
             PaymentCalls(payments: $0, terms: PaymentTerms(payments: $0, rules: rules))
         }
-        follower = served.payments.map { payments in
-            let log = payments.journal.isDurable && client.trust != nil ? options.sending.log?(client.gateway) : nil
-            return LogFollower(payments, log: log, options: options.sending)
-        }
+        followers = served.payments.map { LogFollower.all(for: $0, client: client, options: options.sending) } ?? []
         if let target = options.webhook, let journal = served.payments?.journal {
             webhook = await EventWebhook(target, journal: journal, logger: logger)
         } else {
@@ -186,7 +183,7 @@ package struct Signer: Sendable {
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await calls.payments.run() }
             group.addTask { await BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).run() }
-            group.addTask { await follower?.run() }
+            for follower in followers { group.addTask { await follower.run() } }
             group.addTask { await webhook?.run() }
             group.addTask { await reporter?.run() }
             defer { group.cancelAll() }

@@ -9,14 +9,16 @@ import shutil
 import sqlite3
 
 import pytest
+from chain_payer import TRX
 from evm import ETHER
+from payer import SUBJECTS
 from run_length import run_length
 from solana_cluster import SOL
 from solders.keypair import Keypair
 from tronpy.keys import to_base58check_address
 
 SEEDS = range(run_length(short=1, long=20, variable="RENCLAVE_SLIP_SEEDS"))
-ROWS = 10
+ROWS, CHAINS = 10, ("evm", "solana", "tron")
 
 
 class Invoices:
@@ -90,32 +92,75 @@ class Machine:
         self.start()
 
 
+class Sweeps:
+    """Each takes the coins of a new deposit wallet. The wallet that pays the invoices is its gas wallet."""
+
+    def __init__(self, payer, invoices):
+        self.payer, self.invoices = payer, invoices
+        deposits = {"callers": ["payouts"], "seed_types": ["deposit"], "to_wallets": ["hot"]}
+        payer.office.load(
+            SUBJECTS | deposits | {"name": "sweep ETH", "max_value": "10 ETH"},
+            deposits | {"name": "sweep SOL", "chain": "solana", "max_value": "10 SOL", "max_fee": "0.005 SOL"},
+            deposits | {"name": "sweep TRX", "chain": "tron", "max_value": "100 TRX", "max_fee": "40 TRX"},
+            wallets=[{"name": "hot"} | payer.wallet])
+
+    def deposit(self, chain, data):
+        """Return the options of its sweep."""
+        payer = self.payer
+        address = payer.office.members.caller(payer.office.instance, seed_type="deposit", seed_data=data).call(
+            "/derive-address", chain="ethereum" if chain == "evm" else chain)["address"]
+        if chain == "evm":
+            payer.node.set_balance(address, ETHER)
+            return f"ETH --node {payer.node.url}"
+        if chain == "solana":
+            payer.solana.node.chain.fund(address, SOL)
+            return f"SOL --node solana={payer.solana.node.url}"
+        payer.tron.node.fund(address, 50 * TRX)
+        return f"TRX --node tron={payer.tron.node.url}"
+
+    def slip(self, machine, other, row):
+        """A signer dies while a payment waits for the gateway. The other one pays it, and a sweep uses the journal."""
+        payer, order = self.payer, self.invoices.order(*row)
+        payer.gateway.refusals["/sign"] = 503, "enclave_unavailable"
+        payer.until(f"{row} waits", lambda: machine.signer.ask("payments", order)[1].get("goes_on"))
+        machine.kill()
+        del payer.gateway.refusals["/sign"]
+        self.invoices.settle(other.signer, [row])
+        options = f"--data '{order['id']}' --to hot --gas-from hot --caller payouts.pem --state {machine.state}"
+        payer.office.trial.run(payer.gateway.url, f"renclave sweep {self.deposit(row[0], order['id'])} {options}")
+        machine.start()
+
+
 def storm(payer, folder, seed):
     """Two signers get every ID at once, and suffer slips meanwhile. Return how often each ID was mined."""
     payer.start().stop()
     dice, invoices = random.Random(seed), Invoices(payer)
+    sweeps, swept = Sweeps(payer, invoices), [(chain, ROWS) for chain in CHAINS]
     machines = [Machine(payer, folder / name) for name in ("one", "two")]
-    rows = [(chain, number) for number in range(ROWS) for chain in ("evm", "solana", "tron")]
-    slips = dice.sample(["snapshot", "restore", "empty", "copy", "kill"] * 2 + [None] * (len(rows) - 10), len(rows))
+    rows = [(chain, number) for number in range(ROWS) for chain in CHAINS]
+    kinds = ["snapshot", "restore", "empty", "copy", "kill"] * 2 + swept
+    slips = dice.sample(kinds + [None] * (len(rows) - len(kinds)), len(rows))
     with invoices.mining(), concurrent.futures.ThreadPoolExecutor(4) as pool:
         for place, (row, slip) in enumerate(zip(rows, slips, strict=True)):
             wanted = [row, rows[dice.randrange(place + 1)]]
             calls = [pool.submit(each.signer.ask, "payments", invoices.order(*one))
                      for one in wanted for each in machines]
             concurrent.futures.wait(calls[:dice.randrange(len(calls))])
-            if slip:
+            if slip in swept:
+                sweeps.slip(*dice.sample(machines, 2), slip)
+            elif slip:
                 one, other = dice.sample(machines, 2)
                 one.slip(slip, other)
             concurrent.futures.wait(calls)
         for machine in machines:
-            invoices.settle(machine.signer, rows)
-    return [invoices.times_paid(*row) for row in rows]
+            invoices.settle(machine.signer, rows + swept)
+    return [invoices.times_paid(*row) for row in rows + swept]
 
 
 @pytest.mark.random
 @pytest.mark.parametrize("seed", SEEDS)
 def test_in_a_storm_of_slips_each_id_is_mined_once_and_needs_no_person(payer, folder, seed):
-    assert storm(payer, folder, seed) == [1] * 3 * ROWS
+    assert storm(payer, folder, seed) == [1] * 3 * (ROWS + 1)
 
 
 def test_the_storm_pays_twice_if_the_gateway_checks_no_positions(payer, folder):
@@ -126,7 +171,7 @@ def test_the_storm_pays_twice_if_the_gateway_checks_no_positions(payer, folder):
 @pytest.mark.parametrize("slip", ["restore", "empty", "second journal"])
 def test_a_paid_id_is_not_paid_again_after_a_slip(payer, folder, slip):
     payer.start().stop()
-    invoices, rows = Invoices(payer), [(chain, 0) for chain in ("evm", "solana", "tron")]
+    invoices, rows = Invoices(payer), [(chain, 0) for chain in CHAINS]
     first, second = (Machine(payer, folder / name) for name in ("one", "two"))
     with invoices.mining():
         invoices.settle(first.signer, rows)

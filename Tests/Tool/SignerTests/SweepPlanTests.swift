@@ -53,7 +53,7 @@ struct SweepPlanTests {
             step(coins: 100) { ($0.move, $0.hasRequestedMove) = (recorded(.needsRequest), true) } == .stop(.moveNotPaid)
         )
         #expect(
-            step(coins: 0) { ($0.topUp, $0.hasRequestedTopUp) = (recorded(.needsRequest), true) }
+            step(coins: 0) { ($0.topUp, $0.requestedTopUp) = (recorded(.needsRequest), .repeated) }
                 == .stop(.topUpNotPaid))
     }
 
@@ -77,7 +77,14 @@ struct SweepPlanTests {
             #expect(step(coins: 0) { $0.topUp = recorded(stage) } == .wait)
         }
         let first = recorded(.mined, isFinal: true)
-        #expect(step(coins: 90) { ($0.topUp, $0.hasRequestedTopUp) = (first, true) } == .stop(.feeRose))
+        #expect(step(coins: 90) { ($0.topUp, $0.requestedTopUp) = (first, .new) } == .stop(.feeRose))
         #expect(step(coins: 90) { $0.topUp = first } == .topUp(Amount(35), isNew: true))
+    }
+
+    @Test("a repeated top-up that is mined, but was spent, is followed by a new one")
+    func spentTopUp() {
+        let first = recorded(.mined, isFinal: true)
+        #expect(
+            step(coins: 0) { ($0.topUp, $0.requestedTopUp) = (first, .repeated) } == .topUp(Amount(125), isNew: true))
     }
 }

@@ -41,7 +41,8 @@ extension Engine {
         // Those that are being screened will need room too.
         let hasRoom = hasRoom && book.unmined.count + jobsInScreening.count < settings.mostUnmined
         while canScreenMore, let key = schedule.next(hasRoom: hasRoom, at: now) {
-            guard let payment = book[key], payment.continues(as: settings.caller), let transfer = payment.transfer
+            guard let payment = book[key], payment.continues(as: settings.caller), settings.owns(payment),
+                let transfer = payment.transfer
             else { continue }
             let order = Order<Family>(
                 id: payment.id, note: payment.note, transfer: transfer, effect: payment.effect,

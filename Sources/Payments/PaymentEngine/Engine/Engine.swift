@@ -22,6 +22,9 @@ package struct EngineSettings: Sendable {
     var screens = false
     /// Whether its requests say how far it has read the audit log.
     package var namesPosition = true
+    /// If set, the engine continues only the payments whose IDs begin with one of these. It leaves the others as they
+    /// are, and follows those that are signed.
+    package var ownIDPrefixes: [String]?
 
     package init(
         caller: String = "", requiresID: Bool = false, bumps: Bool = false, resendAfter: Duration = .seconds(10),
@@ -36,6 +39,12 @@ package struct EngineSettings: Sendable {
         self.stuckAfter = stuckAfter
         self.mostUnmined = mostUnmined
         self.screens = screens
+    }
+
+    func owns(_ payment: Payment<some ChainTypes>) -> Bool {
+        guard let ownIDPrefixes else { return true }
+        guard let id = payment.id else { return false }
+        return ownIDPrefixes.contains(where: id.hasPrefix)
     }
 }
 

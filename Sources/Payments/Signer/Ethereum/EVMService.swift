@@ -58,7 +58,8 @@ final class EVMService: ChainService {
         do {
             var quote = try await nodes.withFailover { node throws(SignerError) in
                 var quote = try await self.quote(request, at: node)
-                if context.options.sweepsUnnamedWallets, payer.wallet.name == nil {
+                // A deposit offers no higher price than it can pay.
+                if context.options.sweep != nil, payer.isSwept {
                     quote.coinsForGas = try await coinsForGas(after: quote, to: request, at: node)
                 }
                 return quote

@@ -187,10 +187,12 @@ final class AccountRunner<Service: ChainService>: Sendable {
         state.row = row
         state.writer = AccountWriter(account: row.number)
         state.term = term
+        var settings = context.options.engineSettings(
+            caller: context.caller, transactionsExpire: Family.transactionsExpire)
+        context.options.sweep?.restrict(&settings, of: payer, among: context.payers, on: chain)
         state.engine = Engine(
-            context.options.engineSettings(caller: context.caller, transactionsExpire: Family.transactionsExpire),
-            family: try service.family(of: payer, on: chain, stored: stored.family, at: now), account: stored,
-            book: book, at: now)
+            settings, family: try service.family(of: payer, on: chain, stored: stored.family, at: now),
+            account: stored, book: book, at: now)
     }
 
     private func step(_ event: Event<Family>, _ state: inout State) {

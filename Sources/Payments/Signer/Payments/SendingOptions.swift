@@ -29,8 +29,8 @@ package struct SendingOptions: Sendable {
     package var log: (@Sendable (GatewayClient) -> PaymentLog)?
     /// Whether the signer also reads that log while nothing requires it.
     package var followsLog = false
-    /// Whether the wallets without a name are deposits, which offer no higher price than they can pay.
-    var sweepsUnnamedWallets = false
+    /// Set in the signer of a sweep.
+    var sweep: SweepScope?
     /// The journal of ``state``, if an earlier signer of this process has opened it, and so holds its locks.
     var openJournal: Journal?
 
@@ -41,12 +41,10 @@ package struct SendingOptions: Sendable {
 
     /// - Parameter transactionsExpire: then there is only a minute to deliver one, and no way to bump it.
     func engineSettings(caller: String, transactionsExpire: Bool) -> EngineSettings {
-        var settings = EngineSettings(
+        EngineSettings(
             caller: caller, requiresID: requiresID, bumps: bumps && !transactionsExpire,
             resendAfter: transactionsExpire ? min(resendAfter, .seconds(2)) : resendAfter, bumpAfter: bumpAfter,
             stuckAfter: stuckAfter, screens: screening != nil)
-        settings.namesPosition = !sweepsUnnamedWallets
-        return settings
     }
 }
 

@@ -78,9 +78,7 @@ extension Payments {
         _ = try journal.requireTerm()
         for chain in chains { _ = try await chain.context.nodes.name() }
         let before = await readings.ask(.read(after: .now, .nothing))
-        let isRestored = try await journal.read { [chains] records in
-            try records.accounts().contains { row in row.isRestored && chains.contains { $0.owns(row) } }
-        }
+        let isRestored = try await journal.read { try followedRows(in: $0).contains(where: \.isRestored) }
         // Even an intact journal can't tell whether the log explains a nonce.
         guard let doubt = before.obstacle(isRestored: isRestored || before.failure != nil) else {
             return try await acceptPassedGaps()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAccess
 import Logging
 import PaymentEngine
 import PaymentJournal
@@ -34,10 +35,17 @@ struct LogFollower {
     private var last: (start: ContinuousClock.Instant, key: Int64, event: Int64?)?
     private var nextLook = ContinuousClock.now
 
-    init(_ payments: Payments, log: PaymentLog?, options: SendingOptions) {
+    private init(_ payments: Payments, log: PaymentLog?, options: SendingOptions) {
         self.payments = payments
         self.log = log
         self.options = options
+    }
+
+    /// The signer's follower, and in a sweep that of the deposits.
+    static func all(for payments: Payments, client: WalletClient, options: SendingOptions) -> [LogFollower] {
+        let log = payments.journal.isDurable && client.trust != nil ? options.log?(client.gateway) : nil
+        let readings = [payments.readings, options.sweep?.depositReadings].compactMap(\.self)
+        return readings.map { LogFollower(payments.followed(through: $0), log: log, options: options) }
     }
 
     private var readings: LogReadings { payments.readings }
@@ -109,8 +117,8 @@ struct LogFollower {
 
     private mutating func read(in term: Term, accepting acceptance: LogReadings.Acceptance) async throws -> LogReport {
         let (began, accounts, key) = (ContinuousClock.now, payments.knownAccounts, payments.bookmarkKey)
-        let (start, event) = try await payments.journal.read { [chains = payments.chains] records in
-            let rows = try records.accounts().filter { row in chains.contains { $0.owns(row) } }
+        let (start, event) = try await payments.journal.read { [payments] records in
+            let rows = try payments.followedRows(in: records)
             let bookmark = try records.bookmark(key)
             // Other signers can share the journal.
             let isNew = try bookmark == nil && !records.hasPayments(of: rows)

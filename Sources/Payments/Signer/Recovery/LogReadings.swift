@@ -127,20 +127,44 @@ extension LogReport {
 }
 
 extension ChainContext {
-    /// Each deposit address is a new sender, and a repeated sweep only moves money between the quorum's own wallets. So
-    /// a sweep reads the log only if its journal is restored, or it meets an unknown nonce.
+    /// Those of the follower that reads for this address.
+    func readings(for payer: Payer) -> LogReadings {
+        guard let sweep = options.sweep, sweep.isExempt(payer) else { return readings }
+        return sweep.depositReadings
+    }
+
+    func isExempt(_ payer: Payer) -> Bool { options.sweep?.isExempt(payer) == true }
+
+    /// An exempt address reads the log only if its journal is restored, or it meets an unknown nonce.
     func report(_ demand: LogDemand, for payer: Payer, on chain: ChainName) async -> LogReport {
         let account = AccountName(chain: chain, address: payer.address)
-        if options.sweepsUnnamedWallets, demand == .known,
+        if isExempt(payer), demand == .known,
             (try? await journal.read { try $0.isRestored(payer.address.bytes, on: chain.id) }) == false
         {
             return LogReport()
         }
-        return await readings.report(demand, for: account, in: journal.term)
+        return await readings(for: payer).report(demand, for: account, in: journal.term)
     }
 }
 
 extension Payments {
+    /// The same payments for another follower, which reads for the addresses that have these readings.
+    func followed(through other: LogReadings) -> Payments {
+        Payments(chains: chains, journal: journal, readings: other, monitor: monitor, caller: caller)
+    }
+
+    /// The addresses that ``readings`` are for.
+    var followedAccounts: [(chain: any PayingChain, payer: Payer)] {
+        accounts.filter { chain, payer in chain.context.readings(for: payer) === readings }
+    }
+
+    /// The journal's rows of those addresses.
+    func followedRows(in records: Records) throws -> [AccountRow] {
+        let addresses = Set(followedAccounts.map(\.payer.address))
+        return try records.accounts().filter { row in addresses.contains(row.sender) && chains.contains { $0.owns(row) }
+        }
+    }
+
     /// What stops every address; nil before the first reading.
     var obstacleOfLog: SignerError? { readings.status.report?.obstacle(isRestored: false) }
 

@@ -159,7 +159,7 @@ extension AccountName {
 extension Payments {
     /// Without a chain whose node has never responded, so that it holds up no other.
     var knownAccounts: [KnownAccount] {
-        accounts.compactMap { chain, payer in
+        followedAccounts.compactMap { chain, payer in
             chain.context.nodes.expectedChain.map {
                 KnownAccount(chain: chain, payer: payer, name: AccountName(chain: $0, address: payer.address))
             }

@@ -153,7 +153,7 @@ struct DepositSweep: Sendable {
     // MARK: The journal
 
     private func moveID(_ number: Int) -> String {
-        "sweep:\(route.names.chain.word):\(route.asset.symbol):\(payer.address):\(number)"
+        SweepScope.idPrefix(for: payer.address, of: route.asset.symbol, on: route.names.chain) + "\(number)"
     }
 
     private var moveID: String { moveID(number ?? 1) }
@@ -176,7 +176,7 @@ struct DepositSweep: Sendable {
         if result.topUp?.isFinal == false { result.topUp = try await route.funder.find(topUpID(topUpCount)) }
         while let next = try await route.funder.find(topUpID(topUpCount + 1)) {
             topUpCount += 1
-            result.topUp = next
+            result.topUp = try await route.isFromEarlierJournal(next) ? nil : next
         }
         plan.topUp = try result.topUp.map { try SweepPlan.Recorded($0, in: route.names.coin) }
     }
@@ -312,12 +312,9 @@ struct DepositSweep: Sendable {
     }
 
     private mutating func topUp(_ amount: Amount, isNew: Bool) async throws {
-        let source = try route.requireGasSource().payer.address.description
-        plan.hasRequestedTopUp = true
+        plan.requestedTopUp = isNew ? .new : .repeated
         plan.hasToppedUpForMove = plan.move != nil
-        _ = try await route.funder.pay(
-            topUpID(isNew ? topUpCount + 1 : topUpCount), route.names.coin.text(amount), to: result.address,
-            of: .derived(type: route.order.seedType, data: result.data), from: source, on: route.names.chain)
+        try await route.pay(topUp: topUpID(isNew ? topUpCount + 1 : topUpCount), of: amount, to: payer)
     }
 
     private mutating func move(_ amount: Amount) async throws {
@@ -393,7 +390,7 @@ struct DepositSweep: Sendable {
         phase = .over
         result.state = .failed
         let confirmation = "If no payment from this wallet will be repeated with a previously used ID, add --confirm"
-        let advice = needsConfirmation ? confirmation : hint
+        let advice = needsConfirmation && route.chain.context.isExempt(payer) ? confirmation : hint
         result.problem = sentence + (advice.map { " Hint: \($0)" } ?? "")
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 package import GatewayAccess
 package import Intent
 package import Logging
@@ -8,6 +9,7 @@ package import NodeAccess
 import PaymentJournal
 package import PaymentLists
 import QuotedText
+package import Rules
 import Session
 package import SignerAPI
 package import SignerClient
@@ -20,6 +22,8 @@ package struct SweepOrder: Sendable {
     let symbol: String
     let seedType: String
     let destination: Wallet
+    /// See ``SweepScope/namedWallets``.
+    let namedWallets: [WalletOrigin]
     /// It pays the top-ups.
     package var gasSource: Wallet?
     /// A running signer that sends for that wallet; nil if the signer inside the command does.
@@ -29,10 +33,11 @@ package struct SweepOrder: Sendable {
     /// Whether an operator vouches for the journal of each deposit, as with `payments confirm`.
     package var confirmsJournal = false
 
-    package init(symbol: String, seedType: String, destination: Wallet) {
+    package init(symbol: String, seedType: String, destination: Wallet, rules: SigningRules) {
         self.symbol = symbol
         self.seedType = seedType
         self.destination = destination
+        namedWallets = rules.names.wallets.compactMap { rules.wallet(named: $0.name)?.origin }
     }
 }
 
@@ -93,7 +98,6 @@ package struct SweepRun {
     ) {
         self.order = order
         self.options = options
-        self.options.sending.sweepsUnnamedWallets = true
         self.client = client
         self.logger = logger
         self.patience = patience
@@ -146,11 +150,13 @@ package struct SweepRun {
     ) async throws -> [DepositSweep] {
         var own = options
         own.wallets = deposits.map { WalletSource(seedType: order.seedType, seedData: $0, strength: nil) } + own.wallets
+        own.sending.sweep = SweepScope(symbol: order.symbol, namedWallets: order.namedWallets)
         // A signer that stops at once must not start on the journal's open payments.
         if onlySurveying { own.sending.gate = SendingGate() }
         let (route, sweeps) = try await Signer.withSigner(own, client: client, logger: logger) { signer in
             let route = try await SweepRoute(
                 order, signer.calls.terms, through: SignerClient(signer, patience: patience))
+            if !onlySurveying { await route.readLog() }
             var batch = SweepBatch(route.chain.context.payers.prefix(deposits.count), on: route)
             await batch.survey()
             batch.earlierClaims = claims

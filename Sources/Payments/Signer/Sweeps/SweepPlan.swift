@@ -36,6 +36,14 @@ struct SweepPlan {
         case stop(Outcome)
     }
 
+    /// The last top-up that this run has requested.
+    enum TopUpRequest {
+        case none
+        /// One that the journal had, with its recorded amount.
+        case repeated
+        case new
+    }
+
     /// How a sweep ends in this run.
     enum Outcome: Equatable {
         case swept
@@ -57,7 +65,7 @@ struct SweepPlan {
     var topUp: Recorded?
     /// A run requests each step once, so that it can't keep paying, or keep being refused.
     var hasRequestedMove = false
-    var hasRequestedTopUp = false
+    var requestedTopUp = TopUpRequest.none
     /// Whether that top-up came after the move was in the journal.
     var hasToppedUpForMove = false
 
@@ -73,6 +81,8 @@ struct SweepPlan {
         if hasRequestedMove { return .stop(.moveNotPaid) }
         return isToppingUp ? .wait : nil
     }
+
+    private var hasRequestedTopUp: Bool { requestedTopUp != .none }
 
     private var isToppingUp: Bool { topUp?.stage == .underWay || topUp?.stage == .lacksCoins }
 
@@ -121,6 +131,8 @@ struct SweepPlan {
         // Until then, the balance may be from a node that hasn't seen the top-up.
         guard topUp.isFinal else { return .wait }
         guard hasRequestedTopUp else { return .topUp(missing, isNew: true) }
-        return .stop(topUp.stage == .mined ? .feeRose : .topUpNotPaid)
+        guard topUp.stage == .mined else { return .stop(.topUpNotPaid) }
+        // A repeated top-up can turn out to be one that another journal has paid for an earlier sweep.
+        return requestedTopUp == .repeated ? .topUp(missing, isNew: true) : .stop(.feeRose)
     }
 }

@@ -7,6 +7,8 @@ import GatewayAccess
 import Intent
 import Networks
 import NodeAccess
+import NodeCache
+import PaymentEngine
 import PaymentJournal
 import QuotedText
 import RuleAnalysis
@@ -37,6 +39,9 @@ struct SweepRoute: Sendable {
         /// nil for a deposit wallet, which the rules know by its type and data.
         var walletID: [UInt8]?
     }
+
+    /// Far longer than a transaction on Solana or Tron can be mined.
+    private static let lifetimeOfTopUp = Duration.seconds(3600)
 
     let order: SweepOrder
     let chain: any PayingChain
@@ -80,12 +85,32 @@ struct SweepRoute: Sendable {
         if let gas = order.gasSource { gasSource = try await Self.party(gas, on: names.chain, chain.context.client) }
     }
 
-    /// For `--confirm`. It reads the audit log only if the deposit can't send without that.
+    /// Another journal may have used the IDs of a named wallet's steps, so the log is read before any is numbered.
+    func readLog() async {
+        guard !payments.followedAccounts.isEmpty else { return }
+        _ = await payments.readings.firstReport(in: payments.journal.term)
+    }
+
+    /// Whether only the audit log has this top-up, and it is too old to change a balance now. A node may not know its
+    /// outcome any more, and no sweep needs that.
+    func isFromEarlierJournal(_ topUp: ReportedPayment) async throws -> Bool {
+        guard order.gasSigner == nil, let id = topUp.id,
+            let payment = try await payments.report(withID: PaymentID(id))?.payment, payment.caller == nil
+        else { return false }
+        // A transaction with a nonce never expires, so it counts while the signer waits for its outcome.
+        let canStillBeMined = names.chain.evmID != nil && topUp.state == .waiting
+        return !canStillBeMined && Moment.now.hasReached(payment.created.adding(Self.lifetimeOfTopUp))
+    }
+
+    /// For `--confirm`. It reads the audit log only if the deposit can't send without that, and never vouches for a
+    /// named wallet's part of the log.
     func confirm(_ deposit: Payer) async throws {
         do {
             _ = try await chain.confirm(deposit, lacking: nil)
         } catch let error as SignerError where error.circumstance == .restoredJournal {
-            try await payments.confirmLog(accepting: error.sentence)
+            guard chain.context.isExempt(deposit) else { throw error }
+            try await payments.followed(through: chain.context.readings(for: deposit))
+                .confirmLog(accepting: error.sentence)
             _ = try await chain.confirm(deposit, lacking: nil)
         }
     }
@@ -118,6 +143,19 @@ struct SweepRoute: Sendable {
                     + "pays it.")
         }
         return gasSource
+    }
+
+    func pay(topUp id: String, of amount: Amount, to deposit: Payer) async throws {
+        let source = try requireGasSource().payer.address.description
+        do {
+            _ = try await funder.pay(
+                id, names.coin.text(amount), to: deposit.address.description,
+                of: .derived(type: order.seedType, data: deposit.wallet.seedData ?? ""), from: source, on: names.chain)
+        } catch let refusal as SignerRefusal where refusal.needsConfirmation {
+            // `--confirm` is no way out, because it covers only the deposits.
+            let hint = refusal.hint.map { " Hint: For the wallet of --gas-from, \($0)" } ?? ""
+            throw CommandFailure.failed(refusal.sentence + hint)
+        }
     }
 
     // MARK: Pricing

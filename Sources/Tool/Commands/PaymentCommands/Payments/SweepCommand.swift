@@ -213,7 +213,8 @@ struct SweepCommand: ToolCommand {
             return wallet
         }
         let destination = try await client.firstAddress(of: wallet(to), on: network)
-        var order = SweepOrder(symbol: symbol, seedType: type, destination: (to, try wallet(to), destination))
+        var order = SweepOrder(
+            symbol: symbol, seedType: type, destination: (to, try wallet(to), destination), rules: rules)
         order.minimum = min
         order.confirmsJournal = confirm
         guard let gasFrom else { return order }
