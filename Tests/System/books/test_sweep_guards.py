@@ -133,12 +133,13 @@ def test_a_new_journal_reuses_no_id_of_a_top_up(trial, instance, stack, is_old):
         ledger.node.pass_blocks(100)
         ledger.prune()
         ledger.node.is_history_open = True
-        business.sweep("--data 2 --state bob")
+        business.send("1 USDT --to Ann --id invoice --state bob")
         with contextlib.closing(sqlite3.connect(trial.home / "bob/payments.sqlite")) as journal, journal:
-            assert journal.execute("UPDATE payments SET created_ms = created_ms - 7200000").rowcount == 1
+            assert journal.execute(
+                "UPDATE payments SET created_ms = created_ms - 7200000 WHERE id LIKE 'sweep:%'").rowcount == 1
     assert business.sweep("--data 1 --state bob")["1"]["state"] == "swept"
     assert [name.rpartition(":")[2] for name in signed_ids(business) if ":gas" in name] == ["gas1", "gas2"]
-    assert ledger.dollars(business.hot) == 501 * DOLLAR
+    assert ledger.dollars(business.hot) + ledger.dollars(business.ann) == 501 * DOLLAR
 
 
 def test_a_named_wallet_among_the_deposits_reads_the_log(without_nonces):
@@ -176,3 +177,32 @@ def test_a_sweep_raises_the_price_of_another_payment_only_while_that_holds_up_it
     assert signed_ids(on_evm).count("invoice") == 1
     assert on_evm.sweep("--data 2 --state alice --bump-after 0")["2"]["state"] == "swept"
     assert ledger.dollars(on_evm.ann) == 10 * DOLLAR
+
+
+def test_a_new_journal_does_not_take_an_imported_sweep_of_the_same_amount_for_its_own(on_evm):
+    ledger, moves = on_evm.ledger, set()
+    fund(on_evm, dollars=1)
+    for state in "alice", "bob":
+        ledger.deposit(on_evm.deposit_address(1), dollars=250)
+        moves.add(on_evm.sweep(f"--data 1 --state {state}")["1"]["payment"]["transaction_id"])
+        ledger.finalize()
+    assert len(moves) == 2 and ledger.dollars(on_evm.hot) == 501 * DOLLAR
+
+
+def test_an_imported_top_up_does_not_make_a_small_deposit_worth_sweeping(trial, instance, stack):
+    business = Business(trial, instance, ledger := Tron(stack))
+    fund(business)
+    ledger.deposit(business.deposit_address(1), dollars=250)
+    business.sweep("--data 1 --state alice")
+    ledger.finalize()
+    ledger.deposit(business.deposit_address(1), dollars=2)
+    business.send("1 USDT --to Ann --id invoice --state bob")
+    assert business.sweep("--data 1 --min 20 --state bob")["1"]["reason"] == "below_minimum"
+
+
+def test_a_sweep_that_needs_no_top_up_does_not_wait_for_the_log(on_evm, stack):
+    on_evm.ledger.deposit(on_evm.deposit_address(1), dollars=250, coins=1)
+    gateway = stack.enter_context(HostileGateway(on_evm.instance).running())
+    with on_evm.ledger.mining():
+        on_evm.trial.run(gateway.url, on_evm.sweep_command("--data 1"))
+    assert not [path for path, _ in gateway.bodies if path.startswith("/audit/")]

@@ -35,7 +35,6 @@ struct DepositSweep: Sendable {
     }
 
     private static let longestNote = 256
-    private static let mostSurveys = 8
     private static let balanceWaits = Duration.milliseconds(500)...Duration.seconds(60)
 
     private let route: SweepRoute
@@ -44,6 +43,7 @@ struct DepositSweep: Sendable {
     /// nil until the journal was read.
     private var number: Int?
     private var topUpCount = 0
+    private var hasImportedTopUps = false
     private var hasWaited = false
     private var isKnownToHaveGas = false
     private var balanceWait: BalanceWait?
@@ -142,7 +142,8 @@ struct DepositSweep: Sendable {
             phase = .over
             result.problem = delay.sentence
         case let refusal as SignerRefusal:
-            fail(refusal.sentence, hint: hint(for: refusal), needsConfirmation: refusal.needsConfirmation)
+            let hint = advice.hint(for: refusal, topUp: plan.hasRequestedMove ? nil : topUpID(topUpCount))
+            fail(refusal.sentence, hint: hint, needsConfirmation: refusal.needsConfirmation)
         case let failure as CommandFailure: fail(failure.sentence, hint: nil, needsConfirmation: false)
         default:
             let error = SignerError(error)
@@ -152,22 +153,18 @@ struct DepositSweep: Sendable {
 
     // MARK: The journal
 
-    private func moveID(_ number: Int) -> String {
-        SweepScope.idPrefix(for: payer.address, of: route.asset.symbol, on: route.names.chain) + "\(number)"
-    }
-
-    private var moveID: String { moveID(number ?? 1) }
+    private var moveID: String { route.moveID(number ?? 1, of: payer) }
 
     private func topUpID(_ count: Int) -> String { "\(moveID):gas\(count)" }
 
     private mutating func readJournal() async throws {
-        if number == nil { number = try await currentNumber() }
+        if number == nil { number = try await route.currentNumber(of: payer) }
         result.move = try await route.mover.find(moveID)
         if let to = result.move?.to, route.names.chain.address(written: to) != route.destination {
             throw CommandFailure.failed(
                 """
                 An earlier sweep of this deposit, to \(to.quoted), isn't final yet. Run that sweep \
-                again.\(wayToCancel)
+                again.\(advice.wayToCancel)
                 """)
         }
         plan.move = try result.move.map { try SweepPlan.Recorded($0, in: route.asset) }
@@ -181,23 +178,12 @@ struct DepositSweep: Sendable {
         plan.topUp = try result.topUp.map { try SweepPlan.Recorded($0, in: route.names.coin) }
     }
 
-    /// The last sweep, or the one after it if that is final. The numbers have no gaps, so it bisects.
-    private func currentNumber() async throws -> Int {
-        var (known, unknown) = (0, 1)
-        while try await route.mover.find(moveID(unknown)) != nil { (known, unknown) = (unknown, 2 * unknown) }
-        while unknown - known > 1 {
-            let middle = (known + unknown) / 2
-            if try await route.mover.find(moveID(middle)) == nil { unknown = middle } else { known = middle }
-        }
-        guard known > 0 else { return 1 }
-        var last = try await route.mover.show(moveID(known))
-        // No signer has watched it since the last run.
-        for _ in 0..<Self.mostSurveys where !last.isFinal {
-            let isUpToDate = try await route.chain.lookUpMore(for: payer)
-            last = try await route.mover.show(moveID(known))
-            if isUpToDate { break }
-        }
-        return last.isOver ? known + 1 : known
+    private mutating func renumber() async throws {
+        number = nil
+        topUpCount = 0
+        result.topUp = nil
+        plan.topUp = nil
+        try await readJournal()
     }
 
     /// The signer retries a move by itself, so that may have just been mined.
@@ -292,6 +278,11 @@ struct DepositSweep: Sendable {
         if route.order.confirmsJournal { try await route.confirm(payer) }
         // No coins go to a deposit from which this signer may not send.
         try await route.chain.check(payer)
+        // That check can import the sweeps of another journal.
+        if plan.move == nil, try await route.mover.find(moveID) != nil {
+            try await renumber()
+            guard plan.stepWithoutBalances == nil, plan.isWorthSweeping(deposit) else { return nil }
+        }
         let coins = plan.isCoin ? deposit : try await readCoins()
         // A node refuses to estimate a payment of all coins, because that leaves none for the fee.
         let transfer = try await route.transfer(of: plan.isCoin ? Amount(1) : rank.size, from: payer)
@@ -306,6 +297,10 @@ struct DepositSweep: Sendable {
             }
             guard plan.move?.stage == .mined else { throw error }
             return nil
+        }
+        if !plan.isCoin, coins < reserve.usual, !exchange(&hasImportedTopUps, with: true) {
+            await route.importTopUps()
+            try await readJournal()
         }
         let step = plan.step(deposit: deposit, coins: coins, reserve: reserve.usual, least: reserve.least)
         return Reading(step: step, coins: coins, reserve: reserve, transfer: transfer)
@@ -354,7 +349,7 @@ struct DepositSweep: Sendable {
         if outcome == .moveNotPaid, plan.move?.stage == .lacksCoins {
             result.problem =
                 "The deposit wallet doesn't have enough to cover the recorded amount and the fee. Run the "
-                + "command again when fees are lower.\(wayToCancel)"
+                + "command again when fees are lower.\(advice.wayToCancel)"
         }
     }
 
@@ -363,34 +358,15 @@ struct DepositSweep: Sendable {
         result.remainder = SweepResult.Remainder(amount: amount, reason: reason, explanation: explanation)
     }
 
-    private var wayToCancel: String { " Or cancel it, with the same --caller and --state: \(cancelCommand)" }
-
-    private var cancelCommand: String {
-        "renclave payments cancel \(moveID.shellWord) --type \(route.order.seedType.shellWord) "
-            + "\(result.data.asSeedDataOption) --node \(route.names.chain.word)=URL"
-    }
-
-    /// The signer advises to change the note or to pay in parts, which a sweep can't do.
-    private func hint(for refusal: SignerRefusal) -> String? {
-        if refusal.reason == Reason.rejected.rawValue {
-            let step =
-                plan.hasRequestedMove
-                ? cancelCommand : "cancel \(topUpID(topUpCount).quoted) from the wallet of --gas-from"
-            return
-                "ask the approvers first, because the next sweep is a new payment that a budget can permit; "
-                + "to allow it, cancel this one with the same --caller and --state: \(step)"
-        }
-        let neverFits = refusal.reason == Reason.overBudget.rawValue && refusal.fields.retryAfter == nil
-        return neverFits
-            ? "a deposit is always swept in full, so the members must raise the limit with renclave rules budget"
-            : refusal.hint
+    private var advice: SweepAdvice {
+        SweepAdvice(moveID: moveID, seedType: route.order.seedType, seedData: result.data, chain: route.names.chain)
     }
 
     private mutating func fail(_ sentence: String, hint: String?, needsConfirmation: Bool) {
         phase = .over
         result.state = .failed
         let confirmation = "If no payment from this wallet will be repeated with a previously used ID, add --confirm"
-        let advice = needsConfirmation && route.chain.context.isExempt(payer) ? confirmation : hint
-        result.problem = sentence + (advice.map { " Hint: \($0)" } ?? "")
+        let wayOut = needsConfirmation && route.chain.context.isExempt(payer) ? confirmation : hint
+        result.problem = sentence + (wayOut.map { " Hint: \($0)" } ?? "")
     }
 }

@@ -156,7 +156,6 @@ package struct SweepRun {
         let (route, sweeps) = try await Signer.withSigner(own, client: client, logger: logger) { signer in
             let route = try await SweepRoute(
                 order, signer.calls.terms, through: SignerClient(signer, patience: patience))
-            if !onlySurveying { await route.readLog() }
             var batch = SweepBatch(route.chain.context.payers.prefix(deposits.count), on: route)
             await batch.survey()
             batch.earlierClaims = claims

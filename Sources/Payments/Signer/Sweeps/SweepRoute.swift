@@ -42,6 +42,7 @@ struct SweepRoute: Sendable {
 
     /// Far longer than a transaction on Solana or Tron can be mined.
     private static let lifetimeOfTopUp = Duration.seconds(3600)
+    private static let mostSurveys = 8
 
     let order: SweepOrder
     let chain: any PayingChain
@@ -85,21 +86,21 @@ struct SweepRoute: Sendable {
         if let gas = order.gasSource { gasSource = try await Self.party(gas, on: names.chain, chain.context.client) }
     }
 
-    /// Another journal may have used the IDs of a named wallet's steps, so the log is read before any is numbered.
-    func readLog() async {
-        guard !payments.followedAccounts.isEmpty else { return }
+    /// Imports the top-ups of other journals, unless a running signer pays them, which has done that.
+    func importTopUps() async {
+        guard gasSource != nil, order.gasSigner == nil else { return }
         _ = await payments.readings.firstReport(in: payments.journal.term)
     }
 
-    /// Whether only the audit log has this top-up, and it is too old to change a balance now. A node may not know its
-    /// outcome any more, and no sweep needs that.
+    /// Whether only the audit log has this top-up, and it can't change a balance any more. Then only its ID matters,
+    /// and a node may not even know its outcome.
     func isFromEarlierJournal(_ topUp: ReportedPayment) async throws -> Bool {
         guard order.gasSigner == nil, let id = topUp.id,
             let payment = try await payments.report(withID: PaymentID(id))?.payment, payment.caller == nil
         else { return false }
         // A transaction with a nonce never expires, so it counts while the signer waits for its outcome.
-        let canStillBeMined = names.chain.evmID != nil && topUp.state == .waiting
-        return !canStillBeMined && Moment.now.hasReached(payment.created.adding(Self.lifetimeOfTopUp))
+        if names.chain.evmID != nil, topUp.state == .waiting { return false }
+        return topUp.isFinal || Moment.now.hasReached(payment.created.adding(Self.lifetimeOfTopUp))
     }
 
     /// For `--confirm`. It reads the audit log only if the deposit can't send without that, and never vouches for a
@@ -156,6 +157,31 @@ struct SweepRoute: Sendable {
             let hint = refusal.hint.map { " Hint: For the wallet of --gas-from, \($0)" } ?? ""
             throw CommandFailure.failed(refusal.sentence + hint)
         }
+    }
+
+    // MARK: Numbers
+
+    func moveID(_ number: Int, of deposit: Payer) -> String {
+        SweepScope.idPrefix(for: deposit.address, of: asset.symbol, on: names.chain) + "\(number)"
+    }
+
+    /// The last sweep, or the one after it if that is final. The numbers have no gaps, so it bisects.
+    func currentNumber(of deposit: Payer) async throws -> Int {
+        var (known, unknown) = (0, 1)
+        while try await mover.find(moveID(unknown, of: deposit)) != nil { (known, unknown) = (unknown, 2 * unknown) }
+        while unknown - known > 1 {
+            let middle = (known + unknown) / 2
+            if try await mover.find(moveID(middle, of: deposit)) == nil { unknown = middle } else { known = middle }
+        }
+        guard known > 0 else { return 1 }
+        var last = try await mover.show(moveID(known, of: deposit))
+        // No signer has watched it since the last run.
+        for _ in 0..<Self.mostSurveys where !last.isFinal {
+            let isUpToDate = try await chain.lookUpMore(for: deposit)
+            last = try await mover.show(moveID(known, of: deposit))
+            if isUpToDate { break }
+        }
+        return last.isOver ? known + 1 : known
     }
 
     // MARK: Pricing
