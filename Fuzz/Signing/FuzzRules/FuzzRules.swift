@@ -28,12 +28,8 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         precondition(Screen.rows(of: operation.use).allSatisfy { ($0.label + $0.text).utf8.allSatisfy { $0 >= 0x20 } })
     }
     if let terms = try? GrantTerms(text: bytes) { precondition((try? GrantTerms(text: terms.text)) == terms) }
-    if let order = try? ReleasedFreezeOrder(text: bytes) {
-        precondition((try? ReleasedFreezeOrder(text: order.text))?.version == order.version)
-    }
-    if let status = try? RunStatus(text: bytes), !status.isOfEarlierRelease {
-        precondition((try? RunStatus(text: status.text)) == status)
-    }
+    if let order = try? ReleasedFreezeOrder(text: bytes) { precondition(order.voidedVersion >= order.version) }
+    if let status = try? RunStatus(text: bytes) { precondition((try? RunStatus(text: status.text)) == status) }
     if let log = try? FreezeLog(text: bytes) {
         precondition((try? FreezeLog(text: log.text)) == log)
         // No text names an empty hash, so none ends a freeze of these members.

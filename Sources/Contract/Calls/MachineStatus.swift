@@ -21,11 +21,9 @@ package struct MachineStatus: Equatable, Sendable {
         package var manifestNonce: UInt32
         /// Of the newest rules that it has had, or the version that is void; 0 if it has had none.
         package var rulesVersion: Int64 = 0
-        /// Of the rules whose text it stores; nil without any, and from an earlier release.
+        /// Of the rules whose text it stores; nil without any.
         package var rulesHash: [UInt8]?
         package var freezes = FreezeLog()
-        /// Such a machine stores freezes only in the released form.
-        package fileprivate(set) var isOfEarlierRelease = false
         /// Milliseconds since 1970; nil if the state gives neither key nor grant.
         package var freshUntil: Int64?
 
@@ -99,7 +97,7 @@ extension MachineStatus {
         let rulesHash = Field("rules_hash", Digits(32).optional, "The hash of the stored rules document.")
         let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
         let freezes = Field(
-            "freeze_log", Object(FreezeLog.Keys.keys).optional, "Everything the server knows about freezes.")
+            "freeze_log", Object(FreezeLog.Keys.keys), "Everything the server knows about freezes.")
         let freshUntil = Field(
             "fresh_until_ms", Whole<Int64>().optional,
             "After this time, the key and the grant can no longer be restored from the state.")
@@ -122,12 +120,7 @@ extension MachineStatus {
                 manifestNonce: body[keys.manifestNonce])
             stored.rulesVersion = try body[keys.rulesVersion]
             stored.rulesHash = try body[keys.rulesHash]
-            if let log = try body[keys.freezes] {
-                stored.freezes = try FreezeLog(log)
-            } else {
-                stored.isOfEarlierRelease = true
-                if try body[keys.isFrozen] { stored.freezes = FreezeLog(voidedVersion: UInt64(stored.rulesVersion)) }
-            }
+            stored.freezes = try FreezeLog(body[keys.freezes])
             stored.freshUntil = try body[keys.freshUntil]
             return stored
         }
@@ -161,7 +154,7 @@ extension MachineStatus {
                 object.write(keys.rulesVersion, stored.rulesVersion)
                 if let hash = stored.rulesHash { object.write(keys.rulesHash, hash) }
                 object.write(keys.isFrozen, stored.isFrozen)
-                if !stored.isOfEarlierRelease { object.write(keys.freezes) { stored.freezes.write(to: &$0) } }
+                object.write(keys.freezes) { stored.freezes.write(to: &$0) }
                 object.write(keys.freshUntil, stored.freshUntil)
             }
         }

@@ -70,8 +70,6 @@ package struct RunStatus: Equatable, Sendable {
     /// The newest rules that it knows to have been active, here or elsewhere.
     package var lastActive = RulesMark.noRules
     package var freezes = FreezeLog()
-    /// Such a run knows freezes only in the released form, and no base of a proposal.
-    package private(set) var isOfEarlierRelease = false
     /// Names the next grant or handover that this run can take.
     package let ticket: [UInt8]
     package let custody: Custody
@@ -201,13 +199,11 @@ extension RunStatus {
         if let log = try body[keys.freezes] {
             freezes = try FreezeLog(log)
             lastActive = try RulesMark(body[keys.lastActive.required()])
-        } else {
-            isOfEarlierRelease = true
-            if try body[keys.isFrozen] {
-                freezes = FreezeLog(voidedVersion: version)
-            } else if end != nil {
-                lastActive = RulesMark(version: version, hash: nil)
-            }
+        } else if try body[keys.isFrozen] {
+            // Gateways and members have stored statuses without a log, whose freeze voids a version.
+            freezes = FreezeLog(voidedVersion: version)
+        } else if end != nil {
+            lastActive = RulesMark(version: version, hash: nil)
         }
         if freezes.openVoidedVersion != nil {
             rules = .voided(version: version, validUntil: end)

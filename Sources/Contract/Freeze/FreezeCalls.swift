@@ -29,26 +29,17 @@ package enum FreezeCalls {
         reasons: [.wrongState, .unknownMember, .badApproval, .badSignature, .frozen, .stateUnwritable],
         roles: [.member, .peer], needsEntry: false)
 
-    /// For an approver's freeze in the released form.
-    package static let rulesHash = Field(
-        "rules_hash", Digits(32).optional,
-        "Instead of `freeze` and `since_ms`: the SHA-256 of the active rules. This voids their version.")
-
     /// `POST /freeze/approver`.
     package static let freezeByApprover = Call(
         .post, "/freeze/approver",
         "Stops all signing on this instance and all peers, on behalf of an approver with `may_freeze`.",
         body: .required(
             Fields(
-                [Freeze.Keys.keys.identifier.optional, Freeze.Keys.keys.time.optional, rulesHash]
+                [Freeze.Keys.keys.identifier, Freeze.Keys.keys.time]
                     + InboxCalls.signature.filter { $0.name != ApproverSignature.Keys.keys.listPath.name }
-                    + [BudgetCalls.nonce],
-                combinations: [
-                    .init(has: ["freeze", "since_ms"], lacks: ["rules_hash"]),
-                    .init(has: ["rules_hash"], lacks: ["freeze"]),
-                ])),
+                    + [BudgetCalls.nonce])),
         sample: "@freeze.json", answer: statuses,
-        reasons: [.wrongState, .rulesRequired, .olderRules, .unknownMember, .badApproval, .frozen, .stateUnwritable],
+        reasons: [.wrongState, .rulesRequired, .unknownMember, .badApproval, .frozen, .stateUnwritable],
         roles: [.approver, .member, .peer], needsEntry: false)
 
     /// What members have signed to end freezes.

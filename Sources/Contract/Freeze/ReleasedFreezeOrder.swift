@@ -14,11 +14,6 @@ package struct ReleasedFreezeOrder: Sendable {
     /// A higher version that the member has approved.
     package let draftVersion: UInt64?
 
-    package init(version: UInt64, draftVersion: UInt64? = nil) {
-        self.version = version
-        self.draftVersion = draftVersion
-    }
-
     package init(text: [UInt8]) throws {
         let object = try JSONNode(signed: text).object(["rules_version", "draft_version"])
         version = UInt64(try object.required("rules_version").number(in: 0...(1 << 53)))
@@ -27,12 +22,6 @@ package struct ReleasedFreezeOrder: Sendable {
 
     /// The highest version that it voids.
     package var voidedVersion: UInt64 { max(version, min(draftVersion ?? 0, Self.reachOfOneMember)) }
-
-    /// What the member signs.
-    package var text: [UInt8] {
-        JSONValue.fields(["rules_version": .number(version), "draft_version": draftVersion.map { .number($0) }])
-            .compact()
-    }
 }
 
 extension SignedText {

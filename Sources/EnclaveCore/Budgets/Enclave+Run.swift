@@ -159,14 +159,6 @@ extension Enclave {
             throw RequestError(.otherRun, message: "The receiving enclave isn't expecting a grant handover.")
         }
         let holdings = try read { $0.holdings }
-        guard !receiver.isOfEarlierRelease || holdings.freezes.open.isEmpty else {
-            throw RequestError(
-                .frozen,
-                message: """
-                    The receiving enclave runs an earlier release that can't preserve the freeze. Upgrade that enclave \
-                    first.
-                    """)
-        }
         let handover = try run.custody.with(clocks) { custody, now in
             guard let grant = custody.grant else { throw NoGrant(endedAt: nil) }
             var message = Handover(grant, from: holdings, to: receiver, at: now.uptime)

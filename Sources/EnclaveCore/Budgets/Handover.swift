@@ -14,7 +14,7 @@ struct Handover: Sendable {
     let floor: RulesFloor
     /// What is proven, if the floor is only a higher claim. A server forgets a claim at its next start.
     fileprivate var provenFloor: RulesFloor?
-    /// nil if there are none, or if the receiver could not read them.
+    /// nil if there are none.
     fileprivate var freezes: FreezeLog?
     private let terms: RunStatus.Grant
     private let endsIn: TimeSpan
@@ -29,16 +29,13 @@ struct Handover: Sendable {
         counts = CarriedCounts(grant.ledger, operations: newest, at: now)
     }
 
-    /// An enclave of an earlier release gets only the floor, which tells of a void version.
     init(_ grant: Grant, from holdings: Holdings, to receiver: RunStatus, at now: Uptime) {
         // If the key came without a floor, the holdings still know what is proven.
         let proven = max(RulesFloor(at: holdings.lastActive), RulesFloor(after: holdings.freezes))
         let floor = max(holdings.floor ?? proven, proven, RulesFloor(version: grant.lowestVersion))
         self.init(grant, floor: floor, to: receiver.ticket, at: now)
         if proven.isProven, !floor.isProven { provenFloor = proven }
-        guard !receiver.isOfEarlierRelease, !holdings.freezes.isEmpty else { return }
-        // A receiver whose status names no members may be of a release that refuses them, and would lose the grant.
-        freezes = receiver.freezes.members.isEmpty ? holdings.freezes.under([]) : holdings.freezes
+        if !holdings.freezes.isEmpty { freezes = holdings.freezes }
     }
 
     /// The grant in the receiver's time.

@@ -26,8 +26,7 @@ struct ForwardedRules {
     /// Why this build cannot use the rules.
     var problem: String?
 
-    /// The signature covers the freezes, so no gateway can remove them, and an enclave of an earlier release refuses
-    /// the key. Without any, the bytes are those of earlier releases.
+    /// The signature covers the freezes, so no gateway can remove them.
     private static func message(_ floor: RulesFloor, freezes: [UInt8], for setupKey: QuorumPublicKey) -> [UInt8] {
         floor.message(for: setupKey) + (freezes.isEmpty ? [] : SHA256.digest(freezes))
     }
@@ -37,10 +36,7 @@ struct ForwardedRules {
     /// - Returns: nil if the enclave knows no floor, because it must not invent one.
     static func json(of holdings: Holdings, for setupKey: QuorumPublicKey) throws(QuorumError) -> [UInt8]? {
         guard let floor = holdings.floor, let key = holdings.key else { return nil }
-        // The floor alone tells of a freeze in the released form, unless a share has claimed a higher one.
-        let log = holdings.freezes
-        let isToldByFloor = log.open.isEmpty && log.ended.isEmpty && log.openVoidedVersion == floor.voidedVersion
-        let freezes = isToldByFloor ? [] : log.text
+        let freezes = holdings.freezes.isEmpty ? [] : holdings.freezes.text
         var members: [(String, JSONValue)] = [
             ("version", .number(floor.version)), ("hash", .hex(floor.hash)),
             ("signature", .hex(try key.pair.sign(message(floor, freezes: freezes, for: setupKey)))),

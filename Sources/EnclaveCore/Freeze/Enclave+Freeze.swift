@@ -36,20 +36,9 @@ extension Enclave {
             throw RequestError(.rulesRequired, message: "The enclave has no rules loaded, so it won't sign anything.")
         }
         let signature = try ApproverSignature(body)
-        let cause = "by the approver \(signature.name)"
-        guard let hash = try body[FreezeCalls.rulesHash] else {
-            let freeze = try Freeze(body, author: signature.name)
-            try roster.requireFreezer(signature, of: freeze.approverMessage(quorumKey: rules.quorumKey))
-            return try changeFreezes(cause: cause) { log in try log.acceptOrRefuse(freeze) }
-        }
-        try body.refuse(Freeze.Keys.keys.identifier, beside: FreezeCalls.rulesHash)
-        guard hash == rules.hash else {
-            throw RequestError(
-                .olderRules, FreezeCalls.rulesHash.name, "doesn't match the active rules",
-                hint: "reload the page, or run the command again")
-        }
-        try roster.requireFreezer(signature, of: rules.releasedFreezeMessage)
-        try changeFreezes(cause: cause) { log in log.merge(FreezeLog(voidedVersion: rules.version)) }
+        let freeze = try Freeze(body, author: signature.name)
+        try roster.requireFreezer(signature, of: freeze.approverMessage(quorumKey: rules.quorumKey))
+        try changeFreezes(cause: "by the approver \(signature.name)") { log in try log.acceptOrRefuse(freeze) }
     }
 
     /// Ends the freezes that enough members name. The same resumptions again change nothing.

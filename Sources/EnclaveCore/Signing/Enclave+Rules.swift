@@ -52,8 +52,7 @@ package final class HeldRules: Sendable {
 extension Enclave {
     /// Takes rules that the manifest set has approved. The same rules again change nothing.
     ///
-    /// The resumptions beside the approvals count in the same step. An enclave of an earlier release would void these
-    /// rules if it saw them in a frozen run.
+    /// The resumptions beside the approvals count in the same step.
     func loadRules(_ request: RulesText) throws -> WalletResult {
         let body = try JSONBody(request.json, RulesCalls.load.request)
         let (held, signed) = (try HeldRules(body), try RulesCalls.resumptions(in: body))

@@ -65,9 +65,10 @@ final class FleetFollower: EnclaveObserver {
         guard theirs.phase == .applicationReady, theirs.fingerprint == own.quorum?.fingerprint else { return }
         // A server gets them with the stored manifest, from ``MachineFollower``.
         if own.machine == nil, theirs.memberChanges > own.memberChanges ?? 0 { try await takeMembers(from: peer) }
-        // A gateway of an earlier release may keep no status of its frozen run.
+        // The freeze comes before any rules that the peer has loaded since.
         if theirs.isFrozen, own.freezes?.isFrozen != true {
-            return await freeze.receive(try PeerAnswer.runs(await peer.ask(BudgetCalls.show), BudgetCalls.show))
+            _ = await freeze.follow(peer)
+            return
         }
         guard let lowest = own.rules?.lowestVersion, let version = theirs.rulesVersion,
             version >= lowest, version > own.rules?.version ?? 0

@@ -10,8 +10,7 @@ final class FreezeKeeper: EnclaveObserver, StoreHolder {
     static let identifier = "freeze"
 
     private static let interval = Duration.milliseconds(500)
-    /// The enclave will never accept a text that it refuses for one of these reasons. One of an earlier release refuses
-    /// an order with an ID as an unknown field, and the member's tool then sends the released form.
+    /// The enclave will never accept a text that it refuses for one of these reasons.
     private static let finalReasons = [Reason.badSignature, .badApproval, .unknownMember, .outOfRange, .unknownField]
         .map(\.rawValue)
 
@@ -127,10 +126,7 @@ final class FreezeKeeper: EnclaveObserver, StoreHolder {
                 try await enclave.askMachine(.freeze, body, requestIdentifier: Self.identifier)
             }
         } catch {
-            let reason = Refusal(error).reason
-            // An enclave of an earlier release has no use for the status of a run that is not frozen.
-            guard reason != Reason.missingField.rawValue else { return true }
-            guard Self.finalReasons.contains(reason) else { return false }
+            guard Self.finalReasons.contains(Refusal(error).reason) else { return false }
             change { $0.forget(text) }
         }
         return true

@@ -26,12 +26,6 @@ struct KeptFreezes: Equatable, Sendable {
 
     /// Whether this run of the instance's enclave knows more about freezes than its last recorded status.
     func lacks(_ status: RunStatus) -> Bool {
-        guard !status.isOfEarlierRelease else {
-            let known = evidence.reduce(FreezeLog()) { $0.adding(unverified: $1) }
-            var after = known
-            after.learn(from: [status])
-            return after != known
-        }
         guard let earlier = confirmed?.status, earlier.run == status.run else { return !status.freezes.isEmpty }
         return !earlier.freezes.covers(status.freezes)
     }
@@ -39,8 +33,6 @@ struct KeptFreezes: Equatable, Sendable {
     /// Records a status that this instance's enclave has just signed.
     mutating func confirm(_ signed: SignedText) {
         guard let status = signed.status, lacks(status) else { return }
-        // Such a status tells only the present, so it replaces nothing.
-        guard !status.isOfEarlierRelease else { return offer(signed) }
         let log = status.freezes
         // After a restart, the earlier status may know more, or be of another quorum key.
         offers = evidence.filter { log.adding(unverified: $0) != log }

@@ -43,11 +43,7 @@ final class MachineFollower: Sendable {
                 return .nothing
             }
             if theirs.manifestNonce > stored.manifestNonce { await takeManifest(theirs.manifestHash, from: peer) }
-            if stored.isBehind(theirs) {
-                // That makes a gateway of an earlier release keep the status of its frozen run.
-                if information.isFrozen { _ = try? await peer.ask(BudgetCalls.show) }
-                _ = await freezes.follow(peer)
-            }
+            if stored.isBehind(theirs) { _ = await freezes.follow(peer) }
             return .stored(theirs)
         }
         return replies

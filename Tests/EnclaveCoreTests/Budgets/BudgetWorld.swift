@@ -121,8 +121,9 @@ final class BudgetWorld {
 
     func freeze(version: UInt64, draft: UInt64? = nil) throws -> RunRequest {
         let member = quorum.approvers[0]
+        let text = JSONValue.fields(["rules_version": .number(version), "draft_version": draft.map { .number($0) }])
         let order = try TextPurpose.freeze.sign(
-            ReleasedFreezeOrder(version: version, draftVersion: draft).text, as: member.alias, with: member.key,
+            text.compact(), as: member.alias, with: member.key,
             for: quorum.key.publicKey)
         var body = JSONObject()
         body.write(FreezeCalls.order) { order.write(to: &$0) }

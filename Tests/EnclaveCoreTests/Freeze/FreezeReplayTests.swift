@@ -92,7 +92,7 @@ private final class Replay {
             freezes.indices.filter { isSet(freezes[$0]) }.reduce(0) { $0 | 1 << $1 }
         }
         let confirmed = bits {
-            StateChange.freeze($0, voiding: nil).isStored(by: machine, quorumKey: world.quorumKey.fingerprint)
+            StateChange.freeze($0).isStored(by: machine, quorumKey: world.quorumKey.fingerprint)
         }
         let signs = server.hasKey && holdings.rules != nil && server.refusal == nil
         let actual = [

@@ -139,21 +139,6 @@ struct FreezeTests {
         #expect(open.count == FreezeLog.mostInShare + 1 && open.contains(freeze))
     }
 
-    @Test("the grant doesn't go to an enclave of an earlier release, which could not keep the freeze")
-    func earlierReceiver() throws {
-        try server.grant()
-        let peer = try TestServer(in: world, .membersUnlock)
-        let challenge = try SignedText(json: peer.enclave.perform(RunRequest(.challenge, json: [])).answer)
-        guard case .object(let members) = try JSONValue(parsing: challenge.text) else {
-            throw EnclaveError(.badSignature)
-        }
-        let text = JSONValue.object(members.filter { !["freeze_log", "last_active"].contains($0.name) }).compact()
-        let earlier = RunRequest(.give, json: try TextPurpose.status.sign(text, with: world.quorum.key).json)
-        #expect(refusal(of: earlier) == .frozen && server.hasGrant)
-        #expect(try refusal(of: world.unfreezing([freeze])) == nil)
-        #expect(refusal(of: earlier) == nil)
-    }
-
     @Test("a state that can't be read keeps the enclave frozen until members resume")
     func damagedState() throws {
         server.disk.copies = server.disk.copies.map { Array($0.prefix(80)) }

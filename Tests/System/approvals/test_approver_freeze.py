@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""An approver with may_freeze stops all signing, also in the released form, which voids a version."""
+"""An approver with may_freeze stops all signing. A stored order without an ID voids a version."""
 
-import hashlib
 import json
 
 import pytest
@@ -13,16 +12,15 @@ from fleet_faults import BudgetFleet
 from instances import ROOT, wait_until
 
 
-def freeze(instance, person, document, **flaws):
-    digest = hashlib.sha256(document.encode()).hexdigest()
-    signed = person.sign(f"renclave/approver-freeze/v1\0{digest}".encode(), **flaws)
-    return Inbox(instance).call("/freeze/approver", {"rules_hash": digest} | signed)
-
-
-def freeze_by_id(office, person, number=1, quorum_key=None):
+def freeze(members, instance, person, number=1, quorum_key=None, **flaws):
     order = {"freeze": f"{number:032x}", "since_ms": number}
-    message = f"renclave/approver-freeze/v2\0{quorum_key or office.members.quorum_key}\0{order['freeze']}\0{number}"
-    return office.inbox.call("/freeze/approver", order | person.sign(message.encode()))
+    message = f"renclave/approver-freeze/v2\0{quorum_key or members.quorum_key}\0{order['freeze']}\0{number}"
+    return Inbox(instance).call("/freeze/approver", order | person.sign(message.encode(), **flaws))
+
+
+def freeze_without_id(office, version):
+    """A member's order as gateways have stored it."""
+    return office.inbox.call("/freeze", {"order": office.members.order_without_id(version), "runs": []})
 
 
 def is_frozen(instance):
@@ -37,36 +35,37 @@ def fay():
 def test_members_end_a_stolen_passkeys_flood_by_removing_it(own_office, fay):
     office = own_office
     office.load(SMALL, people=[fay])
-    assert freeze_by_id(office, fay, quorum_key="00" * 32)[1]["reason"] == "bad_approval"
-    assert [freeze_by_id(office, fay, number)[0] for number in range(20)] == [200] * 16 + [403] * 4
+    assert freeze(office.members, office.instance, fay, quorum_key="00" * 32)[1]["reason"] == "bad_approval"
+    statuses = [freeze(office.members, office.instance, fay, number)[0] for number in range(20)]
+    assert statuses == [200] * 16 + [403] * 4
     office.members.version += 1
     office.trial.write("rules.json", office.members.document(SMALL))
     office.trial.run(office.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name "
                                           "--yes; done; renclave rules load rules.json")
-    assert freeze_by_id(office, fay, 21)[1]["reason"] == "unknown_member"
+    assert freeze(office.members, office.instance, fay, 21)[1]["reason"] == "unknown_member"
     office.wallet.call("/sign", **payment())
 
 
-def test_the_released_form_voids_the_rules_that_it_names_and_no_later_ones(own_office, fay):
+def test_an_order_without_an_id_voids_the_rules_that_it_names_and_no_later_ones(own_office):
     office, instance = own_office, own_office.instance
-    document = office.load(SMALL, people=[fay])["document"]
+    office.load(SMALL)
     for _ in range(2):
-        status, answer = freeze(instance, fay, document)
+        status, answer = freeze_without_id(office, 1)
         assert (status, [json.loads(run["text"])["frozen"] for run in answer["runs"]]) == (200, [True])
     office.wallet.refuses("frozen", "/sign", **payment())
     wait_until("it is in the log", lambda: entries(instance)[-1]["kind"] != "rules", 0.05)
     assert [each["text"] for each in entries(instance) if each["kind"] == "freeze"] == [
-        "was frozen by the approver fay: version 1 of the rules is void"]
+        "was frozen by alice: version 1 of the rules is void"]
 
-    office.load(SMALL, people=[fay])
-    assert freeze(instance, fay, document)[1]["reason"] == "older_rules"
+    office.load(SMALL)
+    freeze_without_id(office, 1)
     office.wallet.call("/sign", **payment())
 
 
-def test_unfreeze_ends_the_released_form_with_the_same_rules_under_a_higher_version(own_office, fay):
+def test_unfreeze_ends_an_order_without_an_id_with_the_same_rules_under_a_higher_version(own_office):
     office, instance = own_office, own_office.instance
-    document = office.load(SMALL, people=[fay])["document"]
-    freeze(instance, fay, document)
+    document = office.load(SMALL)["document"]
+    freeze_without_id(office, 1)
     assert "1 of 2" in office.trial.run(instance.url, "renclave unfreeze --as alice --yes").stdout
     office.wallet.refuses("frozen", "/sign", **payment())
     ran = office.trial.run(instance.url, "renclave unfreeze --as bob --yes")
@@ -77,17 +76,16 @@ def test_unfreeze_ends_the_released_form_with_the_same_rules_under_a_higher_vers
 
 def test_no_other_signature_freezes(own_office, fay):
     office, instance = own_office, own_office.instance
-    assert freeze(instance, fay, "")[1]["reason"] == "rules_required"
-    before = office.load(SMALL, people=[fay, PasskeyHolder("hal", may_freeze=True)])["document"]
-    document = office.load(SMALL, people=[fay, office.gus])["document"]
+    assert freeze(office.members, instance, fay)[1]["reason"] == "rules_required"
+    office.load(SMALL, people=[fay, PasskeyHolder("hal", may_freeze=True)])
+    office.load(SMALL, people=[fay, office.gus])
     for person, flaws, reason in [
             (office.gus, {}, "unknown_member"), (PasskeyHolder("hal"), {}, "unknown_member"),
             (KeyHolder("alice"), {}, "unknown_member"), (PasskeyHolder("fay"), {}, "bad_approval"),
             (fay, {"origin": "https://evil.example"}, "bad_approval"), (fay, {"flags": PRESENT}, "bad_approval")]:
-        assert freeze(instance, person, document, **flaws)[1]["reason"] == reason
-    old, new = (hashlib.sha256(each.encode()).hexdigest() for each in (before, document))
-    moved = fay.sign(f"renclave/approver-freeze/v1\0{old}".encode()) | {"rules_hash": new}
-    assert office.inbox.call("/freeze/approver", moved)[1]["reason"] == "bad_approval"
+        assert freeze(office.members, instance, person, **flaws)[1]["reason"] == reason
+    by_hash = fay.sign(b"renclave/approver-freeze/v1\0" + b"00" * 32) | {"rules_hash": "00" * 32}
+    assert office.inbox.call("/freeze/approver", by_hash)[1]["reason"] == "unknown_field"
     office.wallet.call("/sign", **payment())
 
 
@@ -97,7 +95,7 @@ def test_it_reaches_peers_and_outlives_the_enclaves(trial, stack, fay):
     load(fleet.members, first, PAYOUTS, approvers=[fay.entry])
     document = Inbox(first).call("/rules")[1]["document"]
     wait_until("both have the rules", lambda: Inbox(second).call("/rules")[1].get("document") == document, 0.05)
-    assert len(freeze(second, fay, document)[1]["runs"]) == 2 and is_frozen(first) and is_frozen(second)
+    assert len(freeze(fleet.members, second, fay)[1]["runs"]) == 2 and is_frozen(first) and is_frozen(second)
     fleet.events.wait("enclave.frozen")
     for each in fleet.instances:
         each.kill("gateway", "enclave")
@@ -130,7 +128,7 @@ def test_approvals_of_a_proposal_lift_only_a_freeze_that_they_name(own_office, f
     office.load(SMALL, people=[fay])
     members.version += 1
     assert gateway.call("/rules", **members.approved(members.document(SMALL, approvers=[fay.entry]), lifts_freeze=0))
-    freeze(office.instance, fay, office.inbox.call("/rules")[1]["document"])
+    freeze_without_id(office, 2)
     members.version += 1
     early, late = (members.approved(members.document(SMALL), lifts_freeze=number) for number in (1, 2))
     gateway.refuses("frozen", "/rules", **early)

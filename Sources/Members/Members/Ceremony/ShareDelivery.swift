@@ -28,17 +28,6 @@ package struct ShareDelivery: Sendable {
             report = nil
             return
         }
-        if answer.status != 200, answer.refusal(from: client.address).isAboutUnknownField,
-            shares.contains(where: { !ApprovalOfShare(packed: $0.signature).freezes.isEmpty })
-        {
-            throw .failed(
-                """
-                One of the shares includes an active freeze, but this instance is running an older release that \
-                can't store it.
-                """,
-                hint: "Upgrade the instance. Alternatively, move freezes.json out of your record of rules, unlock, "
-                    + "and run renclave freeze immediately.")
-        }
         let accepted = try ShareInjection(answer, from: client.address, expecting: manifest.quorumKey)
         injection = .success(accepted)
         report = accepted.quorumKey == nil ? nil : try await EnclaveKeyReport.ask(client)

@@ -30,20 +30,7 @@ package struct ApproverFreeze: Sendable {
         var object = JSONObject()
         object.write(Freeze.Keys.keys.identifier, freeze.identifier)
         object.write(Freeze.Keys.keys.time, freeze.time)
-        do {
-            try await send(object, signing: freeze.approverMessage(quorumKey: manifest.quorumKey.fingerprint))
-        } catch let refusal as CommandFailure where refusal.isAboutUnknownField {
-            guard let rules = await ApprovedRules.held(at: address, in: session)?.rules else { throw refusal }
-            var object = JSONObject()
-            object.write(FreezeCalls.rulesHash, rules.hash)
-            try await send(object, signing: rules.releasedFreezeMessage)
-        }
-        // The gateway shows a frozen run to enclaves of an earlier release, which then void its version.
-        return await FreezeOutcome(of: .freeze(freeze, voiding: 0), at: address, under: manifest, in: session)
-    }
-
-    private func send(_ fields: consuming JSONObject, signing message: [UInt8]) async throws {
-        var object = fields
+        let message = freeze.approverMessage(quorumKey: manifest.quorumKey.fingerprint)
         ApproverSignature(name: person.alias, signature: try person.pair.sign(message), assertion: nil)
             .write(to: &object)
         let body = object.finished()
@@ -51,10 +38,6 @@ package struct ApproverFreeze: Sendable {
             try await $0.call(FreezeCalls.freezeByApprover, body)
         }
         guard answer.status == 200 else { throw answer.refusal(from: address) }
+        return await FreezeOutcome(of: .freeze(freeze), at: address, under: manifest, in: session)
     }
-}
-
-extension CommandFailure {
-    /// A gateway of an earlier release refuses a freeze with an ID so.
-    var isAboutUnknownField: Bool { cause == .gatewayRefusal(.unknownField) }
 }

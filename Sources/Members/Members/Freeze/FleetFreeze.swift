@@ -56,33 +56,26 @@ package struct FleetFreeze: Sendable {
     /// Sends the order, and asks who has stored it.
     package mutating func send(to address: GatewayAddress) async throws -> FreezeOutcome {
         await deliver(order, evidence: [], to: address)
-        var outcome = await FreezeOutcome(of: .freeze(freeze, voiding: nil), at: address, under: manifest, in: session)
+        var outcome = await FreezeOutcome(of: .freeze(freeze), at: address, under: manifest, in: session)
         if isRepeat, outcome.proof.freezes.ended[freeze] != nil {
             self = try FleetFreeze(
                 Freeze(by: member, in: session), isRepeat: false, by: member, under: manifest, in: session)
             return try await send(to: address)
         }
-        let voided = try await voidInEarlierReleases(outcome.proof, at: address)
         if let frozen = outcome.proof.runs.first(where: { $0.status.freezes.open.contains(freeze) }) {
             // Unlike an order, a status counts after a change of members, and at enclaves that have missed one.
             await deliver(nil, evidence: [frozen.signed], to: address)
         }
-        if voided != nil || !outcome.isComplete {
-            outcome = await FreezeOutcome(
-                of: .freeze(freeze, voiding: voided), at: address, under: manifest, in: session)
+        if !outcome.isComplete {
+            outcome = await FreezeOutcome(of: .freeze(freeze), at: address, under: manifest, in: session)
         }
         remember(outcome)
         return outcome
     }
 
     private mutating func remember(_ outcome: FreezeOutcome) {
-        let proof = outcome.proof
-        let releases = proof.runs.map(\.status.isOfEarlierRelease) + proof.stored.map(\.isOfEarlierRelease)
-        // No enclave of an earlier release can end this freeze, and each has stored one that it can end.
-        let isReplaced = releases.allSatisfy(\.self) && outcome.isComplete
         record { [self] knowledge in
-            for run in proof.runs { knowledge.add(run.signed) }
-            if isReplaced { knowledge.remove(order) }
+            for run in outcome.proof.runs { knowledge.add(run.signed) }
             guard outcome.isComplete else { return }
             // No enclave accepts those any more, and this freeze has done what they were meant to do.
             for earlier in knowledge.openOrders where isByFormerKey(earlier) { knowledge.remove(earlier) }
@@ -114,28 +107,6 @@ package struct FleetFreeze: Sendable {
         } catch {
             if order != nil { refusal = error as? CommandFailure }
         }
-    }
-
-    /// Sends the released form, if an enclave knows no other.
-    ///
-    /// - Returns: the version that it voids; nil if none was sent.
-    private mutating func voidInEarlierReleases(_ proof: FleetProof, at address: GatewayAddress) async throws -> UInt64?
-    {
-        let runs = proof.runs.filter(\.status.isOfEarlierRelease)
-        let stored = proof.stored.filter(\.isOfEarlierRelease)
-        guard !runs.isEmpty || !stored.isEmpty else { return nil }
-        let approved = try? RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highestWithProposals
-        let shown = proof.runs.map(\.status.rulesVersion) + proof.stored.map(\.rulesVersion)
-        let version = max(approved ?? 0, UInt64(shown.max() ?? 0))
-        // As a draft, the version needs no evidence. The earliest releases refuse that, so the plain one goes first.
-        let newest = runs.max { $0.status.rulesVersion < $1.status.rulesVersion }
-        let plain = newest.map { ReleasedFreezeOrder(version: UInt64($0.status.rulesVersion)) }
-        for order in [plain, ReleasedFreezeOrder(version: 0, draftVersion: version)].compactMap(\.self) {
-            let signed = try member.sign(order.text, as: .freeze, for: manifest.quorumKey)
-            record { $0.add(signed) }
-            await deliver(signed, evidence: [newest?.signed].compactMap(\.self), to: address)
-        }
-        return version
     }
 }
 

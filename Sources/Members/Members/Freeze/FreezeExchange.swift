@@ -34,7 +34,7 @@ package struct FreezeExchange: Sendable {
     @discardableResult
     package func learn(beside runs: [ProvenRun] = []) async throws(CommandFailure) -> FreezeKnowledge {
         try memory.learn(
-            from: (await kept(FreezeCalls.kept) ?? []).compactMap { try? ProvenRun($0, by: manifest.quorumKey) } + runs)
+            from: await kept(FreezeCalls.kept).compactMap { try? ProvenRun($0, by: manifest.quorumKey) } + runs)
     }
 
     /// All that the member and the fleet know, whether it is locked or not. A gateway that fails tells nothing.
@@ -63,7 +63,7 @@ package struct FreezeExchange: Sendable {
         let quorumKey = manifest.quorumKey
         let runs = try await GatewayClient.withClient(of: address, in: session) { try await $0.runs(of: quorumKey) }
         let evidence = try await learn(beside: runs).evidence
-        let missing = evidence.filter { text in runs.contains { $0.status.lacks(text) } }
+        let missing = evidence.filter { text in runs.contains { $0.status.freezes.adding(unverified: text) != $0.status.freezes } }
         guard !missing.isEmpty else { return runs }
         let after = try await GatewayClient.withClient(of: address, in: session) { client in
             // An order by a former member must not keep the rest out.
@@ -121,16 +121,12 @@ package struct FreezeExchange: Sendable {
 
     // MARK: Resuming
 
-    private static var earlierGateway: CommandFailure {
-        .failed(
-            "This gateway is running an older release, so it can't end the freeze.",
-            hint: "Run the command again with --url set to an upgraded instance.")
-    }
-
     /// Leaves a member's resumption with the gateway, for the member who resumes last.
-    package func leave(resumption: SignedText) async throws(CommandFailure) {
-        guard await kept(FreezeCalls.keptResumptions) != nil else { throw Self.earlierGateway }
-        await leave([resumption])
+    package func leave(resumption: SignedText) async throws {
+        let answer = try await GatewayClient.withClient(of: address, in: session) {
+            try await $0.call(FreezeCalls.offer, resumption.json)
+        }
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
     }
 
     /// Adds resumptions to those at the gateways, and delivers them if enough members have signed for a freeze.
@@ -159,7 +155,7 @@ package struct FreezeExchange: Sendable {
         var (texts, signers): ([SignedText], [Freeze: Set<String>]) = ([], [:])
         guard !open.isEmpty else { return (texts, signers) }
         // The newest come first, because they name the most freezes.
-        for text in own + (await kept(FreezeCalls.keptResumptions) ?? []).reversed() {
+        for text in own + (await kept(FreezeCalls.keptResumptions)).reversed() {
             guard let resumption = try? Resumption(text, byMemberOf: manifest), resumption.counts(under: rules) else {
                 continue
             }
@@ -189,16 +185,15 @@ package struct FreezeExchange: Sendable {
         let answer = try await GatewayClient.withClient(of: address, in: session) {
             try await $0.call(FreezeCalls.unfreeze, body)
         }
-        guard answer.status != 404 else { throw Self.earlierGateway }
         guard answer.status == 200 else { throw answer.refusal(from: address) }
     }
 
-    /// Unchecked; nil from a gateway of an earlier release. One that fails keeps nothing.
-    private func kept(_ field: Field<Maybe<List<Object>>>) async -> [SignedText]? {
+    /// Unchecked. A gateway that fails keeps nothing.
+    private func kept(_ field: Field<Maybe<List<Object>>>) async -> [SignedText] {
         do {
             return try await GatewayClient.withClient(of: address, in: session) { client in
                 try await client.call(BudgetCalls.offered).read(BudgetCalls.offered, from: address) {
-                    body throws(RequestError) in try body[field]?.map(SignedText.init)
+                    body throws(RequestError) in try body[field]?.map(SignedText.init) ?? []
                 }
             }
         } catch {
@@ -210,25 +205,8 @@ package struct FreezeExchange: Sendable {
 extension FleetProof {
     /// Whether a run or a machine doesn't know of a freeze that is open in a log.
     fileprivate func lacks(_ log: FreezeLog) -> Bool {
-        let holders =
-            runs.map { ($0.status.freezes, $0.status.isOfEarlierRelease) }
-            + stored.map { ($0.freezes, $0.isOfEarlierRelease) }
-        return log.isFrozen
-            && holders.contains { held, isOfEarlierRelease in
-                // A freeze in the released form has no ID.
-                isOfEarlierRelease || log.open.isEmpty ? !held.isFrozen : !log.open.allSatisfy(held.knows)
-            }
-    }
-}
-
-extension RunStatus {
-    /// Whether the run would learn something from a status or an order.
-    fileprivate func lacks(_ text: SignedText) -> Bool {
-        guard isOfEarlierRelease else { return freezes.adding(unverified: text) != freezes }
-        // Such a run reads any frozen status as a void version, and forgets one that newer rules have ended.
-        let frozenVersion = text.status.flatMap { $0.isFrozen ? UInt64($0.rulesVersion) : nil }
-        guard let voided = frozenVersion ?? text.releasedFreezeOrder?.voidedVersion else { return false }
-        guard let own = freezes.openVoidedVersion else { return voided >= lastActive.version }
-        return voided > own
+        let holders = runs.map(\.status.freezes) + stored.map(\.freezes)
+        // A stored freeze in the released form has no ID.
+        return log.isFrozen && holders.contains { log.open.isEmpty ? !$0.isFrozen : !log.open.allSatisfy($0.knows) }
     }
 }

@@ -64,8 +64,8 @@ package struct ProvenRules: Sendable {
     package var lowestVersion: UInt64 { runs.map(\.nextVersion).max() ?? 1 }
 
     /// What the approval of a proposal covers: the rules against which its changes are shown. Without their text, the
-    /// whole proposal is shown. nil if an enclave of an earlier release would refuse such an approval.
-    package var base: RulesMark? { runs.contains(where: \.isOfEarlierRelease) ? nil : runs.lastActive }
+    /// whole proposal is shown.
+    package var base: RulesMark { runs.lastActive }
 
     /// The void version that the approval of a proposal names. Unless one is open, it is below the active rules, so it
     /// ends no later freeze in the released form, and no earlier one keeps it from loading.

@@ -6,8 +6,7 @@ package import Contract
 /// What a command wants the fleet to keep, and which signed statuses show it.
 package enum StateChange: Sendable {
     case rules(RulesMark)
-    /// An enclave of an earlier release shows the freeze as this void version; nil before that is sent.
-    case freeze(Freeze, voiding: UInt64?)
+    case freeze(Freeze)
     /// No freeze is open.
     case resumption
     /// A run has the grant.
@@ -21,7 +20,7 @@ package enum StateChange: Sendable {
         case .rules(let rules):
             guard case .held = run.rules else { return false }
             return run.lastActive.matches(rules)
-        case .freeze: return isFrozen(run.freezes, isOfEarlierRelease: run.isOfEarlierRelease)
+        case .freeze(let freeze): return run.freezes.open.contains(freeze)
         case .resumption: return !run.isFrozen
         case .grant: return run.grant != nil
         case .manifest: return false
@@ -36,18 +35,11 @@ package enum StateChange: Sendable {
         switch self {
         case .rules(let rules):
             guard stored.freezes.openVoidedVersion == nil, stored.rulesVersion == rules.version else { return false }
-            return stored.isOfEarlierRelease || stored.rulesHash == rules.hash
-        case .freeze: return isFrozen(stored.freezes, isOfEarlierRelease: stored.isOfEarlierRelease)
+            return stored.rulesHash == rules.hash
+        case .freeze(let freeze): return stored.freezes.open.contains(freeze)
         case .resumption: return !stored.isFrozen
         case .grant: return machine.grant == .held && machine.isWritable
         case .manifest(let hashes): return hashes.contains(stored.manifestHash)
         }
-    }
-
-    private func isFrozen(_ log: FreezeLog, isOfEarlierRelease: Bool) -> Bool {
-        guard case .freeze(let freeze, let voiding) = self else { return false }
-        guard isOfEarlierRelease else { return log.open.contains(freeze) }
-        guard let voiding, let voided = log.openVoidedVersion else { return false }
-        return voided >= voiding
     }
 }

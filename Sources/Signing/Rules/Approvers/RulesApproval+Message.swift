@@ -10,7 +10,7 @@ extension RulesApproval {
     ///
     /// - Parameters:
     ///   - liftsFreeze: nil unless the document is a proposal.
-    ///   - base: the same; also nil for enclaves of an earlier release.
+    ///   - base: the same; also nil in a stored approval of version 1.
     package static func message(forHash hash: [UInt8], liftsFreeze: UInt64?, base: RulesMark?) -> [UInt8] {
         if let base {
             let numbers = (liftsFreeze ?? .max).littleEndianBytes + base.version.littleEndianBytes
@@ -29,7 +29,4 @@ extension RulesApproval {
 extension SigningRules {
     /// Names this document.
     package var mark: RulesMark { RulesMark(version: version, hash: hash) }
-
-    /// What an approver signs for a freeze in the released form. The document names its quorum key and its version.
-    package var releasedFreezeMessage: [UInt8] { Array("renclave/approver-freeze/v1\0\(Hex.encode(hash))".utf8) }
 }

@@ -5,17 +5,10 @@
 
 const LIFTING = "Only members can lift the freeze, by running `renclave unfreeze`.";
 
-// A gateway of an earlier release knows only a freeze that names the rules, so the passkey then signs again.
-async function sendFreeze({ hash, instances, people }) {
+async function sendFreeze({ instances, people }) {
   const [id, time, key] = [hex(randomBytes(16)), Date.now(), asText(instances[0]?.quorum_key_fingerprint)];
   const signed = await signWithPasskey(`renclave/approver-freeze/v2\0${key}\0${id}\0${time}`, people);
-  try {
-    return await call("/freeze/approver", { freeze: id, since_ms: time, ...signed });
-  } catch (error) {
-    if (error.reason !== "unknown_field") throw error;
-    const again = await signWithPasskey(`renclave/approver-freeze/v1\0${hash}`, people);
-    return call("/freeze/approver", { rules_hash: hash, ...again });
-  }
+  return call("/freeze/approver", { freeze: id, since_ms: time, ...signed });
 }
 
 async function loadFreeze(comingOverview) {

@@ -54,19 +54,17 @@ struct SignedStatusTests {
         #expect(RulesActivity(of: mark(2), runs: held.map { run($0) }, seen: seen) == expected)
     }
 
-    @Test("a run of an earlier release shows a freeze only as a void version")
+    @Test("a stored status without a log of freezes voids its version, and confirms no freeze")
     func earlierRelease() throws {
         let frozen = try #require(earlierRun(version: 2, isFrozen: true).status)
         #expect(RulesActivity(of: mark(2), runs: [frozen], seen: 0) == .voided)
-        #expect(
-            [nil, 2, 3].map { StateChange.freeze(freeze, voiding: $0).isActive(in: frozen) } == [false, true, false])
-        #expect(!StateChange.freeze(freeze, voiding: 2).isActive(in: run(mark(2), freezes: frozen.freezes)))
+        #expect(!StateChange.freeze(freeze).isActive(in: frozen))
     }
 
     @Test("a server confirms only what its state has for this quorum key")
     func stored() {
         var machine = MachineStatus(time: 0)
-        let changes: [StateChange] = [.freeze(freeze, voiding: nil), .resumption, .rules(mark(2)), .rules(mark(2, 9))]
+        let changes: [StateChange] = [.freeze(freeze), .resumption, .rules(mark(2)), .rules(mark(2, 9))]
         func confirmed(_ key: [UInt8] = quorumKey) -> [Bool] {
             changes.map { $0.isStored(by: machine, quorumKey: key) }
         }

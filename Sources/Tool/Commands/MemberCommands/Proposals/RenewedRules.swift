@@ -49,7 +49,7 @@ package struct RenewedRules {
         try await review.approve(proposal, as: member)
     }
 
-    /// A run of an earlier release tells only the void version. Older text would undo the changes since, so it serves
+    /// A stored freeze without an ID tells only the void version. Older text would undo the changes since, so it serves
     /// only a member who has approved nothing newer.
     private func voidedRules(_ proven: ProvenRules) async throws -> SigningRules {
         if let current = proven.current { return current }
