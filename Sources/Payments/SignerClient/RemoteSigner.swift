@@ -88,9 +88,10 @@ package struct RemoteSigner: PaymentService {
         guard var refusal = try? SignerRefusal(body: reply.body, slowDown: slowDown) else {
             throw CommandFailure.unexpectedAnswer
         }
-        // Without a field, it's about the gateway, and already says what to upgrade.
-        if refusal.reason == Reason.unknownField.rawValue, refusal.fields.field != nil {
-            refusal.fields.hint = "upgrade the signer to this tool's release"
+        // An unknown field without a name is the gateway's, and that error already says what to upgrade.
+        let isUnknownField = refusal.reason == Reason.unknownField.rawValue && refusal.fields.field != nil
+        if isUnknownField || refusal.reason == Reason.notFound.rawValue {
+            refusal.fields.hint = "check the signer's URL; if the signer is older than this tool, upgrade it"
         }
         throw refusal
     }

@@ -66,10 +66,10 @@ package struct SignerClient: Sendable {
 
     /// Asks the node about each row, a few at a time so that no call takes long.
     ///
-    /// - Returns: the reasons of those that it would refuse, by their IDs; nil if the signer is too old to ask.
+    /// - Returns: the reasons of those that it would refuse, by their IDs.
     package func refusals(
         of rows: [PaymentList.Row], from sender: String?, under terms: ListTerms
-    ) async throws -> [String: String]? {
+    ) async throws -> [String: String] {
         var refusals: [String: String] = [:]
         for start in stride(from: 0, to: rows.count, by: Self.rowsAskedAtOnce) {
             let page = rows[start...].prefix(Self.rowsAskedAtOnce)
@@ -78,14 +78,10 @@ package struct SignerClient: Sendable {
                 $0.payments = page.map { .success($0.terms(under: terms)) }
                 $0.asksNode = true
             }
-            do {
-                let checked = try await patience.retrying { try await signer.check(list) }
-                for (row, each) in zip(page, checked.payments)
-                where each.forecast == SignerError.Cause.nodeRefused.rawValue {
-                    refusals[row.id] = each.explanation
-                }
-            } catch let refusal as SignerRefusal where refusal.fields.reason == Reason.unknownField.rawValue {
-                return nil
+            let checked = try await patience.retrying { try await signer.check(list) }
+            for (row, each) in zip(page, checked.payments) where each.forecast == SignerError.Cause.nodeRefused.rawValue
+            {
+                refusals[row.id] = each.explanation
             }
         }
         return refusals
@@ -155,31 +151,20 @@ package struct SignerClient: Sendable {
         while true {
             let selection = PaymentSelection(
                 state: .waiting, list: name, before: found.last?.number, limit: PaymentSelection.limits.upperBound)
-            let page: [ReportedPayment]
-            do {
-                page = try await list(selection)
-            } catch let refusal as SignerRefusal where refusal.reason == Reason.unknownField.rawValue {
-                // A signer of an earlier release can't select by list.
-                page = try await list(
-                    PaymentSelection(state: .waiting, before: selection.before, limit: selection.limit))
-            }
+            let page = try await list(selection)
             found += page
             guard page.count < Self.longestPage else { continue }
-            return found.reversed().filter { $0.list == name && !$0.isCancelling && !$0.isRejectedByPerson }
+            return found.reversed().filter { !$0.isCancelling && !$0.isRejectedByPerson }
         }
     }
 
-    /// Tells approvers which rows are still to come. A signer of an earlier release can't.
+    /// Tells approvers which rows are still to come.
     package func announce(_ rows: [AnnouncedRow], ofList name: String) async throws {
         let list = AnnouncedList {
             $0.list = name
             $0.payments = rows
         }
-        do {
-            _ = try await signer.announce(list)
-        } catch let refusal as SignerRefusal where refusal.reason == Reason.notFound.rawValue {
-            return
-        }
+        _ = try await signer.announce(list)
     }
 
     /// The payment with an id or a transaction's hash.

@@ -12,9 +12,8 @@ TERMS = {"id": "a", "to": ANN, "amount": "2000 USDC"}
 PAYMENT = {"chain_id": "1", "from": "A", "confirmations": 0}
 
 
-@pytest.mark.parametrize("reason", ["cannot_cancel", "payment_closed"])
-def test_a_late_cancel_is_never_a_closed_payment_whichever_release_responds(typescript, scripted, reason):
-    url = scripted((409, {"error": "It is mined.", "reason": reason})).url
+def test_a_late_cancel_is_never_a_closed_payment(typescript, scripted):
+    url = scripted((409, {"error": "It is mined.", "reason": "cannot_cancel"})).url
     with pytest.raises(client.CannotCancel) as raised:
         client.Signer(url).cancel("a")
     assert client.PaymentClosed.next_step not in "".join(traceback.format_exception(raised.value))
@@ -22,15 +21,13 @@ def test_a_late_cancel_is_never_a_closed_payment_whichever_release_responds(type
     assert (error["name"], error["reason"], raised.value.reason) == ("CannotCancel", "cannot_cancel", "cannot_cancel")
 
 
-@pytest.mark.parametrize(("state", "kind"), [
-    ("cancelled", "PaymentClosed"), ("mined", "OutcomeUnknown"), ("outcome_unknown", "OutcomeUnknown")])
-def test_a_provider_calls_a_payment_closed_only_if_its_state_agrees(typescript, scripted, state, kind):
+def test_a_provider_passes_on_that_a_payment_is_closed(typescript, scripted):
     closed = {"jsonrpc": "2.0", "error": {"code": -32000, "message": "No.", "data": {"reason": "payment_closed"}}}
     assert typescript.run("""
         const provider = signer.provider({ paymentId: "a" });
         const error = await provider.request({ method: "eth_sendTransaction", params: [{}] }).catch((error) => error);
         return [error.name, client.findRefusal({ error: { data: error.data } })?.name];
-        """, url=scripted((200, closed), (200, PAYMENT | {"state": state})).url) == [kind, kind]
+        """, url=scripted((200, closed)).url) == ["PaymentClosed"] * 2
 
 
 def test_a_persons_rejection_outranks_a_reason_that_invites_a_retry(typescript, scripted):

@@ -3,7 +3,7 @@
 
 import type { Connection } from "./connection.js";
 import {
-  IdConflict, InvalidRequest, OutcomeUnknown, PaymentClosed, refusal, RenclaveError, Unavailable,
+  IdConflict, InvalidRequest, OutcomeUnknown, refusal, RenclaveError, Unavailable,
 } from "./errors.js";
 import { isObject } from "./options.js";
 import type { Payment } from "./results.js";
@@ -27,8 +27,6 @@ export interface Provider {
 /** What a provider asks of its `Signer`. */
 interface Owner {
   payment(id: string): Promise<Payment>;
-  /** Throws `OutcomeUnknown` unless the payment's state confirms the refusal. */
-  requireUnpaid(id: string, refused: RenclaveError): Promise<void>;
   /** Undefined if no wallet was chosen. */
   walletAddress(): Promise<string | undefined>;
 }
@@ -47,7 +45,7 @@ export function createProvider(connection: Connection, owner: Owner, { paymentId
     // Libraries pay from the first account that is listed.
     const address = LISTS_ACCOUNTS.includes(method) ? await owner.walletAddress() : undefined;
     if (address !== undefined) return [address];
-    if (method === "eth_sendTransaction") return send(connection, owner, withId(params, paymentId, note));
+    if (method === "eth_sendTransaction") return send(connection, withId(params, paymentId, note));
     // After a refusal, viem tries this method. It reports the refusal only if the method is unknown.
     if (method === "wallet_sendTransaction") throw rpcError(METHOD_NOT_FOUND, `${method} is not supported.`);
     if (paymentId === undefined) return forward(connection, method, params);
@@ -97,12 +95,10 @@ function withId(params: unknown, paymentId: string | undefined, note: string | u
   return [{ ...transaction, payment_id: id, note: transaction.note ?? note }, ...rest];
 }
 
-async function send(connection: Connection, owner: Owner, params: SendParams): Promise<unknown> {
+async function send(connection: Connection, params: SendParams): Promise<unknown> {
   try {
     return await forward(connection, "eth_sendTransaction", params);
   } catch (error) {
-    // Older signers give this reason once a cancellation is requested, whatever has become of the payment.
-    if (error instanceof PaymentClosed) await owner.requireUnpaid(String(params[0].payment_id), error);
     if (!(error instanceof Unavailable)) throw error;
     throw new OutcomeUnknown(error.message, { ...error.details, reason: "outcome_unknown" });
   }

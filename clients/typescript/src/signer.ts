@@ -3,7 +3,7 @@
 
 import { Connection, type Fetch } from "./connection.js";
 import {
-  CannotCancel, type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal,
+  type Details, IdConflict, InvalidRequest, NotAuthorized, OutcomeUnknown, PaymentClosed, refusal,
   RenclaveError, StillPending, Unavailable, UnknownPayment,
 } from "./errors.js";
 import { isObject, requireId, requireKnown, requireNoMore } from "./options.js";
@@ -173,13 +173,7 @@ export class Signer {
   cancel(id: string): Promise<Payment>;
   async cancel(id: string, ...extra: unknown[]): Promise<Payment> {
     requireNoMore(extra, "cancel");
-    try {
-      return await this.#connection.call(`payments/${escaped(id)}/cancel`, { body: {}, expect: "state" });
-    } catch (error) {
-      // Older signers give this reason even for a mined payment.
-      if (error instanceof PaymentClosed) throw new CannotCancel(error.message, { reason: "cannot_cancel" });
-      throw error;
-    }
+    return this.#connection.call(`payments/${escaped(id)}/cancel`, { body: {}, expect: "state" });
   }
 
   /** Tell what `pay` would do, and pay nothing. It throws what is wrong with the terms, the id or the journal. */
@@ -287,7 +281,6 @@ export class Signer {
     requireIdIfNamed(options);
     return createProvider(this.#connection, {
       payment: (id) => this.payment(id),
-      requireUnpaid: (id, refused) => this.#requireUnpaid(id, refused),
       walletAddress: () => this.#sender({}),
     }, options);
   }

@@ -48,7 +48,7 @@ struct HealthGauges {
             help: "The age of the oldest event that the webhook hasn't acknowledged, or 0.")
         set(
             "renclave_signer_can_catch_up", if: health.canCatchUp,
-            help: "0 while the signer can't read the whole audit log, or the gateway that signs is too old.")
+            help: "0 while the signer can't read the whole audit log, or a proxy drops its position in that log.")
         set(
             "renclave_signer_second_journal", if: health.sharesAddresses,
             help: "1 for an hour after another journal has paid from one of this signer's addresses.")

@@ -232,7 +232,7 @@ extension ChainService {
         return .signed(.success(signed), rejections: rejections, position: position)
     }
 
-    /// The signer writes every field of these requests, so only an earlier release can refuse one as unknown.
+    /// The signer writes every field of these requests, so an unknown one means that the programs don't fit together.
     private func request<Value>(
         _ order: SignatureOrder<Family>, _ send: (JSONNode, SignatureLabels) async throws -> Value
     ) async throws -> Value {

@@ -56,8 +56,9 @@ final class LogReadings: Sendable {
 
     /// Why only the journal protects at the moment.
     var trouble: String? {
-        let old = "The gateway that signs doesn't compare positions in its audit log. Upgrade it."
-        return status.trouble ?? (isUnfenced.load(ordering: .relaxed) && status.report?.hasNoLog == false ? old : nil)
+        if let trouble = status.trouble { return trouble }
+        guard isUnfenced.load(ordering: .relaxed), status.report?.hasNoLog == false else { return nil }
+        return "The gateway doesn't get the signer's Renclave-Position header. Make each proxy pass it on."
     }
 
     /// - Returns: whether that is news.

@@ -9,8 +9,7 @@ import Session
 package import SignerAPI
 import TextFormats
 
-/// The steps of `renclave payments recover`, as calls of `POST payments/recover`. A signer of an earlier release needs
-/// them all: it stops at the first one, waits for earlier transactions to expire, and takes the bookmark from the last.
+/// The steps of `renclave payments recover`, as calls of `POST payments/recover`.
 package struct RecoveryRun: Sendable {
     /// What the audit log has shown.
     package struct Outcome: Sendable {
@@ -23,19 +22,12 @@ package struct RecoveryRun: Sendable {
         /// The times of the first and the last entry that the journal has been compared with; 0 if unknown.
         package let period: ClosedRange<Int64>?
         fileprivate let term: String
-        fileprivate let bookmark: Bookmark?
     }
 
-    /// Tells a person why nothing happens for a while.
-    package static let expiryRemark =
-        "Waiting for transactions from before the restore to expire. This takes several minutes, and requires "
-        + "nodes that keep their transaction history."
     /// On an EVM chain, a survey that still finds news after so many is only following new blocks.
     private static let mostSurveys = 1000
     /// Most recoveries take fewer surveys than this, so these get no pause and no remark.
     private static let quickSurveys = 10
-    /// Over twice as long as it takes on Tron until every earlier transaction has expired.
-    private static let longestExpiry = Duration.seconds(900)
 
     private let call: @Sendable (RecoveryStep) async throws -> RecoveryProgress
     private let remark: @Sendable (String) -> Void
@@ -50,8 +42,7 @@ package struct RecoveryRun: Sendable {
 
     /// Imports what the journal lacks, and waits for its outcomes.
     package func importEntries(of log: PaymentLog, fromBookmark: Bool = true) async throws -> Outcome {
-        let first = try await call(RecoveryStep())
-        let start = try await awaitExpiry(after: first)
+        let start = try await call(RecoveryStep())
         let accounts = try start.accounts.map(AccountName.init)
         var known = Bookmark(start.bookmark).flatMap { fromBookmark && $0.gaps.isEmpty ? $0 : nil } ?? Bookmark()
         var extract = known.unmatched
@@ -72,8 +63,7 @@ package struct RecoveryRun: Sendable {
         return Outcome(
             addresses: start.accounts.map(\.address), signatureCount: count, conflicts: conflicts.sorted(),
             obstacles: outages + reading.gaps + conflicts.sorted().map(Self.sentence(ofConflict:)),
-            period: known.period, term: start.term,
-            bookmark: outages.isEmpty ? reading.position.map { Bookmark(position: $0, signatureCount: count) } : nil)
+            period: known.period, term: start.term)
     }
 
     /// Tells the signer whether the logs were complete.
@@ -83,7 +73,6 @@ package struct RecoveryRun: Sendable {
         let step = RecoveryStep {
             $0.isComplete = outcome.obstacles.isEmpty
             $0.term = outcome.term
-            $0.bookmark = outcome.bookmark.map { WrittenJSON($0.json) }
         }
         let answer = try await call(step)
         guard outcome.obstacles.isEmpty else { return outcome.obstacles }
@@ -97,23 +86,6 @@ package struct RecoveryRun: Sendable {
         """
     }
 
-    /// - Returns: the first response that doesn't wait for earlier transactions to expire.
-    private func awaitExpiry(after first: RecoveryProgress) async throws -> RecoveryProgress {
-        var answer = first
-        if answer.awaitsExpiry { remark(Self.expiryRemark) }
-        let deadline = ContinuousClock.now + Self.longestExpiry
-        while answer.awaitsExpiry {
-            guard .now < deadline else {
-                throw CommandFailure.failed(
-                    "The node's finalized block is behind or isn't advancing, so the recovery can't continue.",
-                    hint: "Check the node with renclave doctor --node CHAIN=URL, and then run this command again.")
-            }
-            try await Task.sleep(for: .seconds(1))
-            answer = try await call(RecoveryStep())
-        }
-        return answer
-    }
-
     /// On Solana and Tron, proving that a transaction was never mined takes any number of surveys.
     private func awaitOutcomes(after first: RecoveryProgress, provesAbsence: Bool) async throws {
         var answer = first
@@ -123,7 +95,7 @@ package struct RecoveryRun: Sendable {
                 remark("Waiting for the node, while the signer finds out which transactions were mined.")
             }
             let next = ContinuousClock.now + .milliseconds(250)
-            answer = try await awaitExpiry(after: call(RecoveryStep()))
+            answer = try await call(RecoveryStep())
             if provesAbsence, count >= Self.quickSurveys { try await Task.sleep(until: next) }
         }
     }

@@ -23,10 +23,6 @@ struct ReportSchedule: Sendable {
     private var lastChange = Duration.zero
     private var lastBalances: (start: Duration, end: Duration, count: Int)?
     private var earliestBalances = Duration.zero
-    private var earliestLists = Duration.zero
-
-    /// A gateway of an earlier release refuses a report that has them.
-    func sendsLists(at now: Duration) -> Bool { now >= earliestLists }
 
     func mayReport(at now: Duration) -> Bool { now >= earliestReport }
 
@@ -38,14 +34,13 @@ struct ReportSchedule: Sendable {
     mutating func recordChange(at now: Duration) { lastChange = now }
 
     /// - Parameter status: nil without a response.
-    mutating func recordReport(of bytes: Int, madeAt time: Duration, hasLists: Bool = false, status: Int?) {
+    mutating func recordReport(of bytes: Int, madeAt time: Duration, status: Int?) {
         isAccepted = status == 200
         lastReport = time
         switch status {
         // At most 50 KB a second.
         case 200: earliestReport = time + max(.seconds(2), .milliseconds(bytes / 50))
         case 413 where mostBytes > Self.leastBytes: mostBytes = min(mostBytes, bytes) / 2
-        case 400 where hasLists: earliestLists = time + Self.pauseAfterRefusal
         case 400, 401, 403, 404, 413: earliestReport = time + Self.pauseAfterRefusal
         default: earliestReport = time + Self.pauseAfterFailure
         }

@@ -169,13 +169,12 @@ actor Reporter {
             ("balances", .list(balances?.list ?? [])), ("balances_age_ms", age), ("open", recent.open),
         ]
         head += added
-        let hasLists = !lists.isEmpty && schedule.sendsLists(at: time)
-        if hasLists { head.append(("lists", .list(lists.map { WrittenJSON(valid: $0.json) }))) }
+        if !lists.isEmpty { head.append(("lists", .list(lists.map { WrittenJSON(valid: $0.json) }))) }
         if !added.isEmpty { hasPromised = true }
         let room = schedule.mostBytes - WrittenJSON.object(head + [("payments", .list([]))]).bytes.count
         let body = WrittenJSON.object(head + [("payments", recent.list(within: room))]).bytes
         let status = try? await gateway.call(ReportCalls.add, body).status
-        schedule.recordReport(of: body.count, madeAt: time, hasLists: hasLists, status: status)
+        schedule.recordReport(of: body.count, madeAt: time, status: status)
         if let status, status != 200 { logger.debug("the gateway refused a report", metadata: ["status": "\(status)"]) }
     }
 

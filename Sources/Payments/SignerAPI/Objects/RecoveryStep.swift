@@ -28,7 +28,7 @@ package struct RecoveryStep: APIObject {
             "From an earlier response. The call fails if the signer has reconnected since."),
         Member(
             \.bookmark, "bookmark", Forms.written("an object", ["type": "object"]).optional,
-            "How far the log has been imported."),
+            "Ignored. The signer keeps its own place in the log."),
     ]
 
     package init() {}
@@ -53,7 +53,7 @@ package struct RecoveryProgress: APIObject {
         Member(\.accounts, "accounts", List(Nested<RecoveredAccount>()), "One entry for each address on each chain."),
         Member(
             \.awaitsExpiry, "awaits_expiry", Truth(),
-            "Always false. Earlier releases waited for transactions to expire."
+            "Always false."
         ),
         Member(\.isUpToDate, "up_to_date", Truth(), "False while the signer is still looking up transactions."),
         Member(\.conflicts, "conflicts", List(Text()), "The IDs that the journal already uses for different payments."),

@@ -47,7 +47,7 @@ package struct ErrorFields: APIObject {
 
 /// A signer's error, as its client gets it.
 package struct SignerRefusal: Error, Sendable {
-    /// The `field` of an error that asks a person about a missing part of the audit log. Released tools know this word.
+    /// The `field` of an error that asks a person about a missing part of the audit log.
     package static let missingLogField = "failover"
 
     static var form: Custom<Self> {
@@ -89,8 +89,6 @@ package struct SignerRefusal: Error, Sendable {
         reason == SignerError.Cause.needsConfirmation.rawValue && fields.field != LackingTransactions.field
     }
 
-    /// Whether a signer of an earlier release waits for the transactions from before a restore to expire.
-    package var awaitsExpiry: Bool { fields.field == "expiry" }
     /// Whether a confirmation must name this very error.
     package var isOfMissingLog: Bool { fields.field == Self.missingLogField }
 

@@ -34,7 +34,7 @@ class Payment(Result):
     sender: str
     confirmations: int
     chain: str | None = None
-    """Such as "base", "solana" or "tron". None if the signer is too old to report it."""
+    """Such as "base", "solana" or "tron"."""
     number: int | None = None
     """Its position in the journal."""
     created: str | None = None
@@ -61,7 +61,7 @@ class Payment(Result):
     goes_on: bool = False
     """Whether the signer asks again by itself while the payment is `waiting`."""
     final: bool | None = None
-    """Whether the state can no longer change. None if the signer is too old to report it."""
+    """Whether the state can no longer change."""
     request: str | None = None
     """Its id in the inbox, while it waits for approvals."""
     reason: str | None = None
@@ -172,7 +172,7 @@ class Forecast(Result):
     has_funds: bool | None
     """Whether the balances cover the amount and the fee. None if the amount is covered, but the fee is unknown."""
     chain: str | None = None
-    """The chain that would pay. None if the signer is too old to report it, as is `sender`."""
+    """The chain that would pay."""
     sender: str | None = None
     name: str | None = None
     forecast: (

@@ -166,11 +166,7 @@ class Signer:
 
     def cancel(self, id: str) -> Payment:
         """Ask to cancel a payment. It can still be mined until its state is `cancelled`."""
-        try:
-            return Payment.read(self._connection.call(f"payments/{_escaped(id)}/cancel", {}))
-        except PaymentClosed as error:
-            # Older signers give this reason even for a mined payment, so its advice stays out of the traceback too.
-            raise CannotCancel(error.message, {"reason": "cannot_cancel"}) from None
+        return Payment.read(self._connection.call(f"payments/{_escaped(id)}/cancel", {}))
 
     def wait(self, id: str, *, confirmations: int = 1, final: bool = False, timeout: float = 300) -> Payment:
         """Return the payment once it is mined, and with `final`, once no reorg can undo that.

@@ -200,20 +200,11 @@ extension LackingTransactions: EnumerableFlag {
 }
 
 extension SignerClient {
-    /// A signer of an earlier release first waits out the expiry on Solana and Tron.
     func confirm(
         lacking: LackingTransactions? = nil, accepting gaps: SignerRefusal? = nil, remarkingOn output: CommandOutput
     ) async throws -> ConfirmedAddresses {
-        var hasRemarked = false
-        while true {
-            do {
-                let answer = try await confirm(lacking: lacking, accepting: gaps)
-                for warning in answer.warnings ?? [] { output.remark("Warning: \(warning)") }
-                return answer
-            } catch let refusal as SignerRefusal where refusal.awaitsExpiry {
-                if !exchange(&hasRemarked, with: true) { output.remark(RecoveryRun.expiryRemark) }
-                try await Task.sleep(for: .seconds(1))
-            }
-        }
+        let answer = try await confirm(lacking: lacking, accepting: gaps)
+        for warning in answer.warnings ?? [] { output.remark("Warning: \(warning)") }
+        return answer
     }
 }

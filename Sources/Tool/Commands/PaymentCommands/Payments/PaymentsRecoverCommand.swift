@@ -49,7 +49,6 @@ struct PaymentsRecoverCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        // The first call stops a signer of an earlier release, so mistakes in the command line must show before it.
         let access = signer.access
         let manifests = try access.own.savedManifests(in: session)
         guard !manifests.isEmpty else { throw QuorumOptions.missing }
@@ -58,6 +57,7 @@ struct PaymentsRecoverCommand: ToolCommand {
             throw CommandFailure.failed("The audit log \(path.quoted) does not exist.")
         }
         return try await GatewayClient.withClients(of: [access.gateway.address(in: session)], in: session) { clients in
+            // A token that may not read the log is an error, not a gap in the log.
             if files.isEmpty { _ = try await GatewayLogs(since: Moment.now.milliseconds, at: clients[0]) }
             let log = PaymentLog(
                 at: clients[0], trust: CallerLogTrust(access: access, session: session), files: files, archives: archive

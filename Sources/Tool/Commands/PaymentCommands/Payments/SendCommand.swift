@@ -188,12 +188,11 @@ struct SendCommand: ToolCommand {
         var plan = given
         let refusals = try await client.refusals(
             of: plan.items.filter(\.isDue).map(\.row), from: from, under: plan.terms)
-        if refusals == nil { session.output.remark("Warning: This signer is too old to ask the node about each row.") }
-        plan.record(refusals: refusals ?? [:])
+        plan.record(refusals: refusals)
         try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
         try plan.requireBalance()
         if let obstacle = plan.checked.obstacle { throw signer.failure(obstacle) }
-        return refusals?.isEmpty == false ? .failed : .done
+        return refusals.isEmpty ? .done : .failed
     }
 
     private func pay(
