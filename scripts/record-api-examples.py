@@ -137,7 +137,6 @@ def use_inbox(company: Watched, dora: KeyHolder) -> None:
     company.call("/sign", payment(6000, 2) | {"payment_id": "INV-7"}, "withdrawn", is_caller=True)
     company.call("/inbox/withdraw", {"payment_ids": ["INV-7"]}, is_caller=True)
     wait_until("the peer has a copy", lambda: "POST /inbox/copies" in EXCHANGES)
-    company.call("/inbox/copy", EXCHANGES["POST /inbox/copies"]["request"]["requests"][0])
     company.call("/passkeys", PasskeyHolder("fay").entry)
     company.call("/passkeys")
     caller = json.dumps({"public_key": "02" + "5e" * 32})

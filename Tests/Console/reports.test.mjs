@@ -41,12 +41,7 @@ test("a report's age is by the gateway's clock, and its balances can be older", 
     [["2 minutes ago", false], ["32 minutes ago", true], ["at an unknown time", true]]);
 });
 
-test("a gateway without reports breaks no view", async () => {
-  page.call = () => Promise.reject(new page.Failure("Not found.", 404));
-  assert.deepEqual(await page.loadReports(), { reports: [], failure: "" });
-});
-
 test("reports that can't be loaded are a failure, not an empty list", async () => {
-  page.call = () => Promise.reject(new page.Failure("The gateway is busy.", 503));
-  assert.equal((await page.loadReports()).failure, "The gateway is busy.");
+  page.call = () => Promise.reject(new page.Failure("Not found.", 404));
+  assert.equal((await page.loadReports()).failure, "Not found.");
 });

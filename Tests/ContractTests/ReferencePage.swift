@@ -187,7 +187,7 @@ struct SharedObject {
     static let all = [
         SharedObject("Approval", "request POST /sign", "approvals"),
         SharedObject("Waiting cause", "errors", "because"),
-        SharedObject("Inbox entry", "request POST /inbox/copy"),
+        SharedObject("Inbox entry", "request POST /inbox/copies", "requests"),
         SharedObject("Rules bundle", "request POST /rules"),
         SharedObject("Proposal", "request POST /proposals/copy"),
         SharedObject("Signed text", "request POST /budgets/handover"),

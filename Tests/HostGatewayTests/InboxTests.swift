@@ -122,7 +122,6 @@ struct InboxTests {
         old.acceptsPasskeyLists = true
         old.rules = RulesStamp(version: 1, digest: [])
         new.rules = RulesStamp(version: 2, digest: [])
-        #expect(old.forEarlierRelease.merged(with: old) == old && old.merged(with: old.forEarlierRelease) == old)
         for merged in [old.merged(with: new), new.merged(with: old)] {
             #expect(merged.list == "March" && !merged.acceptsPasskeyLists)
         }

@@ -107,7 +107,7 @@ struct LargeInboxTests {
         let stored = try #require(StoredInbox(head: lines[0], lines: Array(lines.dropFirst())))
         #expect(stored.entries.map(\.state) == [.approved, .rejected] && stored.rejections.count == 1)
         #expect(stored.entries.allSatisfy { $0.list == "March" && $0.acceptsPasskeyLists })
-        #expect(stored.entries[0].approvals.map(\.hasListPath) == [false, true])
+        #expect(stored.entries[0].approvals.map { $0.signature.assertion?.listPath != nil } == [false, true])
     }
 
     @Test("a peer fetches a large inbox in pages, and then only what has changed")

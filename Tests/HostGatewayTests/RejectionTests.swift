@@ -63,7 +63,7 @@ struct RejectionTests {
         }
     }
 
-    @Test("copies keep a withdrawal and a list's rejection in any order, also through a gateway of release 0.3")
+    @Test("copies keep a withdrawal and a list's rejection in any order")
     func copies() throws {
         let open = try InboxTests.entry(0, paymentID: "INV-0")
         var (withdrawn, rejected) = (open, open)
@@ -71,9 +71,7 @@ struct RejectionTests {
         rejected.rejection = InboxEntry.Rejection(name: "a", reason: "no", at: 1, isOfList: true)
         #expect(open.merged(with: withdrawn).hasLeftInbox && withdrawn.merged(with: open).hasLeftInbox)
         #expect(withdrawn.merged(with: rejected).state == .rejected)
-        #expect([withdrawn.forPreviousRelease].markingStale(runs: []).map(\.state) == [.stale])
-        #expect(rejected.forPreviousRelease.merged(with: rejected) == rejected)
-        #expect(rejected.merged(with: rejected.forPreviousRelease) == rejected)
+        #expect(open.merged(with: rejected) == rejected && rejected.merged(with: open) == rejected)
     }
 
     @Test("a request that new rules have outdated, or that was withdrawn, raises no alarm unless it was approved")

@@ -22,12 +22,12 @@ package struct GatewayLogs {
         fileprivate let file: String
         fileprivate var from: Int
         package let to: Int
-        /// The same for a file and its copies; nil from a gateway of an earlier release.
-        package let head: String?
+        /// The same for a file and its copies.
+        package let head: String
         fileprivate let copyOf: String?
 
         /// Recognizes the file in a later listing.
-        package var identity: String { head ?? "\(instance) \(file)" }
+        package var identity: String { head }
 
         /// The same file from its first line.
         package var whole: Part {
@@ -82,20 +82,12 @@ package struct GatewayLogs {
     /// - Parameter since: in milliseconds since 1970.
     package init(since: Int64, at client: GatewayClient) async throws {
         self.client = client
-        // First, so that no copy is ahead of its original. An earlier release has no copies.
+        // First, so that no copy is ahead of its original.
         let listed = try await client.call(AuditCalls.copies, option: true, value: "\(since)")
-        let copied =
-            listed.status == 404
-            ? []
-            : try listed.read(AuditCalls.copies, from: client.address) {
-                body throws(RequestError) in try body[AuditCalls.logs]
-            }
-        let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
-        guard answer.status != 404 else {
-            throw CommandFailure.failed(
-                "The gateway is too old to serve audit logs. Upgrade it, or use copies of the log files.",
-                cause: .gatewayRefusal(.notFound))
+        let copied = try listed.read(AuditCalls.copies, from: client.address) { body throws(RequestError) in
+            try body[AuditCalls.logs]
         }
+        let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
         let (logs, isByName) = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
             (try body[AuditCalls.logs], try body[AuditCalls.namedPeers])
         }
@@ -170,8 +162,6 @@ package struct GatewayLogs {
         for _ in 0..<Self.mostPages {
             let request = AuditCalls.request(for: offset..<offset + (1 << 20), ofFile: AuditCalls.checkpoint, at: peer)
             let answer = try await client.call(AuditCalls.lines, request)
-            // An earlier release doesn't know the file.
-            if offset == 0, answer.status != 200 { return }
             let page = try answer.read(AuditCalls.lines, from: client.address) { body throws(RequestError) in
                 Array(try body[AuditCalls.page].utf8)
             }
@@ -184,7 +174,7 @@ package struct GatewayLogs {
     /// Whether an instance's own log has all the lines of a copy.
     package mutating func hasOriginal(of copy: Part) async -> Bool {
         let end = max(0, copy.to - AuditCalls.tailBytes)..<max(0, copy.to)
-        let candidates = parts.filter { $0.to >= copy.to && ($0.head == nil || $0.head == copy.head) }
+        let candidates = parts.filter { $0.to >= copy.to && $0.head == copy.head }
         guard !candidates.isEmpty, let tail = try? await bytes(end, of: copy) else { return false }
         for file in candidates {
             if (try? await bytes(end, of: file)) == tail { return true }

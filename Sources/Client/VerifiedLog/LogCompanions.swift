@@ -96,8 +96,6 @@ extension GatewayClient {
         // Far more than a change each day for ten years. It ends a gateway that never stops.
         for index in 0..<10_000 {
             let answer = try await call(AuditCalls.rules, option: true, value: "\(index)")
-            // A gateway of an earlier release has kept none.
-            guard answer.status != 404 else { return }
             let kept = try answer.read(AuditCalls.rules, from: address) { body throws(RequestError) in
                 try body[AuditCalls.version]
             }

@@ -16,8 +16,7 @@ final class LogFile {
         let start: String?
         let from: Int
         let to: Int
-        /// nil from a peer of an earlier release.
-        let head: String?
+        let head: String
         let copyOf: String?
     }
 

@@ -25,8 +25,6 @@ actor RulesHistory: StoreHolder {
     private var recorded: (enclave: [UInt8], version: UInt64)?
     /// The enclave's last rules, until the disk has them.
     private var unsaved: [UInt8]?
-    /// A peer of an earlier release lists no hashes, but only ever appends. This is how many versions came from each.
-    private var fetchedCounts: [PeerEndpoint: Int] = [:]
     private var hasWarnedOfRoom = false
 
     init(store: Store) {
@@ -85,16 +83,9 @@ actor RulesHistory: StoreHolder {
     private func fetch(from peer: PeerClient) async throws {
         let answer = try await revisions.ask(peer, AuditCalls.rules, query: ["index=\(Int32.max)"])
         let body = try JSONBody(answer: answer, AuditCalls.rules)
-        let revision = try body[AuditCalls.revision]
-        let missing: [Int]
-        if revision == nil {
-            let count = min(max(0, try body[AuditCalls.versionCount]), RulesIndex.copyLimit)
-            let known = fetchedCounts[peer.endpoint, default: 0]
-            missing = Array((known <= count ? known : 0)..<count)
-        } else {
-            // If the peer's list shifts meanwhile, so does its revision, and the next round fetches the rest.
-            missing = index.missing(among: try body[AuditCalls.versionHashes] ?? [])
-        }
+        let revision = try body[AuditCalls.revision.required()]
+        // If the peer's list shifts meanwhile, so does its revision, and the next round fetches the rest.
+        let missing = index.missing(among: try body[AuditCalls.versionHashes] ?? [])
         let end = ContinuousClock.now + Self.longestRound
         for (fetches, place) in missing.enumerated() {
             guard fetches < Self.mostFetchesInRound, .now < end else { return }
@@ -103,7 +94,6 @@ actor RulesHistory: StoreHolder {
             guard let line = try JSONBody(answer: page, AuditCalls.rules)[AuditCalls.version], keep(line) else {
                 return
             }
-            if revision == nil { fetchedCounts[peer.endpoint] = place + 1 }
         }
         revisions.record(revision, of: peer)
     }

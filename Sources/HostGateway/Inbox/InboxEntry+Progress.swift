@@ -104,9 +104,6 @@ extension InboxEntry {
             approvals[place].isVoid = earlier.isVoid || approval.isVoid
         } else if approval.time > earlier.time {
             approvals[place] = approval
-        } else if approval.time == earlier.time, approval.hasListPath, !earlier.hasListPath {
-            // A gateway of an earlier release drops the path from its copy.
-            approvals[place] = approval
         }
     }
 
@@ -114,11 +111,6 @@ extension InboxEntry {
         var merged = self
         for approval in other.approvals { merged.add(approval) }
         merged.rejection = [rejection, other.rejection].compactMap(\.self).min { $0.time < $1.time }
-        // A gateway of an earlier release drops this from its copy.
-        if [rejection, other.rejection].contains(where: { $0?.isOfList == true && $0?.time == merged.rejection?.time })
-        {
-            merged.rejection?.isOfList = true
-        }
         merged.signedAt = [signedAt, other.signedAt].compactMap(\.self).min()
         merged.transaction = transaction ?? other.transaction
         merged.warning = warning ?? other.warning
@@ -131,10 +123,6 @@ extension InboxEntry {
         merged.acceptsPasskeyLists = [self, other].contains { $0.acceptsPasskeyLists && $0.rules?.version == version }
         return merged
     }
-}
-
-extension InboxEntry.Approval {
-    var hasListPath: Bool { signature.assertion?.listPath != nil }
 }
 
 extension [InboxEntry] {

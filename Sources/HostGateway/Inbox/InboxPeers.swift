@@ -40,7 +40,7 @@ final class InboxPeers: Sendable {
         var progress: [PeerEndpoint: Progress] = [:]
     }
 
-    /// Half of a gateway's usual limit for a body, and as many entries as an earlier release reads.
+    /// Half of a gateway's usual limit for a body.
     static let page = InboxSize(count: 256, bytes: 512 << 10)
     /// For more keys, it asks for all changes instead.
     private static let mostKeys = 16
@@ -187,9 +187,8 @@ final class InboxPeers: Sendable {
     /// `PEERS` can include this gateway.
     private func isOwn(_ revision: UInt64?) -> Bool { revision.map { own.revisions.contains($0) } ?? false }
 
-    /// An earlier release ignores `keys`, and lists its whole inbox.
     private static func query(for keys: Set<[UInt8]>) -> String {
-        (keys.count == 1 ? "key=" : "keys=") + keys.map { Hex.encode($0) }.joined(separator: ",")
+        "keys=" + keys.map { Hex.encode($0) }.joined(separator: ",")
     }
 
     private func ask(
@@ -215,7 +214,7 @@ final class InboxPeers: Sendable {
         var (gateway, rest) = (peer.endpoint.url, entries[...])
         do {
             while case let batch = rest.prefix(filling: Self.page), !batch.isEmpty {
-                gateway = try await send(inAcceptedForm: batch, to: peer) ?? gateway
+                gateway = try await send(batch: batch[...], to: peer)
                 rest.removeFirst(batch.count)
             }
             return .stored(by: gateway)
@@ -224,30 +223,18 @@ final class InboxPeers: Sendable {
         }
     }
 
-    private func send(inAcceptedForm batch: [InboxEntry], to peer: PeerClient) async throws -> String? {
-        let (previous, earlier) = (batch.map(\.forPreviousRelease), batch.map(\.forEarlierRelease))
-        for form in previous == batch ? [batch] : [batch, previous] {
-            do {
-                return try await send(batch: form, to: peer)
-            } catch JoinFailure.Cause.refused(status: 400, reason: _) {
-                continue
-            }
-        }
-        return try await send(batch: earlier, to: peer)
-    }
-
-    /// - Returns: the peer's gateway, if it tells that.
-    private func send(batch: [InboxEntry], to peer: PeerClient) async throws -> String? {
+    /// A peer can have a lower limit for bodies, so a batch that is too large goes in halves.
+    ///
+    /// - Returns: the peer's gateway.
+    private func send(batch: ArraySlice<InboxEntry>, to peer: PeerClient) async throws -> String {
         var body = JSONObject()
-        body.write(InboxCalls.entries, batch) { $1.write(to: &$0) }
+        body.write(InboxCalls.entries, Array(batch)) { $1.write(to: &$0) }
         do {
             let answer = try await ask(peer, InboxCalls.copies, body: body.finished())
             return try JSONBody(answer: answer, InboxCalls.copies)[InboxCalls.gateway]
-        } catch {
-            // An earlier release has no such route, and a peer can have a lower limit for bodies.
-            guard case .refused? = error as? JoinFailure.Cause else { throw error }
-            for entry in batch { _ = try await ask(peer, InboxCalls.copy, body: entry.json) }
-            return nil
+        } catch JoinFailure.Cause.refused(status: Reason.bodyTooLarge.status, reason: _) where batch.count > 1 {
+            _ = try await send(batch: batch.prefix(batch.count / 2), to: peer)
+            return try await send(batch: batch.dropFirst(batch.count / 2), to: peer)
         }
     }
 }

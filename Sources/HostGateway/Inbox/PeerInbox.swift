@@ -6,14 +6,14 @@ import GatewayAPI
 
 /// A peer's response to `GET /inbox`.
 struct PeerInbox: Sendable {
-    /// What a gateway lists for a peer that doesn't ask page by page. It's the whole inbox of an earlier release.
+    /// What a gateway lists for a peer that doesn't ask page by page.
     static let unpaged = InboxSize(count: 256, bytes: 3 << 19)
     /// Each start begins at a random revision, and never makes this many changes.
     private static let mostChanges: UInt64 = 1 << 40
 
     let run: [UInt8]?
     let entries: [InboxEntry]
-    /// nil unless the entries are changes, which an earlier release can't list.
+    /// nil unless the entries are changes.
     let revision: UInt64?
     /// Whether it is a full page of changes.
     let hasMore: Bool
@@ -47,26 +47,5 @@ extension Sequence<InboxEntry> {
             taken.append(entry)
         }
         return taken
-    }
-}
-
-extension InboxEntry {
-    /// Without the fields for withdrawals and whole lists, which release 0.3 refuses. There, a withdrawn entry is
-    /// one whose grant is lost, which makes it stale too.
-    var forPreviousRelease: InboxEntry {
-        var entry = self
-        entry.hasLostGrant = hasLostGrant || isWithdrawn
-        entry.isWithdrawn = false
-        entry.rejection?.isOfList = false
-        return entry
-    }
-
-    /// Also without the fields for lists, which an earlier release refuses. It must still learn of rejections.
-    var forEarlierRelease: InboxEntry {
-        var entry = forPreviousRelease
-        entry.list = nil
-        entry.acceptsPasskeyLists = false
-        entry.approvals.removeAll(where: \.hasListPath)
-        return entry
     }
 }

@@ -230,11 +230,6 @@ final class SharedInbox: StoreHolder, ServiceLifecycle.Service {
             self.later.continuation.finish()
         }
         await resumed
-        guard own.size != .zero else { return }
-        // The next start may be that of an earlier release, which reports appended sections as damage.
-        await store.update(\.inbox) { [self] file in
-            if !file.isCompact { try file.rewrite(stored.sections) }
-        }
     }
 
     /// Catches up with the peers, and tells again of the requests that waited before the start: a stop drops the events

@@ -17,10 +17,6 @@ struct InboxRoutes: RouteGroup {
         [
             Route(reading: InboxCalls.list) { received, _ in try await list(received) },
             Route(reading: ListCalls.states, states), Route(reading: InboxCalls.withdraw, withdraw),
-            Route(reading: InboxCalls.copy) { _, body in
-                await inbox.take([try InboxEntry(body)])
-                return .json { _ in }
-            },
             Route(reading: InboxCalls.copies) { _, body in
                 await inbox.take(try body[InboxCalls.entries].prefix(InboxPeers.page.count).map(InboxEntry.init))
                 return .json { $0.write(InboxCalls.gateway, gateway) }

@@ -14,7 +14,7 @@ actor PeriodRoutes: RouteGroup {
         var begins: Int64?
         var isArchived = false
         var cursors: [String] = []
-        /// Those of all its own files; nil from a peer of an earlier release.
+        /// Those of all its own files; only peers are told.
         var heads: [String]?
         var copies: [Copy] = []
     }
@@ -72,13 +72,10 @@ actor PeriodRoutes: RouteGroup {
     /// Leaves out the copies whose originals are at hand.
     private static func withCopiesOfLostFiles(_ logs: [Log]) -> [Log] {
         let heads = Set(logs.flatMap { $0.heads ?? [] })
-        let earlierReleases = logs.filter { $0.gateway != nil && $0.heads == nil }.compactMap(\.peer)
         return logs.map { log in
             var log = log
             log.heads = nil
-            log.copies.removeAll { copy in
-                copy.head.map(heads.contains) == true || earlierReleases.contains { AuditCalls.names($0, copy.peer) }
-            }
+            log.copies.removeAll { $0.head.map(heads.contains) == true }
             return log
         }
     }

@@ -112,9 +112,6 @@ final class MirroredFile<Content: StoredLines>: StoreFile {
         written.withLock { $0 = content }
     }
 
-    /// Whether both copies are as the last rewrite has left them.
-    var isCompact: Bool { ends.withLock { $0.map { $0.current == $0.rewritten } ?? false } }
-
     /// Appends changes and flushes them; this blocks. It rewrites the file instead after a start or a failure, and
     /// once about a third of it is obsolete.
     ///

@@ -15,7 +15,7 @@ final class PeerRevisions: Sendable {
         var nextPoll = ContinuousClock.now
     }
 
-    /// A peer of an earlier release has no revisions, and either sends everything or refuses.
+    /// For a peer that refuses this gateway's token, and while there is no room for its data.
     private static let slowInterval = Duration.seconds(60)
     /// The addresses behind a name can keep changing. Forgetting them only costs one more fetch.
     private static let mostPeers = 1024
@@ -49,7 +49,7 @@ final class PeerRevisions: Sendable {
         do throws(JoinFailure.Cause) {
             return try await peer.ask(call, query: query[...])
         } catch {
-            if case .refused(let status, _) = error, status == 403 || status == 404 { record(nil, of: peer) }
+            if case .refused(let status, _) = error, status == 403 { record(nil, of: peer) }
             throw error
         }
     }

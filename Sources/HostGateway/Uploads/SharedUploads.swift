@@ -68,11 +68,10 @@ final class SharedUploads: StoreHolder {
     private func fetch(from peer: PeerClient) async throws -> [String] {
         let body = try JSONBody(answer: await revisions.ask(peer, UploadCalls.list), UploadCalls.list)
         let uploads = try body[UploadCalls.uploads].suffix(UploadList.capacity).compactMap { try? Upload($0) }
-        let (revision, senders) = try (body[AuditCalls.revision], body[UploadCalls.senders])
+        let (revision, senders) = try (body[AuditCalls.revision], body[UploadCalls.senders.required()])
         await take(uploads)
         revisions.record(revision, of: peer)
-        // An earlier release lists keys and wallets only while their sender has a token.
-        return senders ?? uploads.filter { $0.kind != .quorumFile }.compactMap(\.sender)
+        return senders
     }
 
     private func change<Value: Sendable>(_ work: (inout FleetUploads) -> Value) async -> Value {

@@ -37,7 +37,7 @@ package enum GatewayAPI {
         PeriodCalls.signatures,
         BudgetCalls.show, BudgetCalls.grant, BudgetCalls.offer, BudgetCalls.offered, BudgetCalls.challenge,
         BudgetCalls.handover, FreezeCalls.freeze, FreezeCalls.freezeByApprover, FreezeCalls.unfreeze, FreezeCalls.offer,
-        InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copy, InboxCalls.copies,
+        InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copies,
         ListCalls.decide, ListCalls.states, InboxCalls.withdraw, ReportCalls.add, ReportCalls.list,
         ProposalCalls.list, ProposalCalls.propose, ProposalCalls.approve, ProposalCalls.drop, ProposalCalls.copy,
         UploadCalls.list, UploadCalls.add,

@@ -222,7 +222,7 @@ def test_a_gateway_that_lies_gets_an_approval_that_fits_nothing(browser, office,
     signed, = (json.loads(body) for path, body in gateway.bodies if path == "/inbox/approve")
     del signed["request"]
     # Nor does it count if the gateway keeps it without asking the enclave.
-    office.inbox.call("/inbox/copy", entry | {"approvals": [signed | {"time_ms": 1}]})
+    office.inbox.call("/inbox/copies", {"requests": [entry | {"approvals": [signed | {"time_ms": 1}]}]})
     assert office.inbox[waiting]["state"] == "approved" and office.ask(request) == waiting
 
 
@@ -352,7 +352,7 @@ def test_the_written_page_runs_in_no_frame_and_with_no_other_script_or_server(br
     ("GET", "/inbox", {"Authorization": None}, 401), ("GET", "/inbox", {"Authorization": "Bearer " + "0" * 32}, 401),
     ("GET", "/", {"Host": "evil.example"}, 403), ("GET", "/inbox", {"Host": "localhost:1"}, 403),
     ("POST", "/inbox/approve", {"Origin": "http://localhost:1"}, 403), ("GET", "/inbox", {"Origin": "null"}, 403),
-    ("POST", "/sign", {}, 404), ("GET", "/rules/offers", {}, 404), ("POST", "/inbox/copy", {}, 404),
+    ("POST", "/sign", {}, 404), ("GET", "/rules/offers", {}, 404), ("POST", "/inbox/copies", {}, 404),
     ("GET", "/inbox/../rules/offers", {}, 404), ("POST", "/inbox", {}, 404), ("OPTIONS", "/inbox", {}, 404)])
 def test_the_local_server_passes_on_only_the_calls_of_its_page(console, gateway, method, path, fields, status):
     answer = console.ask(method, path, "marker", **fields)

@@ -202,7 +202,7 @@ def test_a_restarted_enclave_takes_no_approval_of_its_earlier_run(own_office):
     again = office.ask(later)
     assert again != waiting and "was already signed" in office.inbox[again]["warning"]
     # A hostile host shows the old approvals for the new run's text.
-    assert office.inbox.call("/inbox/copy", office.inbox[again] | {"approvals": approvals})[0] == 200
+    assert office.inbox.call("/inbox/copies", {"requests": [office.inbox[again] | {"approvals": approvals}]})[0] == 200
     assert office.ask(later) == again
 
 

@@ -95,7 +95,7 @@ def test_the_enclave_counts_for_itself_whatever_the_inbox_says(office):
     waiting = office.ask(request)
     entry = office.inbox.approve(waiting, office.dora)
     forged = entry["approvals"][0] | {"name": "erik"}
-    assert office.inbox.call("/inbox/copy", entry | {"approvals": [forged]})[0] == 200
+    assert office.inbox.call("/inbox/copies", {"requests": [entry | {"approvals": [forged]}]})[0] == 200
     assert office.inbox[waiting]["state"] == "approved"
     assert office.ask(request) == waiting
     assert [(each["name"], "void" in each) for each in office.inbox[waiting]["approvals"]] == [
@@ -209,7 +209,7 @@ def test_only_the_pages_of_passkeys_may_call_and_only_the_consoles_routes(office
         assert allowed("GET", path, ORIGIN) == allowed("OPTIONS", path, ORIGIN) == (200, ORIGIN)
         assert allowed("GET", path, "https://evil.example") == (403, None)
     assert allowed("OPTIONS", "/inbox/approve", ORIGIN) == (200, ORIGIN)
-    for method, path in ("POST", "/sign"), ("OPTIONS", "/sign"), ("GET", "/rules/offers"), ("POST", "/inbox/copy"):
+    for method, path in ("POST", "/sign"), ("OPTIONS", "/sign"), ("GET", "/rules/offers"), ("POST", "/inbox/copies"):
         assert allowed(method, path, ORIGIN) == (403, None)
 
 

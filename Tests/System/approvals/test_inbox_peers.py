@@ -85,9 +85,12 @@ def test_a_batch_of_requests_or_decisions_reaches_a_peer_in_one_call(office):
         {"request": rejected, "state": "rejected", "approvals": 0}, {"request": unknown, "approvals": 0}]
 
 
-def test_a_peer_of_an_earlier_release_gets_each_entry_alone(office):
-    office.proxy.refusals["/inbox/copies"] = 404, "not_found"
-    assert state_at_other(office, office.ask(office.payment())) == "waiting"
+def test_a_peer_with_a_low_limit_for_bodies_gets_a_batch_in_smaller_parts(office):
+    office.other.settings["MAX_BODY_BYTES"] = "8192"
+    office.other.restart("gateway")
+    office.wallet.call("/sign/batch", requests=[office.payment() for _ in range(20)])
+    wait_until("it has them all", lambda: len(Inbox(office.other, **PASSED).all()) == 20, 0.1)
+    assert office.proxy.paths.count("/inbox/copies") > 2
 
 
 def test_a_peer_that_hangs_is_not_asked_for_each_request_and_catches_up(office):

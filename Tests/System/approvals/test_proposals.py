@@ -250,6 +250,13 @@ def test_an_approval_keeps_older_rules_out_only_if_its_proposal_was_loaded(board
         assert board.version() == 2
 
 
+def test_a_404_is_an_error_and_not_an_empty_list_of_proposals(board, hostile):
+    alice, bob, _ = board.company.people
+    board.propose_receiver(alice, "Northwind", NORTHWIND)
+    hostile.refusals = {"/proposals": (404, "not_found")}
+    assert "older than this tool" in bob.run(hostile, "inbox", code=1).stderr
+
+
 def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
     (alice, bob, carol), gateway = board.company.people, board.gateway
     proposal = board.propose_receiver(alice, "Northwind", NORTHWIND, "--approve")

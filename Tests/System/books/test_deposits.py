@@ -314,7 +314,7 @@ def test_exposure_and_changes_understand_own_wallets_and_other_edits_leave_their
                 if each["name"].startswith("sweep")]
 
     before = rules()
-    on_evm.run(f"""renclave rules add receiver Ben 0x{'b2' * 20}
+    on_evm.run(f"""renclave rules add recipient Ben 0x{'b2' * 20}
         renclave rules add wallet --name cold --type cold --data 1 --rule 'daily payments'""")
     assert rules() == before and len(before) == 3
     assert "PERMITS MORE" in on_evm.run(

@@ -60,7 +60,7 @@ def test_a_late_instance_has_all_rules_and_uploads_after_the_first_disk_is_lost(
 def test_a_script_without_the_tool_verifies_the_evidence_and_notices_each_change(on_evm, subtests):
     fund(on_evm)
     on_evm.ledger.submit(on_evm.sign(9))
-    on_evm.run(f"renclave rules add receiver Ben 0x{'b2' * 20} --no-rule")
+    on_evm.run(f"renclave rules add recipient Ben 0x{'b2' * 20} --no-rule")
     proposed = on_evm.run("renclave rules propose rules.json --as carol 2>&1").stdout
     for name in "alice", "bob":
         on_evm.run(f"{re.search('renclave inbox approve [0-9a-f]+', proposed)[0]} --as {name} --yes")

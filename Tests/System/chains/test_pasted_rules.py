@@ -87,7 +87,7 @@ def test_the_tool_adds_and_removes_receivers_in_the_forms_that_rules_take(office
     members = office.members
     office.trial.write("rules.json", members.document(*(office.subjects | rule for rule in rules)) | {"version": 999})
     for address, chain in (tagged(7), "xrp"), (noble, "cosmos"):
-        members.company.run("", f"renclave rules add receiver New {address} --chain {chain}")
+        members.company.run("", f"renclave rules add recipient New {address} --chain {chain}")
         assert address in members.company.run("", "cat rules.json").stdout
         members.company.run("", f"renclave rules remove receiver {address} --chain {chain}")
         assert address not in members.company.run("", "cat rules.json").stdout

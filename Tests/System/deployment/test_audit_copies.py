@@ -204,7 +204,7 @@ class EndlessPeer(JSONServer):
 
     def answer(self, _method, path, _headers, body):
         if path.startswith("/audit/files"):
-            files = [{"name": "audit", "file": "1", "from": 0, "to": 1 << 50}]
+            files = [{"name": "audit", "file": "1", "from": 0, "to": 1 << 50, "head": "endless"}]
             return 200, json.dumps({"logs": [{"gateway": "endless", "files": files}]}).encode()
         if path != "/audit/lines":
             return 404, b"{}"

@@ -23,7 +23,7 @@ class Business:
         self.run(f"""
             renclave wallet new hot.wallet
             renclave rules new {ledger.terms} --daily 1000 --wallet hot.wallet
-            renclave rules add receiver Ann {self.ann} --no-rule
+            renclave rules add recipient Ann {self.ann} --no-rule
             renclave rules add deposits {ledger.terms} --to hot --daily 1000000 {fees}
             renclave rules add deposits {ledger.terms.partition(' --token')[0]} --to hot --daily 1000000""")
         self.change_rules({"name": "backup", "wallets": ["hot"], "allows": ["export"], "approvals": 2,

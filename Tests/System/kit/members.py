@@ -53,6 +53,13 @@ class Members:
             {"member_alias": name, "signature": member_signature(self.company.secret_key(name), message).hex()} | terms
             for name in ("alice", "bob")]}
 
+    def order_without_id(self, version):
+        """Alice's freeze in the form that gateways and members may have stored."""
+        text = json.dumps({"rules_version": version})
+        message = b"renclave/freeze/v1\0" + bytes.fromhex(self.quorum_key) + text.encode()
+        return {"text": text, "member_alias": "alice",
+                "signature": member_signature(self.company.secret_key("alice"), message).hex()}
+
     def load(self, instance, *rules, **names):
         """Load the next version without starting the tool. This ends no freeze, and delivers no grant."""
         self.write(*rules, **names)

@@ -83,7 +83,7 @@ def test_a_bad_file_or_no_confirmation_signs_nothing(ruled, run, requests, optio
 def test_a_gateway_without_batches_is_named(ruled, run):
     with HostileGateway(ruled.instance).running() as gateway:
         gateway.refusals["/sign/batch"] = 404, "not_found"
-        assert "doesn't support batch signing" in run([payment()], code=1, url=gateway.url).stderr
+        assert "upgrade them" in run([payment()], code=1, url=gateway.url).stderr
 
 
 @pytest.mark.parametrize(("change", "words"), [

@@ -67,22 +67,22 @@ def desk(ruled):
 
 def test_a_receiver_joins_the_lists_and_closes_an_open_rule_only_on_demand(desk):
     desk.write(COINS, DOLLARS | {"to": [BEN]}, LARGE)
-    shown = desk.edits(f"add receiver Ann {ANN}")
+    shown = desk.edits(f"add recipient Ann {ANN}")
     assert 'PERMITS MORE The rule "dollars" changes' in shown
     assert 'ANYONE can still be paid without approvals, under "small"' in shown
-    assert "PERMITS MORE" not in desk.edits(f"add receiver Ann {ANN} --only")
+    assert "PERMITS MORE" not in desk.edits(f"add recipient Ann {ANN} --only")
     assert desk.lists("to") == [["Ann"], [BEN, "Ann"], None] and desk.read()["addresses"] == NAMED
-    assert "--rule" in desk.leaves(f"add receiver Ben {BEN}")
-    assert "already contains this change" in desk.leaves(f"add receiver Ann {ANN} --rule small", 0)
-    assert "already refers to" in desk.leaves(f"add receiver Ann {BEN}")
-    assert '"address"' in desk.leaves("add receiver Ben 0x12")
-    assert 'There is no rule named "tiny"' in desk.leaves(f"add receiver Ben {BEN} --rule tiny")
+    assert "--rule" in desk.leaves(f"add recipient Ben {BEN}")
+    assert "already contains this change" in desk.leaves(f"add recipient Ann {ANN} --rule small", 0)
+    assert "already refers to" in desk.leaves(f"add recipient Ann {BEN}")
+    assert '"address"' in desk.leaves("add recipient Ben 0x12")
+    assert 'There is no rule named "tiny"' in desk.leaves(f"add recipient Ben {BEN} --rule tiny")
 
 
 def test_a_receiver_does_not_become_a_spender_or_the_code_of_an_account(desk):
     allowance = DOLLARS | {"name": "allowance", "method": "approve(address,uint256)"}
     desk.write(*(rule | {"to": [BEN]} for rule in (COINS, allowance, LARGE | {"allows": ["delegate"]})))
-    desk.edits(f"add receiver Ann {ANN}")
+    desk.edits(f"add recipient Ann {ANN}")
     assert desk.lists("to") == [[BEN, "Ann"], [BEN], [BEN]]
 
 

@@ -55,19 +55,19 @@ def author(ruled):
 
 
 def test_a_name_that_looks_like_another_is_refused(author):
-    assert "already refers to" in author.refuses(f"add receiver 'Northwind ' {BEN}")
+    assert "already refers to" in author.refuses(f"add recipient 'Northwind ' {BEN}")
     for name in "northwind", "North wind", "N\u043erthwind", "\uff2eorthwind", "USDC":
-        assert "look the same" in author.refuses(f"add receiver '{name}' {BEN} --no-rule")
+        assert "look the same" in author.refuses(f"add recipient '{name}' {BEN} --no-rule")
     assert "look the same" in author.refuses(f"add limit --chain base --daily 1 --to NORTHWIND={BEN}")
     assert "different callers" in author.refuses("add caller Payouts")
-    author.says(f"add receiver ' Ali ' {BEN}; renclave rules add receiver All 0x{'33' * 20}")
+    author.says(f"add recipient ' Ali ' {BEN}; renclave rules add recipient All 0x{'33' * 20}")
     assert author.lists("to")[0] == ["Northwind", "Ali", "All"]
     assert "look the same" in author.starts(f"{ON_BASE} --to 'A B={ANN}' --to AB={BEN}", 1)
 
 
 def test_a_token_or_the_zero_address_is_refused_as_a_recipient(author):
     for address, words in (ZERO, "zero address"), (USDC.lower(), "USDC token contract"), (USDT, "USDT token contract"):
-        assert words in author.refuses(f"add receiver Ben {address}")
+        assert words in author.refuses(f"add recipient Ben {address}")
         assert words in author.refuses(f"add limit --chain base --daily 1 --to {address}")
     for chain, zero in ("solana", "1" * 32), ("tron", "T9yD14Nj9j7xAB4dbGeiX9h8unkKHxuWwb"), ("base", ZERO):
         assert "zero address" in author.starts(f"--chain {chain} --daily 1 --to {zero}", 1)
@@ -87,7 +87,7 @@ def test_rules_with_such_names_and_recipients_still_load_and_change_with_a_warni
 
 @pytest.mark.parametrize("pasted", [f" {BEN}\u00a0", f"base:{BEN}", f"eip155:8453:{BEN}", f"ethereum:{BEN}"])
 def test_an_address_is_taken_with_spaces_or_its_chains_prefix(author, pasted):
-    author.says(f"add receiver Ben '{pasted}'")
+    author.says(f"add recipient Ben '{pasted}'")
     assert author.read()["addresses"][1]["address"] == BEN
     author.says(f"remove receiver '{pasted}'")
     author.starts(f"{ON_BASE} --to 'Ben ={pasted}'")
@@ -98,16 +98,16 @@ def test_what_is_wrong_with_an_address_is_named(author):
     for given, words in (("ben.eth", "ENS"), (f"'{BEN[:9]} {BEN[9:]}'", "a space"),
                          (f"xyz:{BEN}", "a chain prefix that renclave doesn't recognize"),
                          (f"eth:{BEN}", "No rule applies to Ethereum"), (f"oeth:{BEN} --chain base", "not for Base")):
-        assert words in author.refuses(f"add receiver Ben {given}")
+        assert words in author.refuses(f"add recipient Ben {given}")
     author.trial.write("rules.json", author.file.read_text().replace(ANN, f"eth:{ANN}"))
     assert "a prefix such as eth:" in author.says("check rules.json", 1)
 
 
 def test_a_recipient_on_one_evm_chain_joins_and_leaves_only_its_rules(author):
     author.says("add limit --chain arbitrum --token USDC --daily 5 --to Northwind")
-    author.says(f"add receiver Ben {BEN} --chain Base")
+    author.says(f"add recipient Ben {BEN} --chain Base")
     assert author.lists("to") == [["Northwind", "Ben"], None, ["Northwind"], None]
-    author.says(f"add receiver Ben arb1:{BEN}; renclave rules remove receiver Northwind --chain base")
+    author.says(f"add recipient Ben arb1:{BEN}; renclave rules remove receiver Northwind --chain base")
     assert author.lists("to") == [["Ben"], None, ["Northwind", "Ben"], None]
 
 

@@ -92,6 +92,10 @@ package struct GatewayRefusal: Equatable, Sendable {
         if let field { details.append(.init(label: "field", text: field)) }
         if let state { details.append(.init(label: "state", text: state + allowed)) }
         if let hint { details.append(.hint(hint)) }
+        if [.notFound, .unknownField].contains(Reason(rawValue: reason)) {
+            let advice = "If the gateway and its enclave are older than this tool, \(Version.product), upgrade them."
+            details.append(.init(label: "release", text: "\(advice) See docs/operating/upgrade.md"))
+        }
         if let requestIdentifier { details.append(.init(label: "request id", text: requestIdentifier)) }
         return details
     }

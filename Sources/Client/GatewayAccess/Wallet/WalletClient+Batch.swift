@@ -25,11 +25,6 @@ extension WalletClient {
     package struct BatchRefusal: Error {
         package let answer: GatewayAnswer
 
-        /// Whether the gateway, or the configuration of its balancer, is of a release without batches.
-        package var isUnknownCall: Bool {
-            answer.status == Reason.notFound.status || isStoppedByBalancer
-        }
-
         /// Whether the load balancer doesn't pass batches on.
         package var isStoppedByBalancer: Bool { GatewayRefusal(answer)?.reason == "not_balanced" }
     }

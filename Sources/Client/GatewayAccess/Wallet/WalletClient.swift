@@ -66,9 +66,7 @@ package struct WalletClient: Sendable {
         if source.expected != nil, let refusal = GatewayRefusal(exchange.answer),
             refusal.field == WalletCalls.source.expected.name
         {
-            guard refusal.reason == Reason.unknownField.rawValue else { throw CommandFailure.otherWallet(source) }
-            throw CommandFailure.failed(
-                "The enclave is too old to check the wallet's ID.", hint: "Upgrade the enclave and its gateway.")
+            throw CommandFailure.otherWallet(source)
         }
         return exchange
     }

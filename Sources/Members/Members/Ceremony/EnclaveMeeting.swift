@@ -76,14 +76,10 @@ package struct EnclaveMeeting: Sendable {
     }
 
     /// The enclave's last change of members, whose response may have been lost.
-    ///
-    /// - Parameter pending: changes with their approvals, which a gateway of an earlier release requires for a repeat.
-    func lastChange(among pending: [QuorumOffer.Change]) async throws(CommandFailure) -> QuorumOffer {
+    func lastChange() async throws(CommandFailure) -> QuorumOffer {
         let held = try await OfferedManifest.held(by: client, PresentMembers.call)
-        let approvals = pending.filter { $0.change.change.after == held.hash }.flatMap(\.approvals)
         let request = ChangeMembersRequest(
-            manifestEnvelope: held.envelope.json.compact(), approvals: Array(approvals.prefix(1)), validUntil: 0,
-            commitments: nil)
+            manifestEnvelope: held.envelope.json.compact(), approvals: [], validUntil: 0, commitments: nil)
         let answer = try await client.call(ChangeMembers.call, request.json)
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
         return QuorumOffer(envelopes: [held.envelope], splits: [try SplitShares(answer.body)])

@@ -63,7 +63,9 @@ package struct FreezeExchange: Sendable {
         let quorumKey = manifest.quorumKey
         let runs = try await GatewayClient.withClient(of: address, in: session) { try await $0.runs(of: quorumKey) }
         let evidence = try await learn(beside: runs).evidence
-        let missing = evidence.filter { text in runs.contains { $0.status.freezes.adding(unverified: text) != $0.status.freezes } }
+        let missing = evidence.filter { text in
+            runs.contains { $0.status.freezes.adding(unverified: text) != $0.status.freezes }
+        }
         guard !missing.isEmpty else { return runs }
         let after = try await GatewayClient.withClient(of: address, in: session) { client in
             // An order by a former member must not keep the rest out.
@@ -120,14 +122,6 @@ package struct FreezeExchange: Sendable {
     }
 
     // MARK: Resuming
-
-    /// Leaves a member's resumption with the gateway, for the member who resumes last.
-    package func leave(resumption: SignedText) async throws {
-        let answer = try await GatewayClient.withClient(of: address, in: session) {
-            try await $0.call(FreezeCalls.offer, resumption.json)
-        }
-        guard answer.status == 200 else { throw answer.refusal(from: address) }
-    }
 
     /// Adds resumptions to those at the gateways, and delivers them if enough members have signed for a freeze.
     ///

@@ -15,8 +15,6 @@ package struct ListOutcome: Sendable {
     package fileprivate(set) var refusals: [(entry: InboxEntry, message: String)] = []
     /// For rejections in a fleet: how many peers the gateway has, and how many have stored all of them.
     package fileprivate(set) var peers: (all: Int, stored: Int)?
-    /// False at a gateway of an earlier release, which can reject only the requests that it has.
-    package fileprivate(set) var coversWholeList = false
 }
 
 /// What signers report about their lists. No one verifies it.
@@ -62,10 +60,6 @@ extension GatewayClient {
             object.write(ListCalls.decisions, decisions) { $1.write(to: &$0) }
             object.write(ListCalls.isOfWholeList, wholeList ? true : nil)
             let answer = try await call(ListCalls.decide, object.finished())
-            if wholeList, start == 0, GatewayRefusal(answer)?.reason == Reason.unknownField.rawValue {
-                return try await decide(all: entries, as: person, rejectingFor: reason)
-            }
-            outcome.coversWholeList = wholeList
             try answer.read(ListCalls.decide, from: address) { body throws(RequestError) in
                 try outcome.add(body, for: part)
             }

@@ -13,10 +13,9 @@ package import Session
 import TextFormats
 
 extension GatewayClient {
-    /// The proposals, unchecked. A gateway of an earlier release has none.
+    /// The proposals, unchecked.
     package func proposals() async throws(CommandFailure) -> [RulesProposal] {
         let answer = try await call(ProposalCalls.list)
-        guard answer.status != 404 else { return [] }
         return try answer.read(ProposalCalls.list, from: address) { body throws(RequestError) in
             try body[ProposalCalls.proposals].map(RulesProposal.init)
         }

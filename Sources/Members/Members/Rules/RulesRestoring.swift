@@ -26,7 +26,7 @@ package struct RulesRestoring: Sendable {
 
     /// The newest rules that this member knows, or that enough members have approved and left with the gateway.
     package func newest(under manifest: CheckedManifest) async throws(CommandFailure) -> SigningRules? {
-        let offered = try? await GatewayClient.withClient(of: address, in: session) { await offers(of: $0) }
+        let offered = try? await GatewayClient.withClient(of: address, in: session) { try await offers(of: $0) }
         let complete = (offered ?? []).filter {
             $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.isComplete(under: manifest)
         }

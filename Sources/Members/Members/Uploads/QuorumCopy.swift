@@ -68,14 +68,14 @@ package struct QuorumCopy: Sendable {
             following?.offeredShareSets.contains { $0.commitments.epoch >= epoch } == true
         }
         guard let changes, !isKnown(changes) else { return }
-        if let last = await lastChange(among: stored.offer + offer) { follow(offer + last, from: stored) }
+        if let last = await lastChange() { follow(offer + last, from: stored) }
         lacksNewShares = !isKnown(changes)
     }
 
     /// nil if the enclave is locked or down, or didn't make the change.
-    private func lastChange(among offer: QuorumOffer) async -> QuorumOffer? {
+    private func lastChange() async -> QuorumOffer? {
         try? await GatewayClient.withClient(of: address, in: session) {
-            try await EnclaveMeeting.begin(with: $0).lastChange(among: offer.changes)
+            try await EnclaveMeeting.begin(with: $0).lastChange()
         }
     }
 
@@ -126,17 +126,12 @@ package struct QuorumCopy: Sendable {
         }
     }
 
-    /// - Returns: the manifests that the gateway has as links. One of an earlier release refuses them.
+    /// - Returns: the manifests that the gateway has as links.
     private func uploadLinks(with client: GatewayClient) async throws(CommandFailure) -> [ApprovedManifest] {
         let linked = file.linkedManifests
         guard !linked.isEmpty else { return [] }
         for link in try await client.uploads().missingLinks(linked, of: file) {
-            do {
-                try await client.upload(.quorumLink, named: link.name, link.content)
-            } catch {
-                guard error.isGatewayRefusal else { throw error }
-                return []
-            }
+            try await client.upload(.quorumLink, named: link.name, link.content)
         }
         return linked
     }
@@ -169,7 +164,7 @@ package struct QuorumCopy: Sendable {
     package mutating func drill(as member: OwnKey) async throws {
         var trial = file
         if !file.present.shares.isSigned, case .success(let uploads) = uploads {
-            let offer = await uploads.quorumOffer + (lastChange(among: QuorumOffer()) ?? QuorumOffer())
+            let offer = await uploads.quorumOffer + (lastChange() ?? QuorumOffer())
             trial = Following(file, QuorumOffer(splits: offer.splits), by: .file).file
         }
         try trial.drill(as: member, at: session.clock())

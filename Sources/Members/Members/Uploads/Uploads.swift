@@ -58,7 +58,7 @@ extension Upload {
 extension GatewayClient {
     /// The uploads at this gateway and its peers.
     package func uploads() async throws(CommandFailure) -> Uploads {
-        try await callWithUploads(UploadCalls.list, []).read(UploadCalls.list, from: address) {
+        try await call(UploadCalls.list, []).read(UploadCalls.list, from: address) {
             body throws(RequestError) in
             Uploads(
                 // A later release can have more kinds and roles.
@@ -79,16 +79,6 @@ extension GatewayClient {
         object.write(Upload.Keys.keys.name, name)
         object.write(Upload.Keys.keys.content, content)
         object.write(UploadCalls.notice, notice)
-        try await callWithUploads(UploadCalls.add, object.finished()).read(UploadCalls.add, from: address) { _ in }
-    }
-
-    private func callWithUploads(_ route: Call, _ body: [UInt8]) async throws(CommandFailure) -> GatewayAnswer {
-        let answer = try await call(route, body)
-        guard answer.status != 404 else {
-            throw .failed(
-                "This gateway is running an older release, so it can't relay keys or the quorum file.",
-                hint: "Upgrade the gateway, or exchange the files manually. See docs/operating/offline-members.md")
-        }
-        return answer
+        try await call(UploadCalls.add, object.finished()).read(UploadCalls.add, from: address) { _ in }
     }
 }

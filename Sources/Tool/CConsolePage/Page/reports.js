@@ -67,8 +67,7 @@ function readReport(report, now) {
 }
 
 /**
- * The newest first. A gateway of an earlier release has none. A failure is returned, so that the rest of a view, such
- * as the freeze, still works.
+ * The newest first. A failure is returned, so that the rest of a view, such as the freeze, still works.
  * @returns {Promise<LoadedReports>}
  */
 async function loadReports() {
@@ -78,7 +77,7 @@ async function loadReports() {
     return { reports: asObjects(answer.reports, 256).map((report) => readReport(report, now)), failure: "" };
   } catch (caught) {
     const error = /** @type {Failure} */ (caught);
-    return { reports: [], failure: error.status === 404 ? "" : error.message };
+    return { reports: [], failure: error.message };
   }
 }
 

@@ -21,7 +21,7 @@ package enum AuditCalls {
             """)
         package let from = Field("from", Whole<Int>(), "The offset of the first line.")
         package let to = Field("to", Whole<Int>(), "The offset after the last line.")
-        package let head = Field("head", Text(1...64).optional, "The same for a file and all its copies.")
+        package let head = Field("head", Text(1...64), "The same for a file and all its copies.")
         package let copyOf = Field(
             "copy_of", Text(1...512).optional, "For a copy: the host and port of the peer it was copied from.")
     }

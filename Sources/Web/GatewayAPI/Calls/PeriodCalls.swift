@@ -41,7 +41,7 @@ package enum PeriodCalls {
         package static let keys = Copy()
 
         package let copyOf = AuditCalls.Part.keys.copyOf.required()
-        package let head = AuditCalls.Part.keys.head
+        package let head = AuditCalls.Part.keys.head.optional
         package let ends = Field("ends_ms", Whole<Int64>().optional, "The time of the copy's last entry.")
         package let cursor = Field("cursor", Text(1...256), "The cursor for the copy's first page.")
     }

@@ -42,15 +42,9 @@ extension InboxCalls {
         answer: .object(Fields(InboxEntry.fields.all + [peers, storedByPeers])), reasons: reasons,
         roles: [.approver, .member], needsEntry: false)
 
-    /// `POST /inbox/copy`.
-    package static let copy = Call(
-        .post, "/inbox/copy", "Stores a peer's copy of an entry, so that the entry survives if that peer is lost.",
-        body: .required(InboxEntry.fields), sample: "@entry.json", answer: .object(.none), access: .gateway,
-        roles: [.peer], needsEntry: false)
-
     /// `POST /inbox/copies`.
     package static let copies = Call(
-        .post, "/inbox/copies", "Stores a peer's copies of several entries in a single write.",
+        .post, "/inbox/copies", "Stores a peer's copies of entries, so that they survive if that peer is lost.",
         body: .required(Fields([entries])), sample: "@entries.json", answer: .object(Fields([gateway])),
         access: .gateway, roles: [.peer], needsEntry: false)
 }

@@ -119,7 +119,7 @@ struct StatusCommandTests {
             #expect(
                 run.output == #"{"url":"\#(url)","ready":false,"health":null,"enclave":null,"#
                     + #""obstacle":"gateway"}"# + "\n")
-            #expect(run.errors == "Error: There is no such path.\n  reason: not_found\n")
+            #expect(run.errors.hasPrefix("Error: There is no such path.\n  reason: not_found\n  release: "))
         }
     }
 

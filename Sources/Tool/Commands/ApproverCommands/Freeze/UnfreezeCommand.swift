@@ -78,7 +78,7 @@ struct UnfreezeCommand: ToolCommand {
             ])
             return .done
         }
-        try await exchange.leave(resumption: resumption)
+        await exchange.leave([resumption])
         let result = try await exchange.resume(with: file?.resumptions ?? [resumption], at: statuses)
         try session.output.lines([exchange.words(result)])
         if case .resumed = result, statuses.holder == nil, statuses.contains(where: { !$0.budgets.isEmpty }) {

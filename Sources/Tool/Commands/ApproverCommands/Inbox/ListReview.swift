@@ -113,11 +113,7 @@ struct ListReview {
         if wholeList, outcome.states.isEmpty {
             session.output.remark("Warning: The list was NOT rejected. Ask the sender to cancel it, or freeze signing.")
         } else if wholeList {
-            session.output.remark(
-                outcome.coversWholeList
-                    ? "No other row of this list will be paid without new approvals."
-                    : "Warning: This gateway can't reject rows that haven't arrived. Ask the sender to cancel them."
-            )
+            session.output.remark("No other row of this list will be paid without new approvals.")
         }
         for (entry, message) in outcome.refusals.prefix(Self.mostRefusalsShown) {
             session.output.remark("  \((entry.text.paymentID ?? entry.name).quoted): \(message)")

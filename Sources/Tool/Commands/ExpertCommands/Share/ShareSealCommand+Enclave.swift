@@ -106,7 +106,7 @@ extension ShareSealCommand {
         let answer = try await GatewayClient.withClient(of: address, in: session) { client in
             try await client.call(GenesisBoot.again)
         }
-        guard answer.status != 404 else {
+        guard GatewayRefusal(answer)?.reason != Reason.noGenesis.rawValue else {
             throw CommandFailure.failed(
                 "This enclave did not run the genesis, so its gateway has neither your share nor the ephemeral key.",
                 hint: "Pass the genesis response with --genesis, and the boot standard response with --answer."

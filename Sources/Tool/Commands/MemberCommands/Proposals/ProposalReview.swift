@@ -108,9 +108,7 @@ package struct ProposalReview {
         let approval = RulesApproval(try member.approval(of: message), liftsFreeze: lifts, base: proven.base)
         let resumptions = [try options.approving.resumption(of: proven.freezes, under: rules, by: member)].compactMap(
             \.self)
-        for resumption in resumptions {
-            try await FreezeExchange(at: exchange.address, under: manifest, in: session).leave(resumption: resumption)
-        }
+        await FreezeExchange(at: exchange.address, under: manifest, in: session).leave(resumptions)
         try memory.remember(proposal: ApprovedRules(rules, approvals: [approval]))
         let grant = try await options.approving.grant(
             for: rules, by: member, beside: reported.grants.map { GrantOffer($0, run: nil) }, under: exchange.manifests,

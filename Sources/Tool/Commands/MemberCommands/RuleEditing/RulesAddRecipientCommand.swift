@@ -19,7 +19,7 @@ struct RulesAddRecipientCommand: ToolCommand {
         examples: [
             "renclave rules add recipient Acme 0x52908400098527886E0F7030069857D2E4169EE7",
             "renclave rules add recipient --table suppliers.csv --propose",
-        ], aliases: ["receiver"])
+        ])
 
     @Argument(help: "The name to show on screens and to use with renclave send.")
     var name: String?

@@ -87,15 +87,7 @@ struct WalletSignBatchCommand: ToolCommand {
         do {
             return try await client.signBatch(batch.map { $0.map(\.body) }, source: source)
         } catch let refusal as WalletClient.BatchRefusal {
-            guard refusal.isUnknownCall, GatewayRefusal(refusal.answer) != nil else {
-                throw refusal.answer.refusal(from: client.gateway.address)
-            }
-            throw CommandFailure.failed(
-                "This gateway doesn't support batch signing. Nothing was signed.",
-                hint: """
-                    Upgrade the gateway and its load balancer's haproxy.cfg, or use renclave wallet sign for each \
-                    request.
-                    """)
+            throw refusal.answer.refusal(from: client.gateway.address)
         }
     }
 
