@@ -10,7 +10,7 @@ package final class BinaryDecoder {
     private(set) var position: Int
     private let secretCount: Int
     private var secretPosition = 0
-    let layout: StructLayout
+    private let layout: StructLayout
     private let passesOver: Bool
     /// Where the current struct ends.
     private var end: Int
@@ -97,7 +97,7 @@ package final class BinaryDecoder {
     }
 
     func readSecretField() throws(FrameError) -> SecretField {
-        let offset = layout == .open ? Int(try readInteger(UInt32.self)) : secretPosition
+        let offset = Int(try readInteger(UInt32.self))
         let count = Int(try readInteger(UInt32.self))
         // The secret of a skipped field may lie between two fields.
         guard offset == secretPosition || passesOver && offset > secretPosition, offset + count <= secretCount else {
@@ -110,9 +110,6 @@ package final class BinaryDecoder {
     fileprivate func read<T: Decodable>(_ type: T.Type) throws -> T {
         if type == SecretField.self, let field = try readSecretField() as? T { return field }
         if type == [UInt8].self, let raw = Array(try readBytes()) as? T { return raw }
-        if layout == .fixed, type == CommitmentsText.self, let text = try CommitmentsText(versionOne: self) as? T {
-            return text
-        }
         let outer = enterValue()
         let value = try T(from: Form(decoder: self))
         try leaveValue(outer)
@@ -206,37 +203,37 @@ private struct Fields<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T { try decoder.read(type) }
 
     func decodeIfPresent(_ type: Bool.Type, forKey key: Key) throws -> Bool? {
-        try present(key) { try decoder.readBool() }
+        try present { try decoder.readBool() }
     }
     func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? {
-        try present(key) { try decoder.readString() }
+        try present { try decoder.readString() }
     }
     func decodeIfPresent(_ type: Double.Type, forKey key: Key) throws -> Double? { throw FrameError.malformed }
     func decodeIfPresent(_ type: Float.Type, forKey key: Key) throws -> Float? { throw FrameError.malformed }
     func decodeIfPresent(_ type: Int.Type, forKey key: Key) throws -> Int? {
-        try present(key) { Int(try decoder.readInteger(Int64.self)) }
+        try present { Int(try decoder.readInteger(Int64.self)) }
     }
-    func decodeIfPresent(_ type: Int8.Type, forKey key: Key) throws -> Int8? { try integer(type, key) }
-    func decodeIfPresent(_ type: Int16.Type, forKey key: Key) throws -> Int16? { try integer(type, key) }
-    func decodeIfPresent(_ type: Int32.Type, forKey key: Key) throws -> Int32? { try integer(type, key) }
-    func decodeIfPresent(_ type: Int64.Type, forKey key: Key) throws -> Int64? { try integer(type, key) }
+    func decodeIfPresent(_ type: Int8.Type, forKey key: Key) throws -> Int8? { try integer(type) }
+    func decodeIfPresent(_ type: Int16.Type, forKey key: Key) throws -> Int16? { try integer(type) }
+    func decodeIfPresent(_ type: Int32.Type, forKey key: Key) throws -> Int32? { try integer(type) }
+    func decodeIfPresent(_ type: Int64.Type, forKey key: Key) throws -> Int64? { try integer(type) }
     func decodeIfPresent(_ type: UInt.Type, forKey key: Key) throws -> UInt? {
-        try present(key) { UInt(try decoder.readInteger(UInt64.self)) }
+        try present { UInt(try decoder.readInteger(UInt64.self)) }
     }
-    func decodeIfPresent(_ type: UInt8.Type, forKey key: Key) throws -> UInt8? { try integer(type, key) }
-    func decodeIfPresent(_ type: UInt16.Type, forKey key: Key) throws -> UInt16? { try integer(type, key) }
-    func decodeIfPresent(_ type: UInt32.Type, forKey key: Key) throws -> UInt32? { try integer(type, key) }
-    func decodeIfPresent(_ type: UInt64.Type, forKey key: Key) throws -> UInt64? { try integer(type, key) }
+    func decodeIfPresent(_ type: UInt8.Type, forKey key: Key) throws -> UInt8? { try integer(type) }
+    func decodeIfPresent(_ type: UInt16.Type, forKey key: Key) throws -> UInt16? { try integer(type) }
+    func decodeIfPresent(_ type: UInt32.Type, forKey key: Key) throws -> UInt32? { try integer(type) }
+    func decodeIfPresent(_ type: UInt64.Type, forKey key: Key) throws -> UInt64? { try integer(type) }
     func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? {
-        try present(key) { try decoder.read(type) }
+        try present { try decoder.read(type) }
     }
 
-    private func present<T>(_ key: Key, _ read: () throws -> T) throws -> T? {
-        try !decoder.layout.lacks(key) && decoder.readPresence() ? try read() : nil
+    private func present<T>(_ read: () throws -> T) throws -> T? {
+        try decoder.readPresence() ? try read() : nil
     }
 
-    private func integer<T: FixedWidthInteger>(_ type: T.Type, _ key: Key) throws -> T? {
-        try present(key) { try decoder.readInteger(type) }
+    private func integer<T: FixedWidthInteger>(_ type: T.Type) throws -> T? {
+        try present { try decoder.readInteger(type) }
     }
 
     func nestedContainer<Nested: CodingKey>(

@@ -7,8 +7,8 @@ import TextFormats
 ///
 /// The format is Borsh: little-endian integers; `Bool` as one byte; a string or byte array as its `u32` length and the
 /// bytes; an array as its `u32` count and the elements; an optional as one byte, 0 or 1, before the value; a struct as
-/// its fields in encoding order, without names. ``StructLayout`` describes the differences for structs and
-/// ``SecretField``.
+/// its fields in encoding order, without names. ``StructLayout`` describes the differences for structs. A
+/// ``SecretField`` is its offset among the secrets and its length.
 package final class BinaryEncoder {
     /// The bytes written so far.
     package private(set) var bytes: [UInt8] = []
@@ -16,7 +16,7 @@ package final class BinaryEncoder {
     /// Bytes announced by the secret fields written so far.
     package private(set) var secretCount = 0
 
-    private(set) var layout = StructLayout.fixed
+    private var layout = StructLayout.fixed
     /// Where the fields of the current struct begin, and whether its length precedes them.
     private var openStruct: (start: Int, hasLength: Bool)?
     private var isInside = false
@@ -51,7 +51,7 @@ package final class BinaryEncoder {
     }
 
     func append(_ field: SecretField) {
-        if layout == .open { append(UInt32(secretCount)) }
+        append(UInt32(secretCount))
         append(UInt32(field.count))
         secretCount += field.count
     }
@@ -90,8 +90,6 @@ package final class BinaryEncoder {
             append(field)
         } else if T.self == [UInt8].self, let raw = value as? [UInt8] {
             append(raw)
-        } else if layout == .fixed, T.self == CommitmentsText.self, let text = value as? CommitmentsText {
-            text.writeVersionOne(to: self)
         } else {
             try nested { try value.encode(to: Form(encoder: self)) }
         }
@@ -187,34 +185,28 @@ private struct Fields<Key: CodingKey>: KeyedEncodingContainerProtocol {
     func encode(_ value: UInt64, forKey key: Key) { encoder.append(value) }
     func encode<T: Encodable>(_ value: T, forKey key: Key) throws { try encoder.write(value) }
 
-    func encodeIfPresent(_ value: Bool?, forKey key: Key) throws {
-        try present(value, key) { encoder.append(presence: $0) }
+    func encodeIfPresent(_ value: Bool?, forKey key: Key) {
+        encoder.append(optional: value) { encoder.append(presence: $0) }
     }
-    func encodeIfPresent(_ value: String?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
+    func encodeIfPresent(_ value: String?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
     func encodeIfPresent(_ value: Double?, forKey key: Key) throws { throw unsupported(key) }
     func encodeIfPresent(_ value: Float?, forKey key: Key) throws { throw unsupported(key) }
-    func encodeIfPresent(_ value: Int?, forKey key: Key) throws {
-        try present(value, key) { encoder.append(Int64($0)) }
+    func encodeIfPresent(_ value: Int?, forKey key: Key) {
+        encoder.append(optional: value) { encoder.append(Int64($0)) }
     }
-    func encodeIfPresent(_ value: Int8?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
-    func encodeIfPresent(_ value: Int16?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
-    func encodeIfPresent(_ value: Int32?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
-    func encodeIfPresent(_ value: Int64?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
-    func encodeIfPresent(_ value: UInt?, forKey key: Key) throws {
-        try present(value, key) { encoder.append(UInt64($0)) }
+    func encodeIfPresent(_ value: Int8?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
+    func encodeIfPresent(_ value: Int16?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
+    func encodeIfPresent(_ value: Int32?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
+    func encodeIfPresent(_ value: Int64?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
+    func encodeIfPresent(_ value: UInt?, forKey key: Key) {
+        encoder.append(optional: value) { encoder.append(UInt64($0)) }
     }
-    func encodeIfPresent(_ value: UInt8?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
-    func encodeIfPresent(_ value: UInt16?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
-    func encodeIfPresent(_ value: UInt32?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
-    func encodeIfPresent(_ value: UInt64?, forKey key: Key) throws { try present(value, key) { encoder.append($0) } }
+    func encodeIfPresent(_ value: UInt8?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
+    func encodeIfPresent(_ value: UInt16?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
+    func encodeIfPresent(_ value: UInt32?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
+    func encodeIfPresent(_ value: UInt64?, forKey key: Key) { encoder.append(optional: value) { encoder.append($0) } }
     func encodeIfPresent<T: Encodable>(_ value: T?, forKey key: Key) throws {
-        try present(value, key) { try encoder.write($0) }
-    }
-
-    private func present<T>(_ value: T?, _ key: Key, _ write: (T) throws -> Void) throws {
-        guard encoder.layout.lacks(key) else { return try encoder.append(optional: value, write) }
-        // An enclave that does not see the value would not do what was requested.
-        guard value == nil || StructLayout.dispensable.contains(key.stringValue) else { throw FrameError.malformed }
+        try encoder.append(optional: value) { try encoder.write($0) }
     }
 
     func nestedContainer<Nested: CodingKey>(

@@ -78,13 +78,9 @@ package enum Message: Equatable, Sendable {
 
     /// The encoded message, which forms the plain part of a frame.
     ///
-    /// - Parameters:
-    ///   - secretCount: the bytes that will follow; must match the message's secret fields.
-    ///   - version: the version that both processes speak; greetings and heads are the same in all versions.
+    /// - Parameter secretCount: the bytes that will follow; must match the message's secret fields.
     /// - Throws: ``FrameError/malformed`` if the secret bytes do not match.
-    package func encoded(
-        secretCount: Int = 0, version: UInt16 = Version.spoken.upperBound
-    ) throws(FrameError) -> [UInt8] {
+    package func encoded(secretCount: Int = 0) throws(FrameError) -> [UInt8] {
         let encoder = BinaryEncoder()
         switch self {
         case .hello(let hello):
@@ -96,14 +92,14 @@ package enum Message: Equatable, Sendable {
         case .request(let head, let payload):
             encoder.append(Tag.request.rawValue)
             head.write(fields: encoder)
-            try payload.write(to: encoder, version: version)
+            try payload.write(to: encoder)
         case .cancel(let identifier):
             encoder.append(Tag.cancel.rawValue)
             encoder.append(identifier)
         case .reply(let identifier, let payload):
             encoder.append(Tag.reply.rawValue)
             encoder.append(identifier)
-            try payload.write(to: encoder, version: version)
+            try payload.write(to: encoder)
         }
         guard encoder.secretCount == secretCount else { throw .malformed }
         return encoder.bytes
@@ -120,11 +116,8 @@ package enum Message: Equatable, Sendable {
     /// - Parameters:
     ///   - plain: the encoded message; every byte must be used.
     ///   - secretCount: the bytes after it, which the message's secret fields must cover exactly.
-    ///   - version: the version that both processes speak.
     /// - Throws: ``FrameError/malformed``.
-    package init(
-        plain: [UInt8], secretCount: Int, version: UInt16 = Version.spoken.upperBound
-    ) throws(FrameError) {
+    package init(plain: [UInt8], secretCount: Int) throws(FrameError) {
         let decoder = BinaryDecoder(plain, secretCount: secretCount)
         switch Tag(rawValue: try decoder.readInteger(UInt8.self)) {
         case .hello: self = .hello(try decoder.decode(Hello.self))
@@ -132,13 +125,12 @@ package enum Message: Equatable, Sendable {
         case .cancel: self = .cancel(identifier: try decoder.readInteger(UInt64.self))
         case .reply:
             let identifier = try decoder.readInteger(UInt64.self)
-            self = .reply(
-                identifier: identifier, try Payload(from: decoder, secretCount: secretCount, version: version))
+            self = .reply(identifier: identifier, try Payload(from: decoder, secretCount: secretCount))
             return
         case .request:
             let head = try RequestHead(fields: decoder)
             guard Limits.requestIdentifierBytes.contains(head.requestIdentifier.utf8.count) else { throw .malformed }
-            self = .request(head, try Payload(from: decoder, secretCount: secretCount, version: version))
+            self = .request(head, try Payload(from: decoder, secretCount: secretCount))
             return
         case nil: throw .malformed
         }

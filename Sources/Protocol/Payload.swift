@@ -6,7 +6,7 @@
 /// An outgoing value is encoded with its message; an incoming one is decoded once its operation is known.
 package struct Payload: Sendable {
     private enum Content: Sendable {
-        case value(@Sendable (BinaryEncoder, StructLayout) throws(FrameError) -> Void)
+        case value(@Sendable (BinaryEncoder) throws(FrameError) -> Void)
         case received(Fields)
     }
 
@@ -15,7 +15,6 @@ package struct Payload: Sendable {
         let plain: [UInt8]
         let start: Int
         let secretCount: Int
-        let layout: StructLayout
     }
 
     /// Not the tag of any operation.
@@ -24,12 +23,10 @@ package struct Payload: Sendable {
     /// The operation's tag for requests, the result's tag for replies.
     package let tag: UInt8
     private let content: Content
-    /// The refusal that replaces a result which version 1 does not have. It is boxed, to keep payloads small.
-    private var refusalInVersionOne: (any Error)?
 
     private init<Value: Encodable & Sendable>(_ tag: UInt8, _ value: Value) {
         self.tag = tag
-        content = .value { encoder, layout throws(FrameError) in try encoder.encode(value, as: layout) }
+        content = .value { encoder throws(FrameError) in try encoder.encode(value, as: .open) }
     }
 
     // MARK: To be sent
@@ -42,9 +39,6 @@ package struct Payload: Sendable {
     /// The result that answers a request.
     package init<Request, Result>(_ operation: EnclaveOperation<Request, Result>, result: Result) {
         self.init(operation.resultTag, result)
-        if Result.self == InjectSharesResult.self {
-            refusalInVersionOne = (result as? InjectSharesResult)?.refusalInVersionOne
-        }
     }
 
     /// The refusal that answers a request.
@@ -53,28 +47,20 @@ package struct Payload: Sendable {
     }
 
     /// Writes the tag and fields; a received payload cannot be forwarded.
-    func write(to encoder: BinaryEncoder, version: UInt16) throws(FrameError) {
+    func write(to encoder: BinaryEncoder) throws(FrameError) {
         guard case .value(let write) = content else { throw .malformed }
-        if version == 1, let refusal = refusalInVersionOne as? EnclaveError {
-            return try Payload(refusal: refusal).write(to: encoder, version: version)
-        }
         encoder.append(tag)
-        try write(encoder, StructLayout(version: version))
+        try write(encoder)
     }
 
     // MARK: Received
 
     /// The rest of a message after its head.
     ///
-    /// - Parameters:
-    ///   - secretCount: the length of the secret part, which the fields must cover exactly.
-    ///   - version: the version that both processes speak.
-    init(from decoder: BinaryDecoder, secretCount: Int, version: UInt16) throws(FrameError) {
+    /// - Parameter secretCount: the length of the secret part, which the fields must cover exactly.
+    init(from decoder: BinaryDecoder, secretCount: Int) throws(FrameError) {
         tag = try decoder.readInteger(UInt8.self)
-        content = .received(
-            Fields(
-                plain: decoder.bytes, start: decoder.position, secretCount: secretCount,
-                layout: StructLayout(version: version)))
+        content = .received(Fields(plain: decoder.bytes, start: decoder.position, secretCount: secretCount))
     }
 
     /// Reads the fields of a request whose tag is the operation's.
@@ -112,27 +98,21 @@ package struct Payload: Sendable {
 
     private func decoder(for expected: UInt8, passesOver: Bool) throws(FrameError) -> BinaryDecoder {
         guard tag == expected else { throw .malformed }
-        let fields = try fields(as: .open)
+        let fields = try fields()
         return BinaryDecoder(
-            fields.plain, from: fields.start, secretCount: fields.secretCount, as: fields.layout, passesOver: passesOver
+            fields.plain, from: fields.start, secretCount: fields.secretCount, as: .open, passesOver: passesOver
         )
     }
 
     /// The fields of a payload, received or to be sent.
-    ///
-    /// - Parameter layout: for a value that has not been encoded yet.
-    private func fields(as layout: StructLayout) throws(FrameError) -> Fields {
+    private func fields() throws(FrameError) -> Fields {
         switch content {
         case .received(let fields): return fields
         case .value(let write):
             let encoder = BinaryEncoder()
-            try write(encoder, layout)
-            return Fields(plain: encoder.bytes, start: 0, secretCount: encoder.secretCount, layout: layout)
+            try write(encoder)
+            return Fields(plain: encoder.bytes, start: 0, secretCount: encoder.secretCount)
         }
-    }
-
-    private var receivedLayout: StructLayout? {
-        if case .received(let fields) = content { fields.layout } else { nil }
     }
 }
 
@@ -141,8 +121,8 @@ package struct Payload: Sendable {
 extension Payload {
     private init(_ tag: UInt8, flat message: some FlatMessage) {
         self.tag = tag
-        content = .value { encoder, layout throws(FrameError) in
-            try encoder.encode(as: layout) { try encoder.write(flat: message) }
+        content = .value { encoder throws(FrameError) in
+            try encoder.encode(as: .open) { try encoder.write(flat: message) }
         }
     }
 
@@ -181,8 +161,7 @@ extension Payload {
 extension Payload: Equatable {
     /// Whether two payloads have the same bytes.
     package static func == (one: Payload, other: Payload) -> Bool {
-        let layout = one.receivedLayout ?? other.receivedLayout ?? .open
-        guard one.tag == other.tag, let one = try? one.fields(as: layout), let other = try? other.fields(as: layout)
+        guard one.tag == other.tag, let one = try? one.fields(), let other = try? other.fields()
         else { return false }
         return one.secretCount == other.secretCount && one.plain[one.start...] == other.plain[other.start...]
     }

@@ -12,8 +12,8 @@ package enum Version {
         "key_export", "key_injection", "sealed_seeds", "wallets",
     ]
 
-    /// The protocol versions that this build speaks: the newest and the one before it.
-    package static let spoken: ClosedRange<UInt16> = 1...2
+    /// The protocol versions that this build speaks.
+    package static let spoken: ClosedRange<UInt16> = 2...2
 
     /// The newest version that both ranges contain.
     package static func common(_ one: ClosedRange<UInt16>, _ other: ClosedRange<UInt16>) -> UInt16? {

@@ -63,7 +63,7 @@ struct RefusalTests {
     @Test(
         "each failure of a call has its HTTP status and reason",
         arguments: [
-            (.unavailable, 503, "enclave_unavailable"), (.olderEnclave, 503, "enclave_unavailable"),
+            (.unavailable, 503, "enclave_unavailable"),
             (.timedOut, 504, "enclave_timeout"), (.busy, 503, "busy"), (.tooLarge, 413, "body_too_large"),
             (.wrongAnswer, 500, "internal"),
         ] as [(EnclaveCallError, Int, String)])

@@ -49,53 +49,13 @@ struct FrozenBytesTests {
         }
     }
 
-    @Test("a request of version 1 keeps its bytes")
-    func request() throws {
-        let head = RequestHead(identifier: 0x0102, deadlineMilliseconds: 10_000, requestIdentifier: "r-1")
-        let request = GenerateSeedRequest(
-            strength: .bits256, language: .japanese, passphrase: SecretField(count: 6))
-        let bytes: [UInt8] =
-            [3, 2, 1, 0, 0, 0, 0, 0, 0, 0x10, 0x27, 0, 0, 3, 0, 0, 0] + Array("r-1".utf8)
-            + [2, 0, 1, 8, 0, 0, 0] + Array("japanese".utf8) + [1, 6, 0, 0, 0]
-        let message = Message.request(head, Payload(.generateSeed, request: request))
-        #expect(try message.encoded(secretCount: 6, version: 1) == bytes)
-    }
-
-    @Test("a reply of version 1 keeps its bytes")
-    func reply() throws {
-        let result = SeedResult(
-            strength: .bits128,
-            language: .english,
-            phrase: SecretField(count: 300),
-            entropy: SecretField(count: 16),
-            seed: nil
-        )
-        let bytes: [UInt8] =
-            [5, 7, 0, 0, 0, 0, 0, 0, 0, 2, 128, 0, 7, 0, 0, 0] + Array("english".utf8)
-            + [0x2C, 1, 0, 0, 16, 0, 0, 0, 0]
-        #expect(
-            try Message.reply(identifier: 7, Payload(.generateSeed, result: result)).encoded(
-                secretCount: 316, version: 1)
-                == bytes)
-    }
-
-    @Test("the information of version 1 ends with the sandbox", arguments: [nil, [UInt8](repeating: 9, count: 32)])
-    func information(machine: [UInt8]?) throws {
-        let info = EnclaveInfo(
-            version: "", enclaveIdentifier: [], capabilities: [], phase: Phase.allCases[0], history: [],
-            mode: .development, attestation: .emulated, attestationRoot: [], applicationHash: [], quorum: nil,
-            sandbox: .init(seccomp: true, landlockABI: 7), machine: machine)
-        let bytes = try Message.reply(identifier: 7, Payload(.info, result: info)).encoded(secretCount: 0, version: 1)
-        #expect(bytes.suffix(6) == [1, 1, 7, 0, 0, 0])
-    }
-
-    @Test("a refusal of version 1 keeps its bytes")
+    @Test("a refusal keeps its bytes")
     func refusal() throws {
         let error = EnclaveError(wrongState: .genesisBooted, allowed: [.applicationReady])
         let bytes: [UInt8] =
             [5, 1, 0, 0, 0, 0, 0, 0, 0, 0, 3, 0, 1, 13, 0, 0, 0] + Array("GenesisBooted".utf8)
             + [1, 0, 0, 0, 16, 0, 0, 0] + Array("ApplicationReady".utf8)
-        #expect(try Message.reply(identifier: 1, Payload(refusal: error)).encoded(version: 1) == bytes)
+        #expect(try Message.reply(identifier: 1, Payload(refusal: error)).encoded() == bytes)
     }
 
     @Test("tags and reasons keep their numbers")
@@ -141,18 +101,18 @@ struct FrozenBytesTests {
         let bytes: [UInt8] =
             [3, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 0x72, 7]
             + [1, 0, 0, 0, 0x6E, 3, 0, 0, 0, 3, 0, 0, 0]
-            + [1, 0, 0, 0, 0x61, 1, 33, 0, 0, 0, 0, 0]
-            + [1, 0, 0, 0, 0x62, 0, 1, 2, 0, 0, 0, 9, 8, 0]
-            + [1, 0, 0, 0, 0x63, 1, 5, 0, 0, 0, 0, 0]
+            + [14, 0, 0, 0, 1, 0, 0, 0, 0x61, 1, 0, 0, 0, 0, 33, 0, 0, 0]
+            + [13, 0, 0, 0, 1, 0, 0, 0, 0x62, 0, 1, 2, 0, 0, 0, 9, 8]
+            + [14, 0, 0, 0, 1, 0, 0, 0, 0x63, 1, 33, 0, 0, 0, 5, 0, 0, 0]
         let message = Message.request(head, Payload(.injectShares, request: request))
-        #expect(try message.encoded(secretCount: 38, version: 1) == bytes)
-        let decoded = try Message(plain: bytes, secretCount: 38, version: 1)
+        #expect(try message.encoded(secretCount: 38) == bytes)
+        let decoded = try Message(plain: bytes, secretCount: 38)
         guard case .request(_, let payload) = decoded else {
             Issue.record("not a request")
             return
         }
         let read = try payload.request(of: .injectShares)
         #expect(read.shares.map { $0.plain?.range } == [0..<33, nil, 33..<38])
-        #expect(throws: FrameError.malformed) { try Message(plain: bytes, secretCount: 37, version: 1).read() }
+        #expect(throws: FrameError.malformed) { try Message(plain: bytes, secretCount: 37).read() }
     }
 }

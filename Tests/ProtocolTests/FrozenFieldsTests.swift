@@ -22,13 +22,11 @@ struct FrozenFieldsTests {
     func seedRequests() throws {
         let random = GenerateSeedRequest(strength: .bits256, language: .czech, passphrase: nil)
         try expect(request: Payload(.generateSeed, request: random), [2, 0, 1], text("czech"))
-        try expect(request: Payload(.generateSeed, request: random), version: 1, [2, 0, 1], text("czech"), absent)
         let derived = DeriveSeedRequest(
             seedType: "t", seedData: "é", strength: .bits128, language: .czech, passphrase: SecretField(count: 6))
         let payload = Payload(.deriveSeed, request: derived)
         let start = joined([3], text("t"), text("é"), [128, 0], text("czech"), present)
         try expect(request: payload, secrets: 6, start, number(0), number(6))
-        try expect(request: payload, secrets: 6, version: 1, start, number(6))
     }
 
     @Test("a phrase keeps its bytes")
@@ -92,7 +90,7 @@ struct FrozenFieldsTests {
             counted(text("bad_path"), text("m"), absent, present, text("h")))
     }
 
-    @Test("a genesis keeps its bytes, and version 1 refuses one for QuorumOS")
+    @Test("a genesis keeps its bytesQuorumOS")
     func genesisRequest() throws {
         func genesis(isForQuorumOS: Bool?) -> Payload {
             let request = GenesisBootRequest(
@@ -107,10 +105,6 @@ struct FrozenFieldsTests {
             number(3), number(0), number(4), present, counted([5]), number(1), text("p"), present, counted([6]))
         try expect(request: genesis(isForQuorumOS: nil), start, counted(member), rest)
         try expect(request: genesis(isForQuorumOS: true), start, counted(member), rest, absent, present, [1])
-        try expect(request: genesis(isForQuorumOS: nil), version: 1, start, member, rest, absent)
-        #expect(throws: FrameError.malformed) {
-            try Message.request(Self.head, genesis(isForQuorumOS: true)).encoded(version: 1)
-        }
     }
 
     @Test("the answer of a genesis keeps its bytes")
@@ -126,28 +120,22 @@ struct FrozenFieldsTests {
         let end = joined(counted([9]), absent, present, counted([10]))
         try expect(
             reply: payload, start, counted(counted(member), share), counted(counted(Self.commitments.json)), end)
-        try expect(
-            reply: payload, version: 1, start, member, share,
-            text("n"), number(1), counted([2]), counted([3]), number(4), number(5), number(0), counted([9]), end)
     }
 
-    @Test("a request for the key keeps its bytes, and version 1 refuses a change of members")
+    @Test("a request for the key keeps its bytes")
     func exportRequest() throws {
         let request = ExportKeyRequest(manifestEnvelope: [1], document: [2], succession: CommitmentsText(json: [3]))
         let payload = Payload(.exportKey, request: request)
         try expect(request: payload, [13], counted([1]), counted([2]), present, counted(counted([3])))
-        #expect(throws: FrameError.malformed) { try Message.request(Self.head, payload).encoded(version: 1) }
     }
 
-    @Test("a forwarded key keeps its bytes, and version 1 leaves out the rules")
+    @Test("a forwarded key keeps its bytes")
     func forwardedKey() throws {
         let exported = Payload(.exportKey, result: ExportedKey(ciphertext: [1], signature: [2], rules: [3]))
         let injected = Payload(.injectKey, request: InjectKeyRequest(ciphertext: [1], signature: [2], rules: [3]))
         let key = joined(counted([1]), counted([2]))
         try expect(reply: exported, [13], key, present, counted([3]))
         try expect(request: injected, [14], key, present, counted([3]))
-        try expect(reply: exported, version: 1, [13], key)
-        try expect(request: injected, version: 1, [14], key)
     }
 
     // MARK: The format
@@ -162,19 +150,19 @@ struct FrozenFieldsTests {
         return number(UInt8(bytes.count)) + bytes
     }
 
-    private func expect(request: Payload, secrets: Int = 0, version: UInt16 = 2, _ parts: [UInt8]...) throws {
+    private func expect(request: Payload, secrets: Int = 0, _ parts: [UInt8]...) throws {
         let head = joined([3], number(1), number(0), number(2), text("r"))
-        try expect(.request(Self.head, request), is: head + parts.joined(), secrets: secrets, version: version)
+        try expect(.request(Self.head, request), is: head + parts.joined(), secrets: secrets)
     }
 
-    private func expect(reply: Payload, secrets: Int = 0, version: UInt16 = 2, _ parts: [UInt8]...) throws {
+    private func expect(reply: Payload, secrets: Int = 0, _ parts: [UInt8]...) throws {
         let head = joined([5], number(1), number(0))
-        try expect(.reply(identifier: 1, reply), is: head + parts.joined(), secrets: secrets, version: version)
+        try expect(.reply(identifier: 1, reply), is: head + parts.joined(), secrets: secrets)
     }
 
-    private func expect(_ message: Message, is bytes: [UInt8], secrets: Int, version: UInt16) throws {
-        #expect(try message.encoded(secretCount: secrets, version: version) == bytes)
-        let read = try #require(try Message(plain: bytes, secretCount: secrets, version: version).read())
-        #expect(try read.encoded(secretCount: secrets, version: version) == bytes)
+    private func expect(_ message: Message, is bytes: [UInt8], secrets: Int) throws {
+        #expect(try message.encoded(secretCount: secrets) == bytes)
+        let read = try #require(try Message(plain: bytes, secretCount: secrets).read())
+        #expect(try read.encoded(secretCount: secrets) == bytes)
     }
 }

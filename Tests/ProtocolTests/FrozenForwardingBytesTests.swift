@@ -6,33 +6,29 @@ import Testing
 
 @testable import Protocol
 
-@Suite("bytes of attestation and key forwarding on the socket, in version 1")
+@Suite("bytes of attestation and key forwarding on the socket")
 struct FrozenForwardingBytesTests {
     /// The beginning of each request with identifier 1, deadline 2 and name `r`.
     private static let head: [UInt8] = [3, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 0x72]
     /// The beginning of each reply to identifier 1.
     private static let reply: [UInt8] = [5, 1, 0, 0, 0, 0, 0, 0, 0]
 
-    private static let commitments = CommitmentsText(
-        json: Array(
-            (#"{"namespace_name":"n","namespace_nonce":1,"manifest_hash":[2],"quorum_public_key":[3],"threshold":4,"#
-                + #""epoch":5,"shares":[{"x":6,"alias":"a","pub_key":[7],"share_hash":[8]}],"signature":[9]}"#).utf8))
+    private static let commitments = CommitmentsText(json: [0x7B, 0x7D])
 
     private static let requests: [(Payload, [UInt8])] = [
         (
             Payload(.shareManifest, request: ShareManifestRequest(manifestEnvelope: [0x7B, 0x7D], commitments: nil)),
-            [10, 2, 0, 0, 0, 0x7B, 0x7D, 0, 0]
+            [10, 2, 0, 0, 0, 0x7B, 0x7D]
         ),
         (
             Payload(
                 .shareManifest,
                 request: ShareManifestRequest(manifestEnvelope: [], commitments: commitments, expectedKey: [1, 2])),
-            [10, 0, 0, 0, 0, 1, 1, 0, 0, 0, 0x6E, 1, 0, 0, 0, 1, 0, 0, 0, 2, 1, 0, 0, 0, 3, 4, 0, 0, 0, 5, 0, 0, 0]
-                + [1, 0, 0, 0, 6, 1, 0, 0, 0, 0x61, 1, 0, 0, 0, 7, 1, 0, 0, 0, 8, 1, 0, 0, 0, 9, 1, 2, 0, 0, 0, 1, 2]
+            [10, 0, 0, 0, 0, 1, 6, 0, 0, 0, 2, 0, 0, 0, 0x7B, 0x7D, 1, 2, 0, 0, 0, 1, 2]
         ),
         (
             Payload(.generateAttestation, request: AttestationRequest(manifestHash: nil, registers: [], nonce: nil)),
-            [11, 0, 0, 0, 0, 0, 0]
+            [11, 0, 0, 0, 0, 0]
         ),
         (
             Payload(
@@ -57,8 +53,8 @@ struct FrozenForwardingBytesTests {
         let head = RequestHead(identifier: 1, deadlineMilliseconds: 2, requestIdentifier: "r")
         for (payload, bytes) in Self.requests {
             let message = Message.request(head, payload)
-            #expect(try message.encoded(version: 1) == Self.head + bytes)
-            #expect(try Message(plain: Self.head + bytes, secretCount: 0, version: 1).read() == message)
+            #expect(try message.encoded() == Self.head + bytes)
+            #expect(try Message(plain: Self.head + bytes, secretCount: 0).read() == message)
         }
     }
 
@@ -89,8 +85,8 @@ struct FrozenForwardingBytesTests {
     func replyBytes() throws {
         for (payload, bytes) in Self.replies {
             let message = Message.reply(identifier: 1, payload)
-            #expect(try message.encoded(version: 1) == Self.reply + bytes)
-            #expect(try Message(plain: Self.reply + bytes, secretCount: 0, version: 1).read() == message)
+            #expect(try message.encoded() == Self.reply + bytes)
+            #expect(try Message(plain: Self.reply + bytes, secretCount: 0).read() == message)
         }
     }
 
@@ -99,7 +95,7 @@ struct FrozenForwardingBytesTests {
         let error = EnclaveError(.manifestFixed, state: .waitingForForwardedKey)
         let bytes: [UInt8] =
             [0, 21, 0, 1, 22, 0, 0, 0] + Array("WaitingForForwardedKey".utf8) + [0, 0, 0, 0]
-        #expect(try Message.reply(identifier: 1, Payload(refusal: error)).encoded(version: 1) == Self.reply + bytes)
+        #expect(try Message.reply(identifier: 1, Payload(refusal: error)).encoded() == Self.reply + bytes)
         #expect(error.allowedStates.isEmpty)
         #expect(error.field == nil)
     }
@@ -108,13 +104,13 @@ struct FrozenForwardingBytesTests {
     func reason(reason: EnclaveError.Code) throws {
         let message = Message.reply(identifier: 1, Payload(refusal: EnclaveError(reason)))
         let bytes = Self.reply + [0, reason.rawValue, 0, 0, 0, 0, 0, 0]
-        #expect(try message.encoded(version: 1) == bytes)
-        #expect(try Message(plain: bytes, secretCount: 0, version: 1).read() == message)
+        #expect(try message.encoded() == bytes)
+        #expect(try Message(plain: bytes, secretCount: 0).read() == message)
     }
 
     @Test("unknown reasons are refused", arguments: [0, 51, 255] as [UInt8])
     func unknownReason(byte: UInt8) {
         let bytes = Self.reply + [0, byte, 0, 0, 0, 0, 0, 0]
-        #expect(throws: FrameError.malformed) { try Message(plain: bytes, secretCount: 0, version: 1).read() }
+        #expect(throws: FrameError.malformed) { try Message(plain: bytes, secretCount: 0).read() }
     }
 }

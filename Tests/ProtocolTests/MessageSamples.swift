@@ -12,8 +12,8 @@ struct SampleMessage: CustomStringConvertible {
 
     var description: String { "\(message)" }
 
-    func encoded(version: UInt16 = Version.spoken.upperBound) throws(FrameError) -> [UInt8] {
-        try message.encoded(secretCount: secretCount, version: version)
+    func encoded() throws(FrameError) -> [UInt8] {
+        try message.encoded(secretCount: secretCount)
     }
 }
 

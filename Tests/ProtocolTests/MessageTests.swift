@@ -12,95 +12,76 @@ struct MessageTests {
     private static let rounds = 50
 
     /// Reads a message completely, as its operation does.
-    private func read(
-        _ plain: [UInt8], secretCount: Int, version: UInt16 = Version.spoken.upperBound
-    ) throws(FrameError) -> Message? {
-        try Message(plain: plain, secretCount: secretCount, version: version).read()
+    private func read(_ plain: [UInt8], secretCount: Int) throws(FrameError) -> Message? {
+        try Message(plain: plain, secretCount: secretCount).read()
     }
 
-    /// Reads arbitrary bytes. In version 1, writing the result must give the same bytes; in later versions, it must
-    /// read the same again.
-    private func expectRefusedOrCanonical(_ bytes: [UInt8], secretCount: Int, version: UInt16) throws {
+    /// Reads arbitrary bytes. A request must read the same again once it is written.
+    private func expectRefusedOrCanonical(_ bytes: [UInt8], secretCount: Int) throws {
         do throws(FrameError) {
-            guard let message = try read(bytes, secretCount: secretCount, version: version) else { return }
-            if version == 1 {
-                #expect(try message.encoded(secretCount: secretCount, version: 1) == bytes)
-            } else if case .request = message {
-                let again = try message.encoded(secretCount: secretCount, version: version)
-                #expect(try read(again, secretCount: secretCount, version: version) == message)
-            }
+            guard let message = try read(bytes, secretCount: secretCount), case .request = message else { return }
+            #expect(try read(message.encoded(secretCount: secretCount), secretCount: secretCount) == message)
         } catch {
-            #expect(error == .malformed || version > 1 && error == .unknownField)
+            #expect(error == .malformed || error == .unknownField)
         }
     }
 
-    @Test("every message is read as it was written", arguments: 1...4 as ClosedRange<UInt64>, Version.spoken)
-    func roundTrip(seed: UInt64, version: UInt16) throws {
+    @Test("every message is read as it was written", arguments: 1...4 as ClosedRange<UInt64>)
+    func roundTrip(seed: UInt64) throws {
         var samples = MessageSamples(seed: seed)
         for sample in samples.messages(rounds: Self.rounds) {
-            let encoded = try sample.encoded(version: version)
-            #expect(try read(encoded, secretCount: sample.secretCount, version: version) == sample.message)
+            let encoded = try sample.encoded()
+            #expect(try read(encoded, secretCount: sample.secretCount) == sample.message)
         }
     }
 
-    @Test("a message of version 1 that is cut off at any byte is refused")
+    @Test("a message that is cut off at any byte is never read as the whole one")
     func truncated() throws {
         var samples = MessageSamples(seed: 5)
         for sample in samples.messages(rounds: 5) {
-            let encoded = try sample.encoded(version: 1)
+            let encoded = try sample.encoded()
             for count in encoded.indices {
-                #expect(throws: FrameError.malformed, "\(sample) cut to \(count)") {
-                    try read(Array(encoded.prefix(count)), secretCount: sample.secretCount, version: 1)
-                }
+                let cut = try? read(Array(encoded.prefix(count)), secretCount: sample.secretCount)
+                #expect(cut != sample.message, "\(sample) cut to \(count)")
             }
         }
     }
 
-    @Test("a message of version 1 with an extra byte at its end is refused", arguments: [0, 1, 0xFF] as [UInt8])
-    func trailing(byte: UInt8) throws {
-        var samples = MessageSamples(seed: 6)
-        for sample in samples.messages(rounds: 50) {
-            #expect(throws: FrameError.malformed, "\(sample)") {
-                try read(try sample.encoded(version: 1) + [byte], secretCount: sample.secretCount, version: 1)
-            }
-        }
-    }
-
-    @Test("a message with one changed byte is refused, or decoded as exactly one message", arguments: Version.spoken)
-    func everyByteReplaced(version: UInt16) throws {
+    @Test("a message with one changed byte is refused, or decoded as exactly one message")
+    func everyByteReplaced() throws {
         var samples = MessageSamples(seed: 7)
         for sample in samples.messages(rounds: 1) {
-            let encoded = try sample.encoded(version: version)
+            let encoded = try sample.encoded()
             for place in encoded.indices.prefix(64) {
                 // The fuzz target tries all values; these are the ends of ranges, and the neighbours of what was there.
                 for value in [0, 1, 0x7F, 0x80, 0xFF, encoded[place] &+ 1, encoded[place] &- 1, encoded[place] ^ 0x40] {
                     var changed = encoded
                     changed[place] = value
-                    try expectRefusedOrCanonical(changed, secretCount: sample.secretCount, version: version)
+                    try expectRefusedOrCanonical(changed, secretCount: sample.secretCount)
                 }
             }
         }
     }
 
-    @Test("a message with random changes is refused, or decoded as exactly one message", arguments: Version.spoken)
-    func randomBytesReplaced(version: UInt16) throws {
+    @Test("a message with random changes is refused, or decoded as exactly one message")
+    func randomBytesReplaced() throws {
         var samples = MessageSamples(seed: 8)
         var generator = SeededGenerator(seed: 9)
         for sample in samples.messages(rounds: 20) {
-            let encoded = try sample.encoded(version: version)
+            let encoded = try sample.encoded()
             for _ in 0..<20 {
                 var changed = encoded
                 for _ in 0..<Int.random(in: 1...3, using: &generator) {
                     changed[Int.random(in: changed.indices, using: &generator)] = .random(
                         in: 0...255, using: &generator)
                 }
-                try expectRefusedOrCanonical(changed, secretCount: sample.secretCount, version: version)
+                try expectRefusedOrCanonical(changed, secretCount: sample.secretCount)
             }
         }
     }
 
-    @Test("random bytes are refused, or decoded as exactly one message", arguments: Version.spoken)
-    func noise(version: UInt16) throws {
+    @Test("random bytes are refused, or decoded as exactly one message")
+    func noise() throws {
         var generator = SeededGenerator(seed: 10)
         for _ in 0..<RunLength.of(short: 1000, long: 20_000) {
             var bytes = (0..<Int.random(in: 0...60, using: &generator)).map { _ in
@@ -108,22 +89,23 @@ struct MessageTests {
             }
             if !bytes.isEmpty { bytes[0] = .random(in: 0...6, using: &generator) }
             try expectRefusedOrCanonical(
-                bytes, secretCount: Int.random(in: 0...40, using: &generator), version: version)
+                bytes, secretCount: Int.random(in: 0...40, using: &generator))
         }
     }
 
-    @Test("secrets that do not exactly fill their fields cannot be read or written in version 1")
+    @Test("secrets that do not exactly fill their fields cannot be written, or read in a request")
     func secretCounts() throws {
         var samples = MessageSamples(seed: 11)
         for sample in samples.messages(rounds: 50) {
-            let encoded = try sample.encoded(version: 1)
+            let encoded = try sample.encoded()
             for wrong in [sample.secretCount + 1, sample.secretCount - 1, 0, Int.max]
             where wrong >= 0 && wrong != sample.secretCount {
                 #expect(throws: FrameError.malformed, "\(sample) with \(wrong)") {
-                    try read(encoded, secretCount: wrong, version: 1)
+                    try sample.message.encoded(secretCount: wrong)
                 }
+                guard case .request = sample.message else { continue }
                 #expect(throws: FrameError.malformed, "\(sample) with \(wrong)") {
-                    try sample.message.encoded(secretCount: wrong, version: 1)
+                    try read(encoded, secretCount: wrong)
                 }
             }
         }

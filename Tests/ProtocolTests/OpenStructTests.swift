@@ -5,7 +5,7 @@ import Testing
 
 @testable import Protocol
 
-@Suite("extensible structs, from protocol version 2")
+@Suite("extensible structs")
 struct OpenStructTests {
     private struct Part: Codable, Equatable {
         var name: String
@@ -117,34 +117,5 @@ struct OpenStructTests {
         shifted[28] = 1
         #expect(throws: FrameError.malformed) { try read(Older.self, shifted, secretCount: 3, passesOver: false) }
         #expect(throws: FrameError.malformed) { try read(Older.self, shifted, secretCount: 2, passesOver: true) }
-    }
-
-    @Test("in version 1, a newer field is left out if empty, and refused if it has a value")
-    func versionOne() throws {
-        let plain = BootStandardRequest(manifestEnvelope: [1], commitments: nil)
-        let head = RequestHead(identifier: 1, deadlineMilliseconds: 1, requestIdentifier: "r")
-        let bytes = try Message.request(head, Payload(.bootStandard, request: plain)).encoded(version: 1)
-        #expect(bytes.suffix(7) == [8, 1, 0, 0, 0, 1, 0])
-        let expecting = BootStandardRequest(manifestEnvelope: [1], commitments: nil, expectedManifest: [2])
-        #expect(throws: FrameError.malformed) {
-            try Message.request(head, Payload(.bootStandard, request: expecting)).encoded(version: 1)
-        }
-    }
-
-    @Test("in version 1, the answer to a late share is a refusal")
-    func lateShare() throws {
-        let late = InjectSharesResult(
-            phase: .applicationReady, sharesReceived: 2, threshold: 2, judgements: [], quorumPublicKey: [4],
-            isOtherKey: false)
-        let refusal = EnclaveError(wrongState: .applicationReady, allowed: [.waitingForQuorumShards])
-        let answer = Message.reply(identifier: 1, Payload(.injectShares, result: late))
-        #expect(
-            try answer.encoded(version: 1)
-                == Message.reply(identifier: 1, Payload(refusal: refusal)).encoded(version: 1))
-        guard case .reply(1, let payload) = try Message(plain: answer.encoded(), secretCount: 0) else {
-            Issue.record("not a reply")
-            return
-        }
-        #expect(try payload.result(of: .injectShares) == late)
     }
 }

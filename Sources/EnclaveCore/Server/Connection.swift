@@ -147,7 +147,7 @@ final class Connection: Sendable {
     /// - Parameter secrets: their place in the receive buffer. They are zeroed as soon as the message is handled.
     private func take(_ plain: [UInt8], secrets: Range<Int>, _ session: inout Session) {
         do throws(FrameError) {
-            let message = try Message(plain: plain, secretCount: secrets.count, version: session.version)
+            let message = try Message(plain: plain, secretCount: secrets.count)
             if case .request(let head, let payload) = message, session.isGreeted, WalletFrame.tags.contains(payload.tag)
             {
                 return session.walletCalls.append(
@@ -208,10 +208,7 @@ final class Connection: Sendable {
             )
         )
         session.isGreeted = true
-        if let version {
-            session.version = version
-            return outbox.speak(version)
-        }
+        guard version == nil else { return }
         outbox.flush()
         session.end(
             "no protocol version in common: the peer speaks \(spoken.lowerBound) to \(spoken.upperBound),"
@@ -264,8 +261,6 @@ final class Connection: Sendable {
     /// What is known about the peer so far.
     private struct Session {
         var isGreeted = false
-        /// The version that both processes speak.
-        var version = Version.spoken.upperBound
         var malformed = 0
         var largeMessage = LargeMessage()
         var walletCalls: [WalletFrame] = []

@@ -69,8 +69,6 @@ final class Outbox: Sendable {
     }
 
     private let state: Mutex<State>
-    /// The protocol version of the answers, once the peer has sent its greeting.
-    private let version = Atomic(Version.spoken.upperBound)
 
     init(descriptor: Int32, memory: LockedBuffer) {
         state = Mutex(State(descriptor: descriptor, memory: memory))
@@ -78,11 +76,6 @@ final class Outbox: Sendable {
 
     /// Whether the connection has not ended.
     var isOpen: Bool { state.withLock { !$0.isBroken } }
-
-    /// Sets the version that both processes speak.
-    func speak(_ version: UInt16) {
-        self.version.store(version, ordering: .relaxed)
-    }
 
     /// Writes the buffered bytes, closes the descriptor and releases the memory.
     func close() {
@@ -105,8 +98,7 @@ final class Outbox: Sendable {
         secretCount: Int = 0,
         secrets: (inout State) -> Void = { _ in }
     ) {
-        let version = version.load(ordering: .relaxed)
-        guard let plain = try? message.encoded(secretCount: secretCount, version: version) else {
+        guard let plain = try? message.encoded(secretCount: secretCount) else {
             // A mismatch between fields and secrets is an error in this program.
             let refusal = Payload(refusal: EnclaveError(.internalFailure))
             guard case .reply(let identifier, let payload) = message, payload != refusal else { return }

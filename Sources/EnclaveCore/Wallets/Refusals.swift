@@ -28,8 +28,7 @@ extension RefusalMessage {
     /// nil for an error that travels as a code.
     init?(_ error: any Error) {
         switch error {
-        // Earlier gateways know these two only as a code. Each gateway then finds the same fault in the body.
-        case let error as RequestError where ![.invalidJSON, .duplicateKey].contains(error.reason):
+        case let error as RequestError:
             self.init(
                 reason: error.reason.rawValue, message: error.message, field: error.field, hint: error.hint, wanted: nil
             )

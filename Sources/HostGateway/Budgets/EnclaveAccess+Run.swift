@@ -22,13 +22,9 @@ extension EnclaveAccess {
     func answer<Request>(
         of operation: EnclaveOperation<Request, WalletResult>, _ request: Request, requestIdentifier: String
     ) async throws -> [UInt8] {
-        do {
-            let result = try await ask(operation, request, requestIdentifier: requestIdentifier)
-            if let refusal = result.refusal { throw Refusal(refusal, nil) }
-            return result.answer
-        } catch let error as EnclaveError where error.code == .unknownOperation {
-            throw EnclaveCallError.olderEnclave
-        }
+        let result = try await ask(operation, request, requestIdentifier: requestIdentifier)
+        if let refusal = result.refusal { throw Refusal(refusal, nil) }
+        return result.answer
     }
 }
 

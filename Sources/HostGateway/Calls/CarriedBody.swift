@@ -35,13 +35,9 @@ struct CarriedBody: Sendable {
 
     /// What the client gets for an error of that call.
     func explained(_ error: any Error) -> any Error {
-        guard let error = error as? EnclaveError else { return error }
-        switch error.code {
+        guard let error = error as? EnclaveError, error.code == .badBody else { return error }
         // The enclave has sent only a code. The same reader finds the same fault here.
-        case .badBody: return Refusal(error) { () throws(RequestError) in try call.check(bytes) }
-        case .unknownOperation: return EnclaveCallError.olderEnclave
-        default: return error
-        }
+        return Refusal(error) { () throws(RequestError) in try call.check(bytes) }
     }
 
     /// This reads only the names of the fields.

@@ -16,19 +16,11 @@ extension SeedRoutes {
             EnclaveCall(Payload(.sealSeed, request: request), secrets: [secret], timeout: timeout) { outcome in
                 do {
                     return try Answer.sealedSeed(outcome.get().result(of: .sealSeed))
-                } catch let error as EnclaveError {
-                    throw Self.explained(error, of: body)
+                } catch let error as EnclaveError where error.code == .badBody {
+                    // The enclave has sent only a code. The same reader finds the same fault here.
+                    throw Refusal(error) { () throws(RequestError) in _ = try SealedSeedRequest(body) }
                 }
             })
-    }
-
-    /// If the enclave has sent only a code, the same reader finds the same fault here.
-    private static func explained(_ error: EnclaveError, of body: [UInt8]) -> any Error {
-        switch error.code {
-        case .unknownOperation: EnclaveCallError.olderEnclave
-        case .badBody: Refusal(error) { () throws(RequestError) in _ = try SealedSeedRequest(body) }
-        default: error
-        }
     }
 }
 

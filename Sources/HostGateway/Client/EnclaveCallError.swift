@@ -11,8 +11,6 @@ package enum EnclaveCallError: Error, Equatable, Sendable {
     case busy
     /// The request is too large for the enclave.
     case tooLarge
-    /// The enclave uses an older protocol version that does not have a field of the request.
-    case olderEnclave
     /// The enclave's answer does not match the call.
     case wrongAnswer
 }

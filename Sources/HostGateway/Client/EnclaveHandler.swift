@@ -96,7 +96,6 @@ final class EnclaveHandler: ChannelInboundHandler {
             return fail(context, .noCommonVersion(enclave: spoken))
         }
         isGreeted = true
-        splitter.version = welcome.version
         link.didConnect(context.channel, to: address, welcome: welcome)
         ticks = context.eventLoop.scheduleRepeatedTask(initialDelay: Self.tick, delay: Self.tick) { [link] _ in
             link.expire()

@@ -19,8 +19,6 @@ final class EnclaveLink: Sendable {
         /// nil for a Unix socket to an enclave on this machine.
         var vsock: VsockWriter?
         var frameLimit = 0
-        /// The protocol version that the gateway and the enclave share.
-        var version = Version.spoken.upperBound
         var nextIdentifier: UInt64 = 1
         var calls = PendingCalls()
         let answers: AnswerBatch
@@ -80,14 +78,11 @@ final class EnclaveLink: Sendable {
                 requestIdentifier: requestIdentifier
             )
             let secretCount = call.secrets.reduce(0) { $0 + $1.count }
-            let plain = try Message.request(head, call.request).encoded(
-                secretCount: secretCount, version: state.version)
+            let plain = try Message.request(head, call.request).encoded(secretCount: secretCount)
             let header = FrameHeader(plainCount: plain.count, secretCount: secretCount)
             guard header.length <= state.frameLimit else { throw EnclaveCallError.tooLarge }
             state.calls.add(identifier, pending)
             append(header, plain, call.secrets)
-        } catch is FrameError {
-            complete(pending, .failure(EnclaveCallError.olderEnclave))
         } catch {
             complete(pending, .failure(error))
         }
@@ -137,7 +132,6 @@ final class EnclaveLink: Sendable {
         state.value.channel = channel
         state.value.vsock = address.isVsock ? VsockWriter(channel) : nil
         state.value.frameLimit = Int(welcome.frameLimit)
-        state.value.version = welcome.version
         isConnected.store(true, ordering: .releasing)
     }
 

@@ -12,8 +12,6 @@ struct FrameSplitter {
         let secrets: ByteBuffer
     }
 
-    /// The protocol version that the gateway and the enclave share, known after the handshake.
-    var version = Version.spoken.upperBound
     private let limit: Int
     private var buffer = ByteBuffer()
 
@@ -48,7 +46,7 @@ struct FrameSplitter {
         else { throw .malformed }
         // Releases an empty buffer, so that the channel can reuse it.
         if buffer.readableBytes == 0 { buffer = ByteBuffer() }
-        let message = try Message(plain: encoded, secretCount: header.secretCount, version: version)
+        let message = try Message(plain: encoded, secretCount: header.secretCount)
         return Frame(message: message, secrets: secrets)
     }
 }

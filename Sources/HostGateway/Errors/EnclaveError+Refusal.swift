@@ -144,10 +144,8 @@ extension EnclaveError {
         .stateOfOtherKey:
             "unlock that key instead, or erase the machine's state by running renclave server forget on it as root",
         .stateUnwritable: "free up space in STATE_DIRECTORY or repair the disk, then try again",
-        .unknownOperation:
-            "if the enclave is older than the gateway, upgrade it or omit the field it doesn't recognize",
-        .malformedMessage:
-            "if the enclave is older than the gateway, upgrade it or omit the field it doesn't recognize",
+        .unknownOperation: "upgrade the enclave to the gateway's release",
+        .malformedMessage: "upgrade the enclave to the gateway's release",
     ]
 
     private static let changedMembers = "after a change of members, GET /enclave/members returns the current manifest"
@@ -212,12 +210,6 @@ extension Refusal {
                 (
                     .enclaveUnavailable, "The enclave cannot be reached.",
                     "check that the enclave process is running and that this gateway has permission to open its socket"
-                )
-            case .olderEnclave:
-                (
-                    .enclaveUnavailable,
-                    "The enclave is running an older version that doesn't support one of the request's fields.",
-                    "upgrade the enclave, or omit the field it doesn't support"
                 )
             case .timedOut:
                 (

@@ -139,11 +139,11 @@ extension TwoProcesses {
                 ["valid_until_ms"], with: .number(Double(end)))
         }
 
-        @Test("an older enclave gets a clear refusal", arguments: [1, 2] as [UInt16])
-        func olderEnclave(version: UInt16) throws {
+        @Test("if the enclave doesn't know a request, the error says what to upgrade")
+        func unknownRequest() throws {
             try Workplace.with { workplace in
                 let socket = workplace.directory.file("older.sock")
-                let older = try ScriptedEnclave(path: socket, welcome: ScriptedEnclave.welcome(to: version)) { call in
+                let older = try ScriptedEnclave(path: socket) { call in
                     // This is how an enclave answers a tag that it does not know.
                     try call.reply(Payload(refusal: EnclaveError(.unknownOperation)))
                 }
@@ -151,9 +151,9 @@ extension TwoProcesses {
                 let gateway = try workplace.startGateway(["ENCLAVE_SOCKET": socket])
                 let body = try Recipient(gateway).body([:])
                 try wait(until: "the gateway is connected") {
-                    try gateway.post("/generate-seed", body.text).json()["error"]?.string?.contains("older") == true
+                    try gateway.post("/generate-seed", body.text).json()["error"]?.string?.contains("recognize") == true
                 }
-                let refusal = try expectRefusal(gateway.post("/generate-seed", body.text), 503, "enclave_unavailable")
+                let refusal = try expectRefusal(gateway.post("/generate-seed", body.text), 500, "internal")
                 #expect(refusal["hint"]?.string?.contains("upgrade the enclave") == true)
             }
         }

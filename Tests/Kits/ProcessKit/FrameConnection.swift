@@ -13,30 +13,24 @@ package final class FrameConnection: Sendable {
     }
 
     private let socket: StreamSocket
-    /// The protocol version in use.
-    private let version: UInt16
     private let received = Mutex<[UInt8]>([])
 
-    package init(_ socket: StreamSocket, version: UInt16 = Version.spoken.upperBound) {
+    package init(_ socket: StreamSocket) {
         self.socket = socket
-        self.version = version
     }
 
     /// Connects, without a greeting.
-    package convenience init(
-        path: String, version: UInt16 = Version.spoken.upperBound
-    ) throws(ProcessKitError) {
-        self.init(try StreamSocket(path: path), version: version)
+    package convenience init(path: String) throws(ProcessKitError) {
+        self.init(try StreamSocket(path: path))
     }
 
-    /// Connects and greets like a gateway that supports versions up to this one.
-    package static func greeted(
-        path: String, version: UInt16 = Version.spoken.upperBound
-    ) throws -> FrameConnection {
-        let connection = try FrameConnection(path: path, version: version)
-        try connection.send(.hello(Hello(spoken: Version.spoken.lowerBound...version)))
-        guard case .welcome(let welcome) = try connection.next()?.message, welcome.version == version else {
-            throw ProcessKitError.unreadable("a welcome to version \(version) was expected")
+    /// Connects and greets like a gateway.
+    package static func greeted(path: String) throws -> FrameConnection {
+        let connection = try FrameConnection(path: path)
+        try connection.send(.hello(Hello(spoken: Version.spoken)))
+        guard case .welcome(let welcome) = try connection.next()?.message, Version.spoken.contains(welcome.version)
+        else {
+            throw ProcessKitError.unreadable("a welcome was expected")
         }
         return connection
     }
@@ -44,7 +38,7 @@ package final class FrameConnection: Sendable {
     package func send(_ bytes: [UInt8]) throws(ProcessKitError) { try socket.send(bytes) }
 
     package func send(_ message: Message, secrets: [UInt8] = []) throws {
-        try socket.send(Self.bytes(of: message, secrets: secrets, version: version))
+        try socket.send(Self.bytes(of: message, secrets: secrets))
     }
 
     package func close() { socket.close() }
@@ -91,8 +85,7 @@ package final class FrameConnection: Sendable {
         let frame = Frame(
             message: try Message(
                 plain: Array(bytes[FrameHeader.byteCount..<secretStart]),
-                secretCount: header.secretCount,
-                version: version
+                secretCount: header.secretCount
             ),
             secrets: Array(bytes[secretStart..<header.frameCount])
         )
@@ -110,10 +103,8 @@ extension FrameConnection {
     }
 
     /// A whole frame.
-    package static func bytes(
-        of message: Message, secrets: [UInt8] = [], version: UInt16 = Version.spoken.upperBound
-    ) throws(FrameError) -> [UInt8] {
-        frame(plain: try message.encoded(secretCount: secrets.count, version: version), secrets: secrets)
+    package static func bytes(of message: Message, secrets: [UInt8] = []) throws(FrameError) -> [UInt8] {
+        frame(plain: try message.encoded(secretCount: secrets.count), secrets: secrets)
     }
 
     /// A frame around bytes that need not be a message.

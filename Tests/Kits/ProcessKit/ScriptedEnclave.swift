@@ -50,24 +50,17 @@ package final class ScriptedEnclave: Sendable {
             while true {
                 let descriptor = renclave_accept(listener)
                 guard descriptor >= 0 else { return }
-                begin(FrameConnection(StreamSocket(adopting: descriptor), version: welcome.version))
+                begin(FrameConnection(StreamSocket(adopting: descriptor)))
             }
         }
         threads.withLock { $0.append(accepting) }
     }
 
-    /// The welcome of an enclave with the latest protocol version of this build.
-    package static let usualWelcome = welcome(to: Version.spoken.upperBound)
-
-    /// The welcome of an enclave that supports versions up to this one.
-    package static func welcome(to version: UInt16) -> Welcome {
-        Welcome(
-            version: version,
-            spoken: Version.spoken.lowerBound...version,
-            product: Version.product,
-            frameLimit: UInt32(Limits.frameBytes(bodyBytes: Limits.defaultBodyBytes))
-        )
-    }
+    /// The welcome of an enclave of this build.
+    package static let usualWelcome = Welcome(
+        version: Version.spoken.upperBound, spoken: Version.spoken,
+        product: Version.product,
+        frameLimit: UInt32(Limits.frameBytes(bodyBytes: Limits.defaultBodyBytes)))
 
     /// The information of an enclave that has just started.
     package static let usualInfo = EnclaveInfo(
