@@ -49,7 +49,7 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         assert "all of this is new" in board.first_screen and "Rule 2 " in board.first_screen
 
     with subtests.test("a member who has never had the file proposes, and approves at once"):
-        board.edit(carol, "add", "receiver", "Northwind", NORTHWIND)
+        board.edit(carol, "add", "recipient", "Northwind", NORTHWIND)
         carol.run(None, "rules", "renew", "--days", 200)
         shown = board.at_terminal(carol, "rules", "propose", "--note", "for the invoices of May <!channel> http://a.b",
                                   answers=[(CONFIRM, "yes")])
@@ -94,7 +94,7 @@ def test_members_of_a_fleet_approve_at_different_gateways(homes, stack):
     wait_until("all have the rules", lambda: board.version(second) == board.version(third) == 1)
     end = board.call("/budgets")[1]["grant"]["valid_until_ms"]
     third.kill("gateway")
-    board.edit(alice, "add", "receiver", "Northwind", NORTHWIND, at=second)
+    board.edit(alice, "add", "recipient", "Northwind", NORTHWIND, at=second)
     alice.run(None, "rules", "renew", "--days", 200)
     proposal = board.propose(alice, "--approve", at=second)
     second.kill("gateway")
@@ -209,7 +209,7 @@ def test_junk_displaces_no_approval_and_the_inbox_has_a_limit(board, subtests):
 
 def test_rival_and_dropped_proposals_leave_no_one_stuck(board):
     alice, bob, carol = board.company.people
-    board.edit(bob, "add", "receiver", "South", SOUTH)
+    board.edit(bob, "add", "recipient", "South", SOUTH)
     north = board.propose_receiver(alice, "Northwind", NORTHWIND, "--approve")
     # The tool would raise the version, unless two members propose at the same moment.
     south = board.call("/proposals", {"document": (bob.home / "rules.json").read_text(), "proposed_by": "bob",
@@ -296,7 +296,7 @@ def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
 def test_an_approval_of_a_harmless_change_brings_no_removed_recipient_back(board, hostile):
     alice, bob, carol = board.company.people
     board.approve(bob, board.propose_receiver(alice, "South", SOUTH, "--approve"))
-    board.edit(alice, "remove", "receiver", "South")
+    board.edit(alice, "remove", "recipient", "South")
     board.edit(carol, "renew", "--days", 200)
     removal, renewal = board.propose(alice, "--approve"), board.propose(carol, "--approve")
     early = board.listed()[renewal]
@@ -322,9 +322,9 @@ def test_an_overtaken_removal_stays_in_view_until_it_is_proposed_again_or_droppe
     def change(person, *words):
         return person.run(gateway, "rules", *words, "--propose", "--approve").stdout.split("inbox approve ")[1][:32]
 
-    board.approve(bob, change(alice, "add", "receiver", "South", SOUTH))
-    removal, lower = change(alice, "remove", "receiver", "South"), change(alice, "budget", 50, "USDC")
-    board.edit(carol, "add", "receiver", "Northwind", NORTHWIND)
+    board.approve(bob, change(alice, "add", "recipient", "South", SOUTH))
+    removal, lower = change(alice, "remove", "recipient", "South"), change(alice, "budget", 50, "USDC")
+    board.edit(carol, "add", "recipient", "Northwind", NORTHWIND)
     carol.run(None, "rules", "budget", 70, "USDC")
     board.approve(bob, board.propose(carol, "--approve"))
     command = f"renclave rules propose --again {removal}"
@@ -347,11 +347,11 @@ def test_a_change_starts_from_the_active_rules_and_an_undone_removal_is_marked(b
     def change(person, *words):
         return person.run(gateway, "rules", *words, "--propose", "--approve").stdout.split("inbox approve ")[1][:32]
 
-    board.approve(bob, change(alice, "add", "receiver", "South", SOUTH))
+    board.approve(bob, change(alice, "add", "recipient", "South", SOUTH))
     wait_until("the gateway has kept it", lambda: SOUTH in (board.company.folder / "i0.jsonl.rules").read_text())
-    board.edit(alice, "add", "receiver", "Northwind", NORTHWIND)
-    removal = change(bob, "remove", "receiver", "South")
-    assert change(bob, "remove", "receiver", "South") == removal and not (bob.home / "rules.json").exists()
+    board.edit(alice, "add", "recipient", "Northwind", NORTHWIND)
+    removal = change(bob, "remove", "recipient", "South")
+    assert change(bob, "remove", "recipient", "South") == removal and not (bob.home / "rules.json").exists()
     board.approve(alice, removal)
 
     with subtests.test("the older file is refused"):
@@ -367,7 +367,7 @@ def test_a_change_starts_from_the_active_rules_and_an_undone_removal_is_marked(b
             assert SOUTH in line
 
     with subtests.test("the same change with --propose has only the new recipient"):
-        assert mark not in board.approve(bob, change(alice, "add", "receiver", "Northwind", NORTHWIND))
+        assert mark not in board.approve(bob, change(alice, "add", "recipient", "Northwind", NORTHWIND))
         assert (board.pay(NORTHWIND), board.pay(SOUTH)) == ("signed", "approval_required")
 
     with subtests.test("a table is one proposal, with one line for each recipient"):

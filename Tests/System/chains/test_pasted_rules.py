@@ -89,5 +89,5 @@ def test_the_tool_adds_and_removes_receivers_in_the_forms_that_rules_take(office
     for address, chain in (tagged(7), "xrp"), (noble, "cosmos"):
         members.company.run("", f"renclave rules add recipient New {address} --chain {chain}")
         assert address in members.company.run("", "cat rules.json").stdout
-        members.company.run("", f"renclave rules remove receiver {address} --chain {chain}")
+        members.company.run("", f"renclave rules remove recipient {address} --chain {chain}")
         assert address not in members.company.run("", "cat rules.json").stdout

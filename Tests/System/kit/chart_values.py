@@ -39,7 +39,7 @@ SETS = {
     "signers": {"signer": SIGNER | {"clients": [{"podSelector": {"matchLabels": {"app": "shop"}}}]}},
     "monitored signers with TLS": {
         "podMonitor": {"enabled": True, "labels": {"a": "b"}},
-        "signer": SIGNER | {"tls": {"existingSecret": "tls"}, "database": SIGNER["database"] | {"fenced": True},
+        "signer": SIGNER | {"tls": {"existingSecret": "tls"},
                             "monitors": MONITORS},
     },
     "reused values of signers": {"podMonitor": {"enabled": True}, "signer": SIGNER | {"tls": None, "tokens": None}},

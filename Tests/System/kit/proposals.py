@@ -60,7 +60,7 @@ class Board:
         return re.search(r"inbox approve (\w{32})", ran.stdout)[1]
 
     def propose_receiver(self, person, name, address, *options, at=None):
-        self.edit(person, "add", "receiver", name, address, at=at)
+        self.edit(person, "add", "recipient", name, address, at=at)
         return self.propose(person, *options, at=at)
 
     def approve(self, person, proposal, *options, at=None, code=0):

@@ -39,10 +39,3 @@ def test_a_planted_fault_in_the_end_of_a_freeze_is_caught(fault):
     start, steps = FAULTS_IN_A_FREEZE[fault]
     result = check("freeze", optimization=int(steps > 4), depth=1000, STEPS=steps, START=start, CHANGES=1, FAULT=fault)
     assert result.violation.startswith("assertion violated")
-
-
-@pytest.mark.parametrize(("events", "broken"), [(0, None), (1, "isFrozen"), (2, "isFrozen"), (3, "shown")],
-                         ids=["nothing else", "a lost state", "a draft", "two proposals"])
-def test_the_design_that_voided_a_version_fails_with(events, broken):
-    violation = check("freeze-by-version", optimization=0, WITH=events).violation
-    assert violation is None if broken is None else broken in violation

@@ -43,7 +43,7 @@ def rows(payer, numbers):
 def test_a_signer_resumes_by_itself_and_a_repeated_list_pays_each_id_once(office, folder, stack, server, lags):
     payer, replica = with_replica(office, folder, stack, server)
     payer.node.hides_pool = True
-    rows(payer.start("--database-fenced", *MAX_FEE), [1, 2])
+    rows(payer.start(*MAX_FEE), [1, 2])
     request = payer.order("large", "2 ETH")["request"]
     payer.passes_log(server)
     if lags:

@@ -10,7 +10,6 @@ import contextlib
 import itertools
 import json
 import re
-import subprocess
 
 import pytest
 import yaml
@@ -19,7 +18,7 @@ from chart_values import FINGERPRINT, SETS, SIGNER
 from control_plane import ControlPlane, Kubelet
 from instances import ROOT, wait_until
 
-CHART, RELEASED_COMMIT = "packaging/helm/renclave", "21572bdb"
+CHART = "packaging/helm/renclave"
 MANUAL = (ROOT / "docs/operating/kubernetes.md").read_text()
 PODS = ["renclave-0", "renclave-1", "renclave-2"]
 NAMESPACES = (f"vault{number}" for number in itertools.count())
@@ -36,8 +35,8 @@ class Fleet:
     def helm(self, words, check=True):
         return self.plane.run(f"helm --namespace {self.namespace} {words}", check)
 
-    def install(self, options="", chart=CHART):
-        self.helm(f"install renclave {chart} --values fleet.yaml {options}")
+    def install(self, options=""):
+        self.helm(f"install renclave {CHART} --values fleet.yaml {options}")
         self.settle()
 
     def upgrade(self, options="", values="--values fleet.yaml"):
@@ -104,15 +103,6 @@ def plane(shared_folder):
         yield ControlPlane(shared_folder, stack)
 
 
-@pytest.fixture(scope="module")
-def released(shared_folder):
-    """The folder of the released chart."""
-    archive = subprocess.run(["git", "-C", ROOT, "archive", "--prefix=released/", f"{RELEASED_COMMIT}:{CHART}"],
-                             capture_output=True, check=True).stdout
-    subprocess.run(["tar", "-x", "-C", shared_folder], input=archive, check=True)
-    return "./released"
-
-
 @pytest.fixture
 def fleet(plane, stack):
     return Fleet(plane, stack)
@@ -174,40 +164,8 @@ def test_a_lost_secret_does_not_unlock_the_gateways(fleet):
     assert fleet.tokens() and not fleet.replaced()
 
 
-@pytest.mark.parametrize(("installed", "values", "audited"), [
-    ("", "--values fleet.yaml", []), ("", "--reuse-values", []),
-    ("--set audit.enabled=true", "--values fleet.yaml", PODS), ("--set audit.enabled=true", "--reuse-values", PODS),
-    ("--set audit.enabled=true,mode=server", "--reset-then-reuse-values --set tokens=existing", PODS)])
-def test_an_upgrade_from_the_released_chart_keeps_tokens_and_volumes(fleet, released, installed, values, audited):
-    fleet.install(installed, released)
-    wanted = fleet.set_client("leaked")
-    fleet.upgrade("--set logLevel=debug", values)
-    assert fleet.replaced() == PODS[::-1] and fleet.pods_with_audit_volume() == audited
-    assert fleet.tokens() == wanted
-
-    wanted = fleet.set_client("payouts")
-    fleet.roll_back(2)
-    assert fleet.tokens() == wanted
-
-
-def test_an_upgrade_from_the_released_chart_adds_no_tokens(fleet, released):
-    fleet.install("--set tokens=none", released)
-    fleet.upgrade()
-    assert not fleet.get("secrets/renclave-tokens")
-
-
-def test_the_manuals_rollback_to_the_released_chart_keeps_the_tokens_and_can_be_undone(fleet, released):
-    fleet.install(chart=released)
-    fleet.upgrade()
-    wanted = fleet.set_client("payouts")
-    fleet.follow_manual("roll back", "REVISION=1")
-    assert fleet.tokens() == wanted
-    fleet.upgrade()
-    assert fleet.tokens() == wanted
-
-
-def test_the_manuals_way_to_add_audit_volumes_keeps_two_pods_ready(fleet, released):
-    fleet.install(chart=released)
+def test_the_manuals_way_to_add_audit_volumes_keeps_two_pods_ready(fleet):
+    fleet.install("--set audit.enabled=false")
     refused = fleet.helm(f"upgrade renclave {CHART} --set audit.enabled=true", check=False)
     assert "Add the volumes to a release" in refused.stderr
     assert "AUDIT_FILE" not in fleet.get("configmaps/renclave")["data"]

@@ -89,15 +89,15 @@ def test_a_receiver_does_not_become_a_spender_or_the_code_of_an_account(desk):
 @pytest.mark.parametrize("given", ["Ann", ANN])
 def test_a_receiver_goes_in_every_spelling_and_its_list_never_opens(desk, given):
     desk.write(COINS | {"to": [ANN, BEN, "Ann"]}, DOLLARS | {"to": ["Ann"]}, addresses=NAMED)
-    assert 'last entry of "to" in "dollars"' in desk.leaves(f"remove receiver {given}")
-    assert "PERMITS MORE" not in desk.edits(f"remove receiver {given} --with-rules")
+    assert 'last entry of "to" in "dollars"' in desk.leaves(f"remove recipient {given}")
+    assert "PERMITS MORE" not in desk.edits(f"remove recipient {given} --with-rules")
     assert desk.lists("to") == [[BEN]] and desk.read()["addresses"] == []
-    assert "don't list the recipient" in desk.leaves(f"remove receiver {given}")
+    assert "don't list the recipient" in desk.leaves(f"remove recipient {given}")
 
 
 def test_removing_a_receiver_says_what_can_still_reach_it(desk):
     desk.write(LARGE | {"to": ["Ann", BEN]}, COINS, addresses=NAMED)
-    shown = desk.edits("remove receiver Ann")
+    shown = desk.edits("remove recipient Ann")
     assert "can still be paid" in shown and 'PERMITS MORE The rule "small" is unchanged, but' in shown
 
 
@@ -105,7 +105,7 @@ def test_removing_a_receiver_warns_of_an_argument_that_still_has_it(desk):
     granting = {name: value for name, value in DOLLARS.items() if name != "max_amount"} | {
         "method": "grant(address who)", "arguments": {"who": {"in": [ANN]}}}
     desk.write(granting, addresses=NAMED)
-    assert 'appears in "arguments" or "contract" in "dollars"' in desk.edits("remove receiver Ann")
+    assert 'appears in "arguments" or "contract" in "dollars"' in desk.edits("remove recipient Ann")
 
 
 def test_a_budget_goes_unless_it_is_the_last_of_a_rule(desk):

@@ -81,7 +81,7 @@ def test_rules_with_such_names_and_recipients_still_load_and_change_with_a_warni
     shown = author.says("check rules.json")
     for words in 'Warning: The names "Northwind" and "Northwind " look', "zero address", "the USDC token contract":
         assert words in shown
-    author.says(f"budget 5 USDC; renclave rules remove receiver 'Northwind '; renclave rules remove receiver {ZERO}")
+    author.says(f"budget 5 USDC; renclave rules remove recipient 'Northwind '; renclave rules remove recipient {ZERO}")
     assert author.lists("to")[0] == ["Northwind", USDC]
 
 
@@ -89,7 +89,7 @@ def test_rules_with_such_names_and_recipients_still_load_and_change_with_a_warni
 def test_an_address_is_taken_with_spaces_or_its_chains_prefix(author, pasted):
     author.says(f"add recipient Ben '{pasted}'")
     assert author.read()["addresses"][1]["address"] == BEN
-    author.says(f"remove receiver '{pasted}'")
+    author.says(f"remove recipient '{pasted}'")
     author.starts(f"{ON_BASE} --to 'Ben ={pasted}'")
     assert author.read()["addresses"] == [{"name": "Ben", "chain": "ethereum", "chain_ids": [8453], "address": BEN}]
 
@@ -107,7 +107,7 @@ def test_a_recipient_on_one_evm_chain_joins_and_leaves_only_its_rules(author):
     author.says("add limit --chain arbitrum --token USDC --daily 5 --to Northwind")
     author.says(f"add recipient Ben {BEN} --chain Base")
     assert author.lists("to") == [["Northwind", "Ben"], None, ["Northwind"], None]
-    author.says(f"add recipient Ben arb1:{BEN}; renclave rules remove receiver Northwind --chain base")
+    author.says(f"add recipient Ben arb1:{BEN}; renclave rules remove recipient Northwind --chain base")
     assert author.lists("to") == [["Ben"], None, ["Northwind", "Ben"], None]
 
 

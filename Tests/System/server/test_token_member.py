@@ -81,7 +81,7 @@ def test_a_member_on_a_token_approves_a_proposal_that_has_outlived_a_reboot(fold
         server.start("gateway")
         server.wait(lambda: "state" in information(server))
 
-    board.edit(alice, "add", "receiver", "Northwind", NORTHWIND)
+    board.edit(alice, "add", "recipient", "Northwind", NORTHWIND)
     alice.run(None, "rules", "renew", "--days", 200)
     proposal = board.propose(alice, "--approve")
     reboot()

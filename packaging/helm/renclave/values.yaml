@@ -110,8 +110,6 @@ signer:
     # The secret with the password, and its key.
     existingSecret: ""
     key: password
-    # Has no effect: the signer always catches up from the audit log.
-    fenced: false
   # Tokens with roles, instead of "token": a secret with the token file as "tokens", and for podMonitor, a token with
   # the role read as "monitor".
   tokens:

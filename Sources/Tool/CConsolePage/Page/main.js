@@ -150,7 +150,7 @@ function navigate() {
     history.replaceState(null, "", "#inbox");
   }
   const [, word, rest = ""] = /^#?([^=]*)(?:=(.*))?$/s.exec(location.hash);
-  const name = lookUp(VIEWS, word) ? word : lookUp(ALIASES, word) ?? "inbox";
+  const name = lookUp(VIEWS, word) ? word : "inbox";
   [view, subject, shown] = [VIEWS[name], rest, null];
   turn += 1;
   for (const link of tabs.children) link.setAttribute("aria-current", link.hash === `#${view.below ?? name}`);

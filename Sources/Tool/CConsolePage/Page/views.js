@@ -35,6 +35,3 @@ const VIEWS = {
 
   passkey: { title: "Passkey", below: "settings", show: showRegistration },
 };
-
-// Fragments that bookmarks may have.
-const ALIASES = { activity: "payments", budgets: "rules", instances: "settings" };

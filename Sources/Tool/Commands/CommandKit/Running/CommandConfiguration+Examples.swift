@@ -11,14 +11,13 @@ extension CommandConfiguration {
     package init(
         commandName: String, abstract: String, usage: String? = nil, discussion: String = "", examples: [String],
         version: String = "", subcommands: [any ParsableCommand.Type] = [], groupedSubcommands: [CommandGroup] = [],
-        defaultSubcommand: (any ParsableCommand.Type)? = nil, aliases: [String] = []
+        defaultSubcommand: (any ParsableCommand.Type)? = nil
     ) {
         let heading = examples.count == 1 ? "Example:" : "Examples:"
         let block = ([heading] + examples.map { "  " + $0 }).joined(separator: "\n")
         self.init(
             commandName: commandName, abstract: abstract, usage: usage,
             discussion: discussion.isEmpty ? block : discussion + "\n\n" + block, version: version,
-            subcommands: subcommands, groupedSubcommands: groupedSubcommands, defaultSubcommand: defaultSubcommand,
-            aliases: aliases)
+            subcommands: subcommands, groupedSubcommands: groupedSubcommands, defaultSubcommand: defaultSubcommand)
     }
 }

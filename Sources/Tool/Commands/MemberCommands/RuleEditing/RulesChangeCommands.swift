@@ -14,8 +14,6 @@ import TextFormats
 struct RulesRemoveCommand: ToolCommand {
     enum Kind: String, CaseIterable, ExpressibleByArgument {
         case recipient, caller, wallet, approver, budget, rule
-
-        init?(argument: String) { self.init(rawValue: argument == "receiver" ? "recipient" : argument) }
     }
 
     static let configuration = CommandConfiguration(

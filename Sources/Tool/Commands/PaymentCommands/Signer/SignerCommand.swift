@@ -90,9 +90,6 @@ struct SignerCommand: ToolCommand {
             valueName: "amount"))
     var lowBalance: [String] = []
 
-    @Flag(help: "Has no effect. The signer always resumes after a database failover.")
-    var databaseFenced = false
-
     @OptionGroup var journal: JournalOptions
     @OptionGroup var access: WalletClientOptions
 
