@@ -82,10 +82,14 @@ struct JSONBodyTests {
         let text = #"{"strength":128}"#
         let little = text.utf16.flatMap { [UInt8(truncatingIfNeeded: $0), UInt8($0 >> 8)] }
         let big = text.utf16.flatMap { [UInt8($0 >> 8), UInt8(truncatingIfNeeded: $0)] }
-        for bytes in [little, big, [0xFF, 0xFE] + little, [0xFE, 0xFF] + big] {
+        for bytes in [[0xFF, 0xFE] + little, [0xFE, 0xFF] + big] {
             let error = #expect(throws: RequestError.self) { try body(bytes) }
             #expect(error?.reason == .invalidJSON)
             #expect(error?.message == "The body is in UTF-16, but JSON must be in UTF-8.")
+        }
+        for bytes in [little, big] {
+            let error = #expect(throws: RequestError.self) { try body(bytes) }
+            #expect(error?.reason == .invalidJSON)
         }
         let error = #expect(throws: RequestError.self) { try body([0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 3, 3, 0]) }
         #expect(error?.reason == .invalidJSON)

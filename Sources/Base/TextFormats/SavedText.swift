@@ -11,6 +11,8 @@ package enum SavedText {
         case utf16
         /// At this offset.
         case notUTF8(Int)
+        /// UTF-16 without a byte order mark has them.
+        case zeroByte
         /// The line number, from 1.
         case carriageReturnAlone(line: Int)
     }
@@ -25,14 +27,10 @@ package enum SavedText {
 
     /// The range of the text: the whole file except the mark.
     package static func content(of bytes: borrowing Span<UInt8>) throws(Fault) -> Range<Int> {
-        var position = markLength(bytes)
-        let start = position
         guard !isUTF16(bytes) else { throw .utf16 }
-        while position < bytes.count {
-            guard let length = bytes.lengthOfCharacter(at: position) else { throw .notUTF8(position) }
-            position += length
-        }
-        return start..<position
+        if let offset = bytes.firstInvalidUTF8 { throw .notUTF8(offset) }
+        guard !bytes.indices.contains(where: { bytes[$0] == 0 }) else { throw .zeroByte }
+        return markLength(bytes)..<bytes.count
     }
 
     /// The ranges of the lines without their endings: a line feed, or a carriage return and a line feed. A final line
@@ -87,26 +85,10 @@ package enum SavedText {
         return "line \(line), column \(column)"
     }
 
-    /// Whether text is certainly UTF-16: by its mark or by its ASCII characters.
+    /// Whether it has the byte order mark of UTF-16, and whole units.
     package static func isUTF16(_ bytes: borrowing Span<UInt8>) -> Bool {
-        hasUTF16Mark(bytes) && bytes.count.isMultiple(of: 2) || isASCIIInUTF16(bytes)
-    }
-
-    private static func hasUTF16Mark(_ bytes: borrowing Span<UInt8>) -> Bool {
-        bytes.count >= 2 && (bytes[0] == 0xFF && bytes[1] == 0xFE || bytes[0] == 0xFE && bytes[1] == 0xFF)
-    }
-
-    /// Whether at least every second pair of bytes is an ASCII character with a zero byte on the same side, and none
-    /// has one on the other side. This detects UTF-16 even where raw bytes are allowed.
-    package static func isASCIIInUTF16(_ bytes: borrowing Span<UInt8>) -> Bool {
         guard bytes.count >= 2, bytes.count.isMultiple(of: 2) else { return false }
-        guard hasUTF16Mark(bytes) || bytes[0] == 0 || bytes[1] == 0 else { return false }
-        var (first, second) = (0, 0)
-        for position in stride(from: 0, to: bytes.count, by: 2) {
-            if bytes[position] == 0 { first += 1 }
-            if bytes[position + 1] == 0 { second += 1 }
-        }
-        return min(first, second) == 0 && max(first, second) >= bytes.count / 4
+        return bytes[0] == 0xFF && bytes[1] == 0xFE || bytes[0] == 0xFE && bytes[1] == 0xFF
     }
 }
 
@@ -116,6 +98,7 @@ extension SavedText.Fault {
         switch self {
         case .utf16: "it is saved as UTF-16; save it as UTF-8"
         case .notUTF8(let offset): "it is not valid UTF-8 (byte \(offset + 1)); save it as UTF-8"
+        case .zeroByte: "it contains a zero byte, so it is not text; save it as UTF-8"
         case .carriageReturnAlone(let line):
             "line \(line) ends with a lone carriage return; save the file with Unix or Windows line endings"
         }
@@ -123,25 +106,14 @@ extension SavedText.Fault {
 }
 
 extension Span<UInt8> {
-    /// The length in bytes of the character that begins here; `nil` if it is not valid UTF-8. The ranges are those of
-    /// table 3-7 of the Unicode standard, which exclude overlong forms, surrogates and values above U+10FFFF.
-    func lengthOfCharacter(at position: Int) -> Int? {
-        let (length, second): (Int, ClosedRange<UInt8>) =
-            switch self[position] {
-            case 0..<0x80: (1, 0...0)
-            case 0xC2...0xDF: (2, 0x80...0xBF)
-            case 0xE0: (3, 0xA0...0xBF)
-            case 0xE1...0xEC, 0xEE...0xEF: (3, 0x80...0xBF)
-            case 0xED: (3, 0x80...0x9F)
-            case 0xF0: (4, 0x90...0xBF)
-            case 0xF1...0xF3: (4, 0x80...0xBF)
-            case 0xF4: (4, 0x80...0x8F)
-            default: (0, 0...0)
-            }
-        guard length > 1 else { return length == 1 ? 1 : nil }
-        guard count - position >= length, second.contains(self[position + 1]) else { return nil }
-        for offset in 2..<length where self[position + offset] & 0xC0 != 0x80 { return nil }
-        return length
+    /// The offset of the first byte that is not valid UTF-8. Nothing is copied.
+    var firstInvalidUTF8: Int? {
+        do {
+            _ = try UTF8Span(validating: self)
+            return nil
+        } catch {
+            return error.byteOffsets.lowerBound
+        }
     }
 }
 

@@ -70,8 +70,7 @@ package struct SavedTable: Sequence, IteratorProtocol {
         rest = text[...]
     }
 
-    /// The text of a file in UTF-8 or UTF-16, without its byte order mark. Invalid UTF-8 is left for ``next()`` to
-    /// find, which knows its row.
+    /// The text of a file in UTF-8 or UTF-16, without its byte order mark.
     package static func utf8(of file: [UInt8]) throws(CommandFailure) -> [UInt8] {
         guard !file.starts(with: [0x50, 0x4B, 3, 4]), !file.starts(with: [0xD0, 0xCF, 0x11, 0xE0]) else {
             throw .failed(
@@ -79,16 +78,11 @@ package struct SavedTable: Sequence, IteratorProtocol {
                 hint: "Save it as \"CSV UTF-8\", and check the result: hidden and filtered rows are saved too, and "
                     + "rounded cells are saved as shown.")
         }
-        var text = file
-        if SavedText.isUTF16(file.span) {
-            let isBigEndian = file[0] == 0xFE || file[0] == 0
-            let units = stride(from: 0, to: file.count - 1, by: 2).map { place in
-                let unit = UInt16(file[place]) << 8 | UInt16(file[place + 1])
-                return isBigEndian ? unit : unit.byteSwapped
-            }
-            text = Array(String(decoding: units, as: UTF16.self).utf8)
+        guard let text = String(savedFile: file).map({ Array($0.utf8) }) else {
+            throw .failed(
+                "The list isn't text in UTF-8, or in UTF-16 with a byte order mark.",
+                hint: "Save it as \"CSV UTF-8\".")
         }
-        text.removeFirst(SavedText.markLength(text.span))
         let opening = String(decoding: text.drop(while: SavedText.isWhiteSpace).prefix(80), as: UTF8.self).lowercased()
         let isEmailAddress = opening.prefix { $0 != ">" && !$0.isWhitespace }.contains("@")
         guard isEmailAddress || !documentOpenings.contains(where: opening.hasPrefix) else {
@@ -139,7 +133,7 @@ package struct SavedTable: Sequence, IteratorProtocol {
         rest = rest[plain.endIndex...]
         if isQuoted, !plain.isEmpty { row.flaw = "A cell has extra text after its closing quotation mark." }
         let text = String(decoding: bytes + plain.prefix(Self.mostCellBytes), as: UTF8.self)
-        // In a guessed encoding, an id could differ from the one that was paid.
+        // A program has lost a character here, so an id could differ from the one that was paid.
         if text.unicodeScalars.contains("\u{FFFD}") {
             row.flaw = #"This row contains a character that is not valid UTF-8. Save the list as "CSV UTF-8"."#
         }

@@ -57,7 +57,7 @@ struct SettingsFileTests {
             ("HOST_ADDRESS='a' # b", 1, .unmatchedQuotes),
             ("HOST_ADDRESS=a # b", 1, .commentAfterValue),
             ("HOST_ADDRESS=# b", 1, .commentAfterValue),
-            ("HOST_ADDRESS=\"a\u{0}\"", 1, .controlCharacter),
+            ("HOST_ADDRESS=\"a\u{1}\"", 1, .controlCharacter),
             ("HOST_ADDRESS=a\u{85}b", 1, .controlCharacter),
             ("HOST_ADDRESS=a\nHOST_PORT=1\nHOST_ADDRESS=a", 3, .repeated(firstLine: 1)),
             ("CONFIG_FILE=/etc/other", 1, .namesAFile),

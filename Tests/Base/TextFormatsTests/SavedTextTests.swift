@@ -39,25 +39,26 @@ struct SavedTextTests {
         #expect(try content("\u{FEFF}\u{FEFF}a\u{FEFF}") == Array("\u{FEFF}a\u{FEFF}".utf8))
     }
 
-    @Test("UTF-16 is detected, with or without a byte order mark", arguments: [true, false])
+    @Test("UTF-16 is refused, and named if it has a byte order mark", arguments: [true, false])
     func utf16(hasMark: Bool) {
         for text in ["secret phrase\r\n", "{\"a\":1}", "Jürgen", "{\"name\":\"鑰匙\"}"] {
             for encoding in [String.Encoding.utf16LittleEndian, .utf16BigEndian] {
                 let mark: [UInt8] = encoding == .utf16LittleEndian ? [0xFF, 0xFE] : [0xFE, 0xFF]
                 let bytes = (hasMark ? mark : []) + Array(text.data(using: encoding) ?? Data())
-                #expect(throws: SavedText.Fault.utf16) { try SavedText.content(of: bytes.span) }
-                #expect(throws: JSONFault(kind: .utf16, offset: 0)) { try JSONValue(parsing: bytes) }
+                let fault = #expect(throws: SavedText.Fault.self) { try SavedText.content(of: bytes.span) }
+                let jsonFault = #expect(throws: JSONFault.self) { try JSONValue(parsing: bytes) }
+                #expect((fault == .utf16) == hasMark && (jsonFault?.kind == .utf16) == hasMark)
+                #expect(fault?.words.hasSuffix("save it as UTF-8") == true)
             }
         }
         #expect(SavedText.Fault.utf16.words == "it is saved as UTF-16; save it as UTF-8")
     }
 
-    @Test("raw bytes that begin like a UTF-16 byte order mark are not taken for text")
+    @Test("a raw share that begins like a UTF-16 byte order mark is not taken for text")
     func rawBytes() {
-        let isText = [[0xFF, 0xFE] + Array(1...128), [0xFF, 0xFE, 0x61, 0], [0, 0x61], []].map {
-            SavedText.isASCIIInUTF16($0.span)
-        }
-        #expect(isText == [false, true, true, false])
+        let share: [UInt8] = [0xFF, 0xFE] + Array(1...31)
+        let isText = SavedText.isUTF16(share.span)
+        #expect(!isText)
     }
 
     @Test("text that is not UTF-8 is refused with the position of the first invalid byte")
@@ -89,13 +90,15 @@ struct SavedTextTests {
         #expect(SavedText.place(of: 13, in: bytes.span) == "line 2, column 3")
     }
 
-    @Test("random bytes are read if they are UTF-8, and refused otherwise", arguments: 0..<16 as Range<UInt64>)
+    @Test(
+        "random bytes are read if they are UTF-8 without a zero byte, and refused otherwise",
+        arguments: 0..<16 as Range<UInt64>)
     func anyBytes(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
         for count in 0..<100 {
             let bytes = generator.bytes(
                 count: count % 12, of: [0, 10, 13, 32, 65, 0xC3, 0xA9, 0xEF, 0xBB, 0xBF, 0xFE, 0xFF])
-            let isUTF8 = String(validating: bytes, as: UTF8.self) != nil
+            let isUTF8 = String(validating: bytes, as: UTF8.self) != nil && !bytes.contains(0)
             switch Result(catching: { () throws(SavedText.Fault) in try SavedText.content(of: bytes.span) }) {
             case .success(let range): #expect(isUTF8 && range.upperBound == bytes.count)
             case .failure(.utf16): continue

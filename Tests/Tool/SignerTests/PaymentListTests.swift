@@ -34,10 +34,13 @@ struct PaymentListTests {
         #expect(cells(list) == payments)
     }
 
-    @Test("UTF-16 is read in both byte orders, with or without a mark", arguments: [true, false], ["\u{FEFF}", ""])
-    func utf16(isBigEndian: Bool, mark: String) throws {
-        let units = (mark + withTabs).utf16.map { isBigEndian ? $0 : $0.byteSwapped }
-        #expect(cells(try PaymentList(file: units.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] })) == payments)
+    @Test("UTF-16 is read in both byte orders, but only with its mark", arguments: [true, false])
+    func utf16(isBigEndian: Bool) throws {
+        let units = ("\u{FEFF}" + withTabs).utf16.map { isBigEndian ? $0 : $0.byteSwapped }
+        let file = units.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
+        #expect(cells(try PaymentList(file: file)) == payments)
+        let refusal = #expect(throws: CommandFailure.self) { try PaymentList(file: Array(file.dropFirst(2))) }
+        #expect(refusal?.hint == #"Save it as "CSV UTF-8"."#)
     }
 
     @Test(
@@ -69,9 +72,9 @@ struct PaymentListTests {
 
     @Test("an id in an unknown encoding is not guessed")
     func latin1() throws {
-        let list = try PaymentList(file: Array("id,to,amount\nM".utf8) + [0xE4] + Array("rz,Ann,1 ETH".utf8))
-        let sentence = #"This row contains a character that is not valid UTF-8. Save the list as "CSV UTF-8"."#
-        #expect(list.faults == [PaymentList.Fault(row: 2, sentence)])
+        let file = Array("id,to,amount\nM".utf8) + [0xE4] + Array("rz,Ann,1 ETH".utf8)
+        let refusal = #expect(throws: CommandFailure.self) { try PaymentList(file: file) }
+        #expect(refusal?.hint == #"Save it as "CSV UTF-8"."#)
     }
 
     @Test("a payment above the header is not taken for a title, and other columns are named")

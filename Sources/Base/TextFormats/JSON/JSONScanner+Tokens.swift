@@ -22,8 +22,13 @@ extension JSONScanner {
             case 0x20..<0x80:
                 position += 1
             default:
-                guard let length = bytes.lengthOfCharacter(at: position) else { throw unexpected(.notUTF8, bytes) }
-                position += length
+                // No character has both ASCII and other bytes.
+                let end = (position..<bytes.count).first { bytes[$0] < 0x80 } ?? bytes.count
+                if let offset = bytes.extracting(position..<end).firstInvalidUTF8 {
+                    position += offset
+                    throw unexpected(.notUTF8, bytes)
+                }
+                position = end
             }
         }
         throw unexpected(.noValue, bytes)

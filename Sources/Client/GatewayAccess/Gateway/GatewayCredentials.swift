@@ -22,7 +22,7 @@ package struct GatewayCredentials: Sendable {
     init(in session: any ToolSession) throws(CommandFailure) {
         func file(_ variable: String) throws(CommandFailure) -> [UInt8]? {
             guard let path = session.environment(variable) else { return nil }
-            return try MemberFiles.read(path, "file in \(variable)", isNamed: false, in: session)
+            return Array(try MemberFiles.readText(path, "file in \(variable)", isNamed: false, in: session).utf8)
         }
         if let text = try file("RENCLAVE_TOKEN_FILE") ?? session.environment("RENCLAVE_TOKEN").map({ Array($0.utf8) }) {
             token = SavedText.word(in: text)

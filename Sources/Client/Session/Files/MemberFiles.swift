@@ -42,7 +42,7 @@ package enum MemberFiles {
         }
     }
 
-    /// Reads a file that is not secret.
+    /// Reads the exact bytes of a file that is not secret.
     ///
     /// - Parameters:
     ///   - name: a path, or `-` for standard input.
@@ -54,15 +54,29 @@ package enum MemberFiles {
         isNamed: Bool = true,
         in session: any ToolSession
     ) throws(CommandFailure) -> [UInt8] {
-        let place = isStandardInput(name) ? " on standard input" : isNamed ? " \(name)" : ""
-        let label = "The \(content)\(place)"
         do throws(SecretInputError) {
             let bytes = try contents(of: name, in: session)
-            guard !SavedText.isASCIIInUTF16(bytes.span) else { throw .utf16 }
+            // A hash that is to be signed can begin like the mark. In text, an ASCII character follows it.
+            guard !SavedText.isUTF16(bytes.span) || !bytes.prefix(4).contains(0) else { throw .utf16 }
             return bytes
         } catch {
-            throw error.failure(of: label, limit: limit)
+            throw error.failure(of: label(of: name, content, isNamed: isNamed), limit: limit)
         }
+    }
+
+    /// The same for a file that must be text, whose byte order mark doesn't count.
+    package static func readText(
+        _ name: String, _ content: String, isNamed: Bool = true, in session: any ToolSession
+    ) throws(CommandFailure) -> String {
+        guard let text = String(savedFile: try read(name, content, isNamed: isNamed, in: session)) else {
+            throw SecretInputError.notUTF8.failure(of: label(of: name, content, isNamed: isNamed))
+        }
+        return text
+    }
+
+    private static func label(of name: String, _ content: String, isNamed: Bool) -> String {
+        if isStandardInput(name) { return "The \(content) on standard input" }
+        return isNamed ? "The \(content) \(name)" : "The \(content)"
     }
 
     private static func contents(of name: String, in session: any ToolSession) throws(SecretInputError) -> [UInt8] {
@@ -87,7 +101,7 @@ package enum MemberFiles {
         if warning { warnIfOpenToOthers(name, content, in: session) }
         do throws(SecretInputError) {
             let secret = try SecretOrigin(name).read(prompt: "Enter the \(content) (not shown): ", in: session)
-            guard !secret.withBytes({ SavedText.isASCIIInUTF16($0) }) else { throw .utf16 }
+            guard !secret.withBytes({ SavedText.isUTF16($0) }) else { throw .utf16 }
             return secret
         } catch {
             throw error.failure(of: "The \(content)")

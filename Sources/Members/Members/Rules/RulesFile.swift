@@ -213,11 +213,11 @@ extension SigningRules {
 extension [UInt8] {
     /// The same text with LF or CRLF, with or without a last line end, and with or without a byte order mark.
     fileprivate var withOtherLineEnds: [[UInt8]] {
-        let (carriage, feed, mark): (UInt8, UInt8, [UInt8]) = (0x0D, 0x0A, [0xEF, 0xBB, 0xBF])
+        let (carriage, feed): (UInt8, UInt8) = (0x0D, 0x0A)
         var plain = dropFirst(SavedText.markLength(span)).filter { $0 != carriage }
         if plain.last == feed { plain.removeLast() }
         let unix = [plain, plain + [feed]]
         let both = unix + unix.map { $0.flatMap { $0 == feed ? [carriage, feed] : [$0] } }
-        return (both + both.map { mark + $0 }).filter { $0 != self }
+        return (both + both.map { SavedText.mark + $0 }).filter { $0 != self }
     }
 }

@@ -83,7 +83,6 @@ package struct SignerCredentials: Sendable {
 
     /// Errors don't repeat the path, where a secret may have been pasted.
     private static func read(_ file: String, of option: String, in session: any ToolSession) throws -> [UInt8] {
-        let bytes = try MemberFiles.read(file, "file in \(option)", isNamed: false, in: session)
-        return Array(bytes.dropFirst(SavedText.markLength(bytes.span)))
+        Array(try MemberFiles.readText(file, "file in \(option)", isNamed: false, in: session).utf8)
     }
 }

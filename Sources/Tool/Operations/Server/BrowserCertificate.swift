@@ -20,17 +20,17 @@ struct BrowserCertificate {
     /// - Parameter preferred: the host, if the certificate covers it. Otherwise the certificate's first name is used.
     init(_ source: CertificateSource, preferring preferred: String, in session: any ToolSession) throws(CommandFailure)
     {
-        let chainText = try MemberFiles.read(source.certificate, "certificate", in: session)
-        let keyText = try MemberFiles.read(source.key, "certificate key", in: session)
+        let chainText = Array(try MemberFiles.readText(source.certificate, "certificate", in: session).utf8)
+        let keyText = Array(try MemberFiles.readText(source.key, "certificate key", in: session).utf8)
         guard !chainText.isEmpty, let chain = try? NIOSSLCertificate.fromPEMBytes(chainText), let leaf = chain.first
         else {
             throw .failed(
                 "\(source.certificate) doesn't contain a PEM certificate. Nothing was changed.",
                 hint: "Specify the file that contains the full chain, such as certbot's fullchain.pem.")
         }
-        text = [chainText, keyText].flatMap { Array($0.dropFirst(SavedText.markLength($0.span))) + [0x0A] }
+        text = [chainText, keyText].flatMap { $0 + [0x0A] }
         // The key must be in its own file, or a link in its place could hand the gateway any file of root's.
-        try Self.requireKey(in: Array(keyText.dropFirst(SavedText.markLength(keyText.span))), of: chain, from: source)
+        try Self.requireKey(in: keyText, of: chain, from: source)
         end = try Self.end(of: leaf, in: source.certificate, at: session.clock())
         host = try Self.host(of: leaf, in: source.certificate, preferring: preferred)
         self.source = source

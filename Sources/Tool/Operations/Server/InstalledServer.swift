@@ -35,7 +35,7 @@ package struct InstalledServer {
 
     static func tokens(in session: any ToolSession) throws(CommandFailure) -> TokenList {
         if let containers = ServerContainers(in: session) { return TokenList(try containers.readTokens()) }
-        return TokenList(try MemberFiles.read(ServerFiles.tokens, "token file", in: session))
+        return TokenList(try MemberFiles.readText(ServerFiles.tokens, "token file", in: session))
     }
 
     // MARK: Invitations

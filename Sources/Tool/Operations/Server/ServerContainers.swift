@@ -37,15 +37,16 @@ struct ServerContainers {
     }
 
     /// The gateway can write its volume, so a link there must not make root copy another file.
-    func readTokens() throws(CommandFailure) -> [UInt8] {
+    func readTokens() throws(CommandFailure) -> String {
         // The path is copied for the call.
         let number = unsafe open(ServerFiles.tokens, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
         guard number >= 0 else { throw .system("\(ServerFiles.tokens) cannot be opened", errno) }
         defer { close(number) }
-        guard let bytes = try? FileDescriptor(number: number).read(limit: MemberFiles.limit) else {
-            throw .failed("\(ServerFiles.tokens) cannot be read, or is too large.", hint: "Repair the file.")
+        let bytes = try? FileDescriptor(number: number).read(limit: MemberFiles.limit)
+        guard let text = bytes.flatMap(String.init(savedFile:)) else {
+            throw .failed("\(ServerFiles.tokens) cannot be read as text, or is too large.", hint: "Repair the file.")
         }
-        return bytes
+        return text
     }
 
     /// Waits for the enclave's first start, and fails unless it has the chosen way of unlocking.

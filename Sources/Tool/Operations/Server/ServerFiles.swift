@@ -59,7 +59,7 @@ package enum ServerFiles {
     }
 
     static func text(of path: String, in session: any ToolSession) throws(CommandFailure) -> String {
-        String(decoding: try MemberFiles.read(path, "file", in: session), as: UTF8.self)
+        try MemberFiles.readText(path, "file", in: session)
     }
 
     /// Creates a directory that the services can enter, whatever the umask is.

@@ -13,9 +13,8 @@ import TextFormats
 package struct TokenList {
     private var lines: [String]
 
-    package init(_ bytes: [UInt8] = []) {
-        let content = bytes.dropFirst(SavedText.markLength(bytes.span))
-        lines = String(decoding: content, as: UTF8.self).split(whereSeparator: \.isNewline).map(String.init)
+    package init(_ text: String = "") {
+        lines = text.split(whereSeparator: \.isNewline).map(String.init)
     }
 
     package var text: String { lines.map { $0 + "\n" }.joined() }
@@ -61,14 +60,14 @@ extension TokenList {
         _ name: String, _ role: Kind, inFile file: String, in session: any ToolSession
     ) throws -> String where Kind.RawValue == String {
         let (token, hash) = try newToken()
-        let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "token file", in: session) : []
+        let before = MemberFiles.exists(file) ? try MemberFiles.readText(file, "token file", in: session) : ""
         let holders = TokensFile<Kind>(Array(TokenList(before).text.utf8)).holders
         guard !holders.contains(where: { $0.name == name }) else {
             throw CommandFailure.failed(
                 "\(file.quoted) already has a token for \(name.quoted).",
                 hint: "Delete its line to revoke it, or use a different name.")
         }
-        let gap = before.last ?? 0x0A == 0x0A ? "" : "\n"
+        let gap = before.utf8.last ?? 0x0A == 0x0A ? "" : "\n"
         let line = gap + TokensFile<Kind>.Holder(name: name, role: role, hash: hash).line + "\n"
         // Appending keeps the file's owner, and works in a container that has the file mounted. Both texts are copied
         // for the calls.

@@ -90,6 +90,23 @@ struct MemberFilesTests {
         }
     }
 
+    @Test("a hash that begins like a byte order mark is read as it is")
+    func rawBytes() throws {
+        let hash: [UInt8] = [0xFF, 0xFE] + (1...29) + [0]
+        #expect(try MemberFiles.read("-", "message", in: session(piped: hash)) == hash)
+    }
+
+    @Test("text loses its byte order mark, and is refused if it has a zero byte or is not UTF-8")
+    func text() throws {
+        #expect(try MemberFiles.readText("-", "list", in: session(piped: Array("\u{FEFF}März".utf8))) == "März")
+        for bytes: [UInt8] in [[0x61, 0, 0x62, 0], [0x4D, 0xE4, 0x72]] {
+            let refusal = #expect(throws: CommandFailure.self) {
+                try MemberFiles.readText("-", "list", in: session(piped: bytes))
+            }
+            #expect(refusal?.hint == "Save the file as UTF-8, then run the command again.")
+        }
+    }
+
     @Test("only one file can be read from standard input")
     func standardInput() throws {
         try MemberFiles.demandOneStandardInput(["-", nil, "./-"])

@@ -99,7 +99,7 @@ struct KeyPassphraseTests {
         let cases = [
             ("correct horse \n", "Note: The passphrase begins or ends with a space."),
             ("other\nlines\n", "Error: The passphrase has more than one line."),
-            ("c\0o\0r\0r\0", "Error: The passphrase is saved as UTF-16."),
+            ("c\0o\0r\0r\0", "Error: The passphrase is not UTF-8 text."),
         ]
         for (contents, words) in cases {
             let run = await RecordedSession.run(show + [try folder.write(contents, "passphrase")])

@@ -36,7 +36,7 @@ struct PassphraseTextTests {
             (Array("one\rtwo\u{7}\n".utf8), .secondLine), (Array("wo\u{7}rd".utf8), .controlCharacter),
             (Array("wo\u{85}rd".utf8), .controlCharacter), (Array("word\u{7F}".utf8), .controlCharacter),
             ([0x61, 0xFF], .notUTF8), ([0xFF, 0xFE, 0x61, 0], .utf16), ([0xFE, 0xFF, 0, 0x61], .utf16),
-            ([0x61, 0, 0x62, 0], .utf16),
+            ([0x61, 0, 0x62, 0], .notUTF8),
         ] as [([UInt8], SecretInputError)]
     )
     func refused(given: [UInt8], error: SecretInputError) {

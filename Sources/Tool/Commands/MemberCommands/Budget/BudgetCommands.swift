@@ -164,9 +164,7 @@ struct BudgetGrantCommand: ToolCommand {
     }
 
     private func offer(in text: String, _ session: CommandSession) throws -> GrantOffer {
-        let line =
-            MemberMessage.isOne(text)
-            ? text : String(decoding: try MemberFiles.read(text, "file", in: session), as: UTF8.self)
+        let line = MemberMessage.isOne(text) ? text : try MemberFiles.readText(text, "file", in: session)
         guard case .grant(let offer) = try MemberMessage(line: line) else {
             throw CommandFailure.failed(
                 """

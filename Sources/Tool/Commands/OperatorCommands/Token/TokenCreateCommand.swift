@@ -47,7 +47,7 @@ struct TokenCreateCommand: ToolCommand {
     /// A signer doesn't start with a gateway's role in its file, nor a gateway with a signer's.
     private func requireSameKindOfFile(in session: CommandSession) throws(CommandFailure) {
         guard MemberFiles.exists(file) else { return }
-        let text = TokenList(try MemberFiles.read(file, "token file", in: session)).text
+        let text = TokenList(try MemberFiles.readText(file, "token file", in: session)).text
         guard let known = TokensFile<TokenRole>(Array(text.utf8)).holders.first?.role,
             known.isForSigner != role.isForSigner
         else { return }

@@ -27,8 +27,8 @@ struct TokenListCommand: ToolCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         // A token may be in the place of the file's name, or in an invalid line. So neither is repeated.
-        let bytes = try MemberFiles.read(file, "token file", isNamed: false, in: session)
-        let read = TokensFile<TokenRole>(Array(bytes.dropFirst(SavedText.markLength(bytes.span))))
+        let text = try MemberFiles.readText(file, "token file", isNamed: false, in: session)
+        let read = TokensFile<TokenRole>(Array(text.utf8))
         let (holders, invalidLines) = (read.holders, read.invalidLines)
         if json {
             let tokens = holders.map {

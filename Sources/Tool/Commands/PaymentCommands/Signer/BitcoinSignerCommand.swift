@@ -86,7 +86,7 @@ struct BitcoinSignerCommand: ToolCommand {
     private func request(in session: CommandSession) throws(CommandFailure) -> Request {
         var given = Array(words.dropFirst(fileCount))
         if stdin {
-            let text = String(decoding: try MemberFiles.read("-", "request", in: session), as: UTF8.self)
+            let text = try MemberFiles.readText("-", "request", in: session)
             given += text.split(whereSeparator: \.isWhitespace).map(String.init)
         }
         if given == ["enumerate"] { return .enumerate }

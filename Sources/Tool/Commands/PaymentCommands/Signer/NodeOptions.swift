@@ -203,8 +203,7 @@ package struct NodeOptions: ParsableArguments {
     private func headerText(in nodeHeaderFile: String, _ session: CommandSession) throws(CommandFailure) -> String {
         let content = "node header file"
         MemberFiles.warnIfOpenToOthers(nodeHeaderFile, content, in: session)
-        let bytes = try MemberFiles.read(nodeHeaderFile, content, isNamed: false, in: session)
-        return String(decoding: bytes.dropFirst(SavedText.markLength(bytes.span)), as: UTF8.self)
+        return try MemberFiles.readText(nodeHeaderFile, content, isNamed: false, in: session)
     }
 }
 
