@@ -19,11 +19,15 @@ struct TimeZoneTests {
             ("Europe/Berlin", "2040-03-26", "2040-03-25 22:00"),
             ("Australia/Lord_Howe", "2040-01-01", "2039-12-31 13:00"),
         ])
-    func startOfDate(name: String, date: String, start: String) throws {
-        let (zone, midnight) = (try #require(TimeZone(named: name)), try #require(Moment(dayOrTime: date)))
-        #expect(Moment(milliseconds: zone.start(ofDate: midnight.milliseconds)).text == "\(start):00 UTC")
+    func startOfDate(name: String, date: String, start: String) async {
+        // A process has one zone.
+        await #expect(processExitsWith: .success) {
+            [name = name as String, date = date as String, start = start as String] in
+            let (zone, midnight) = (try #require(TimeZone.select(name)), try #require(Moment(dayOrTime: date)))
+            #expect(Moment(milliseconds: zone.start(ofDate: midnight.milliseconds)).text == "\(start):00 UTC")
+        }
     }
 
     @Test("an unknown zone is refused", arguments: ["", "Berlin", "Europe", "leapseconds", "../zoneinfo/UTC"])
-    func unknown(name: String) { #expect(TimeZone(named: name) == nil) }
+    func unknown(name: String) { #expect(TimeZone.select(name) == nil) }
 }

@@ -60,7 +60,7 @@ struct ReconcileScopeOptions: ParsableArguments {
     }
 
     private func zone() throws -> TimeZone {
-        guard let zone = TimeZone(named: timeZone) else {
+        guard let zone = TimeZone.select(timeZone) else {
             throw ValidationError(
                 "--time-zone must be a name in /usr/share/zoneinfo, such as Europe/Berlin. If that is missing, "
                     + "install tzdata.")
