@@ -239,7 +239,7 @@ let payments: [Target] = [
         "Payments/NodeAccess",
         [
             "CMalloc", "ChainNaming", "Chains", "Contract", "GatewayAccess", "HTTPClient", "Intent", "Networks",
-            "NodeCache", "Protocol", "Session", "SignerAPI", "TextFormats", .nioHTTP1,
+            "NodeCache", "Protocol", "Session", "SignerAPI", "TextFormats", "URLText", .nioHTTP1,
         ], optimized: .keepingActorHops),
     .system("Payments/CMalloc"),
     .module(
@@ -269,8 +269,8 @@ let payments: [Target] = [
             "HTTPClient", "Intent", "LocalServer", "Networks", "NodeAccess", "NodeCache", "PaymentEngine",
             "PaymentJournal", "PaymentLists", "Primitives", "Prometheus", "Protocol", "Quorum", "QuotedText",
             "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "SignerAPI",
-            "SignerClient", "Tables", "TextFormats", "VerifiedLog", "Wallets", "WebhookSigning", .coreMetrics, .logging,
-            .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
+            "SignerClient", "Tables", "TextFormats", "URLText", "VerifiedLog", "Wallets", "WebhookSigning",
+            .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
         ], optimized: .keepingActorHops),
 ]
 

@@ -16,11 +16,11 @@ package struct PeerAddress: Hashable, Sendable {
 
     /// Reads `http://HOST:PORT`; nil for anything else, such as a URL with a path or a user name.
     package init?(text: String) {
-        guard let url = URLParts(text), url.scheme == url.scheme.lowercased(), url.path.isEmpty,
-            let given = HostAndPort(url.authority), let port = given.port, let kind = WebAddress.Host(given)
+        guard let url = WebURL(text), url.scheme == url.scheme.lowercased(), url.isOrigin, url.hasPlainAuthority,
+            let port = url.port, let kind = WebAddress.Host(url)
         else { return nil }
         self.port = port
-        host = given.host.lowercased()
+        host = url.host.lowercased()
         isNumeric = if case .address = kind { true } else { false }
         isSecure = url.isEncrypted
     }

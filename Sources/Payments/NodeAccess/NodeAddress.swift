@@ -10,6 +10,7 @@ import Protocol
 package import Session
 import SignerAPI
 import TextFormats
+import URLText
 
 /// The URL of a node, and the headers for it. All but the host may hold a key, so messages name only that.
 package struct NodeAddress: Sendable {
@@ -37,31 +38,23 @@ package struct NodeAddress: Sendable {
 
     /// nil if the text breaks ``rule``.
     package init?(_ text: String) {
-        guard text.utf8.allSatisfy({ (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") }),
-            let scheme = text.firstRange(of: "://")
-        else { return nil }
-        let authority = text[scheme.upperBound...].prefix { !"/?".contains($0) }
-        let at = authority.lastIndex(of: "@")
-        let host = at.map { authority[$0...].dropFirst() } ?? authority
-        guard let server = GatewayAddress("\(text[..<scheme.upperBound])\(host)") else { return nil }
-        let rest = text[authority.endIndex...]
+        guard let url = WebURL(text), let server = GatewayAddress("\(url.scheme)://\(url.authority)") else {
+            return nil
+        }
         self.server = server
         gate = NodeGate(of: server.text)
-        target = (rest.hasPrefix("/") ? "" : "/") + rest
-        hasPassword = at != nil
-        keys = Self.keys(in: rest)
-        guard let at else { return }
-        let user = authority[..<at]
-        guard let credentials = (user.contains(":") ? user : user + ":").percentDecoded else { return nil }
-        headers.add(name: "Authorization", value: "Basic \(Base64.encode(credentials))")
-        keys +=
-            [Base64.encode(credentials)] + Self.keys(in: user)
-            + Self.keys(in: String(decoding: credentials, as: UTF8.self)[...])
+        target = url.target
+        hasPassword = url.credentials != nil
+        keys = Self.keys(in: target)
+        guard let credentials = url.credentials, let written = url.writtenCredentials else { return }
+        let encoded = Base64.encode(Array(credentials.utf8))
+        headers.add(name: "Authorization", value: "Basic \(encoded)")
+        keys += [encoded] + Self.keys(in: written) + Self.keys(in: credentials)
     }
 
     /// Leaves out short words such as `rpc`, which a node's message can also have.
-    private static func keys(in text: Substring) -> [String] {
-        let words: [Substring] = text.split(whereSeparator: { "/?&=: ".contains($0) })
+    private static func keys(in text: some StringProtocol) -> [String] {
+        let words = text.split(whereSeparator: { "/?&=: ".contains($0) })
         return words.filter { $0.count >= ($0.allSatisfy(\.isLowercase) ? 12 : 6) }.map { String($0) }
     }
 

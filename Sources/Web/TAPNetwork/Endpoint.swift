@@ -25,8 +25,8 @@ package struct Endpoint: Hashable, Sendable {
             self.init(address: address, port: defaultPort)
             return
         }
-        guard let given = HostAndPort(text[...]), let port = given.port, let address = IPAddress(text: given.host),
-            address.isIPv6 == given.isBracketed
+        guard let url = WebURL("http://\(text)"), url.isOrigin, url.hasPlainAuthority, let port = url.port,
+            case .address(let address) = WebAddress.Host(url)
         else { return nil }
         self.init(address: address, port: port)
     }

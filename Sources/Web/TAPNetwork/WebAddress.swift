@@ -11,7 +11,7 @@ package struct WebAddress: Hashable, Sendable {
         case name(HostName)
 
         /// nil unless it is a name, an IPv4 address, or an IPv6 address in brackets.
-        package init?(_ given: HostAndPort) {
+        package init?(_ given: WebURL) {
             if let address = IPAddress(text: given.host) {
                 guard address.isIPv6 == given.isBracketed else { return nil }
                 self = .address(address)
@@ -31,13 +31,12 @@ package struct WebAddress: Hashable, Sendable {
 
     /// Reads at most 2048 bytes; nil for anything else, including other schemes, user names and fragments.
     package init?(text: String) {
-        guard text.utf8.count <= 2048, text.utf8.allSatisfy({ (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") }),
-            let url = URLParts(text), url.scheme == "http", let given = HostAndPort(url.authority),
-            let host = Host(given)
+        guard text.utf8.count <= 2048, let url = WebURL(text), url.scheme == "http", url.hasPlainAuthority,
+            let host = Host(url)
         else { return nil }
         self.host = host
-        port = given.port ?? 80
-        path = url.path.isEmpty ? "/" : String(url.path)
+        port = url.port ?? 80
+        path = url.target
         self.text = text
     }
 

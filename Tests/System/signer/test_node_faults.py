@@ -190,7 +190,7 @@ def test_the_node_gets_a_user_agent_and_is_asked_not_to_compress(sender, node):
 
 def test_a_password_and_a_header_reach_the_node_and_no_message(bench, node):
     node.replies["eth_getLogs"] = 401, {}, b"no"
-    with bench.signer(RENCLAVE_NODE=node.url.replace("//", "//ann:hush%2F:@x@") + "/a@b",
+    with bench.signer(RENCLAVE_NODE=node.url.replace("//", "//ann:hush%2F:%40x@") + "/a@b",
                       RENCLAVE_NODE_HEADER="X-API-Key: hush") as signer:
         said = json.dumps(signer.rpc("eth_getLogs"))
     headers = node.heard["/a@b"]
@@ -211,7 +211,8 @@ def test_a_file_of_headers_takes_the_place_of_the_variable(bench, node):
     ("", "hush", 'must have the form "Name: value"'),
     ("", "A: 1\nB: hush\x01", "Line 2"), ("", "Bearer hush: 1", "Line 1"),
     ("", "Content-Length: hush", "only the signer may set"), ("ann:hush@", "authorization: hush", "Remove one"),
-    ("ann:hush%zz@", "", "Percent-encode"), ("ann:hush/@", "", "Percent-encode")])
+    ("ann:hush%zz@", "", "Percent-encode"), ("ann:hush/@", "", "Percent-encode"),
+    ("ann:hush@x@", "", "Percent-encode")])
 def test_a_bad_header_or_password_is_refused_without_being_shown(bench, node, user, header, words):
     before = len(log_of(bench)) if (bench.trial.folder / "signer.log").exists() else 0
     with pytest.raises(Failure), bench.signer(RENCLAVE_NODE=node.url.replace("//", f"//{user}"),

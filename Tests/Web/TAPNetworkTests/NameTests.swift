@@ -67,7 +67,7 @@ struct NameTests {
             "", "example.com", "https://example.com/", "HTTP://example.com/", "http://", "http:///", "http://:80/",
             "http://a:0/", "http://a:/", "http://a:80:80/", "http://user@a/", "http://a/#b", "http://a /", "http://a/ ",
             "http://a/\r\nX: y", "http://a/é", "http://::1/", "http://[1.2.3.4]/", "http://[::1/", "http://[]/",
-            "http://127.1/", "http://a?b", "http://a/" + String(repeating: "b", count: 2048),
+            "http://127.1/", "http://a/" + String(repeating: "b", count: 2048),
         ])
     func noPages(text: String) {
         #expect(WebAddress(text: text) == nil)

@@ -31,13 +31,13 @@ package struct GatewayAddress: Sendable, Equatable {
 
     /// - Returns: `nil` if the text breaks ``rule``.
     package init?(_ text: String) {
-        guard let url = URLParts(text), let given = HostAndPort(url.authority, allowingLeadingZeros: true),
-            Self.isValid(given), let path = Self.path(url.path)
-        else { return nil }
+        guard let url = WebURL(text), url.credentials == nil, url.query == nil, Self.hasValidHost(url) else {
+            return nil
+        }
+        path = String(url.path.dropLast(url.path.reversed().prefix { $0 == "/" }.count))
         self.text = "\(url.scheme.lowercased())://\(url.authority.lowercased())\(path)"
-        host = given.host.lowercased()
-        port = given.port
-        self.path = String(path)
+        host = url.host.lowercased()
+        port = url.port
         isEncrypted = url.isEncrypted
     }
 
@@ -63,39 +63,10 @@ package struct GatewayAddress: Sendable, Equatable {
         return octets.count == 4 && octets.allSatisfy { $0 != nil } && octets.first == 127
     }
 
-    private static func isValid(_ given: HostAndPort) -> Bool {
-        let bytes = given.host.utf8
-        if given.isBracketed {
-            return given.host.contains(":") && bytes.allSatisfy { $0.isHexDigit || ":.".utf8.contains($0) }
+    private static func hasValidHost(_ url: WebURL) -> Bool {
+        if url.isBracketed {
+            return url.host.contains(":") && url.host.allSatisfy { $0.isHexDigit || ":.".contains($0) }
         }
-        return !bytes.isEmpty && bytes.allSatisfy { $0.isAlphanumeric || "-._".utf8.contains($0) }
-    }
-
-    /// The path without slashes at its end, or nil if it has characters that RFC 3986 §3.3 does not allow.
-    private static func path(_ text: Substring) -> Substring? {
-        var bytes = text.utf8[...]
-        while let byte = bytes.popFirst() {
-            if byte == UInt8(ascii: "%") {
-                guard bytes.prefix(2).count == 2, bytes.prefix(2).allSatisfy({ $0.isHexDigit }) else { return nil }
-                bytes = bytes.dropFirst(2)
-            } else if !byte.isAlphanumeric, !"-._~!$&'()*+,;=:@/".utf8.contains(byte) {
-                return nil
-            }
-        }
-        var path = text
-        while path.hasSuffix("/") { path.removeLast() }
-        return path
-    }
-}
-
-extension UInt8 {
-    fileprivate var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
-
-    fileprivate var isHexDigit: Bool {
-        isDigit || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(self | 0x20)
-    }
-
-    fileprivate var isAlphanumeric: Bool {
-        isDigit || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(self | 0x20)
+        return !url.host.isEmpty && url.host.allSatisfy { $0.isLetter || $0.isNumber || "-._".contains($0) }
     }
 }

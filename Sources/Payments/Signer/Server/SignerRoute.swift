@@ -6,6 +6,7 @@ import NIOHTTP1
 import NodeAccess
 import Protocol
 import SignerAPI
+import URLText
 
 /// What a request asks for.
 struct SignerRoute: Sendable {
@@ -34,7 +35,7 @@ struct SignerRoute: Sendable {
         let (declaration, query) = (call.declaration, head.uri.drop { $0 != "?" }.dropFirst())
         self.call = call
         self.parameter = call == .signBytes ? String(parameter) : try parameter.withoutPercents()
-        payments = try PaymentSelection(query: call == .list ? query : "")
+        payments = try PaymentSelection(query: call == .list ? query : "", percentDecoded: \.percentDecoded)
         events = try EventSelection(query: call == .events ? query : "")
         method = declaration.method
         isOpen = declaration.roles == nil
@@ -63,7 +64,7 @@ extension SignerCall {
 extension Substring {
     /// A step of a path, as RFC 3986 encodes it.
     fileprivate func withoutPercents() throws(RequestError) -> String {
-        guard let text = percentDecoded.flatMap({ String(validating: $0, as: UTF8.self) }) else {
+        guard let text = percentDecoded else {
             throw RequestError(.badEncoding, message: "The ID in the path is not valid percent-encoded UTF-8.")
         }
         return text

@@ -7,6 +7,7 @@ import NodeAccess
 import SignerAPI
 import Tables
 import TextFormats
+import URLText
 
 /// Refuses the query parameters and headers that the signer doesn't read, if a client could rely on them.
 ///
@@ -73,8 +74,7 @@ enum UnreadOptions {
     private static func parameters(in query: Substring) -> [(name: String, value: String)] {
         query.split(separator: "&").map { pair in
             let name = pair.prefix { $0 != "=" }
-            let decoded = String(decoding: name.percentDecoded ?? Array(name.utf8), as: UTF8.self)
-            return (plain(decoded), String(pair[name.endIndex...].dropFirst()))
+            return (plain(name.percentDecoded ?? String(name)), String(pair[name.endIndex...].dropFirst()))
         }
     }
 

@@ -25,13 +25,11 @@ struct Query {
     subscript(name: String) -> String? { values[name] }
 
     /// Decodes it as a form does, so `+` is a space.
-    func text(_ name: String) throws(RequestError) -> String? {
+    func text(_ name: String, percentDecoded: (String) -> String?) throws(RequestError) -> String? {
         guard let text = values[name] else { return nil }
-        guard
-            let decoded = text.replacing("+", with: " ")[...].percentDecoded.flatMap({
-                String(validating: $0, as: UTF8.self)
-            })
-        else { throw RequestError(.badEncoding, name, "must be percent-encoded UTF-8") }
+        guard let decoded = percentDecoded(text.replacing("+", with: " ")) else {
+            throw RequestError(.badEncoding, name, "must be percent-encoded UTF-8")
+        }
         return decoded
     }
 

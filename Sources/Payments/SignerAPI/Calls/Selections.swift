@@ -31,12 +31,15 @@ package struct PaymentSelection: Sendable {
     }
 
     /// Reads the part of a URL after its question mark.
-    package init(query: Substring) throws(RequestError) {
+    ///
+    /// - Parameter percentDecoded: comes from the caller, because the payment engine needs this module and may not need
+    ///   Foundation.
+    package init(query: Substring, percentDecoded: (String) -> String?) throws(RequestError) {
         let given = try Query(query, names: Self.parameters.names)
         state = try given[Self.state.name].map { word throws(RequestError) in
             try Self.state.form.read(JSONNode(text: word, named: Self.state.name))
         }
-        list = try given.text(Self.list.name)
+        list = try given.text(Self.list.name, percentDecoded: percentDecoded)
         before = try given.number(Self.before.name)
         limit = try given.number(Self.limit.name, in: Self.limits) ?? 100
     }
