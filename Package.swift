@@ -129,12 +129,10 @@ let web: [Target] = [
     .module("Web/Prometheus", ["TextFormats", .coreMetrics], optimized: .always),
     .module("Web/TAPNetwork", ["CNetwork", "URLText"]),
     .module("Web/CNetwork"),
-    .module("Web/CTokenHash"),
-    // The hash function of CTokenHash is in swift-nio-ssl.
-    .module("Web/SignedOperations", ["CTokenHash", "Networks", "TextFormats", .nioSSL]),
-    .module("Web/InboxLists", ["CTokenHash", "Contract", "GatewayAPI", "TextFormats", .nioSSL]),
-    .module("Web/ServerCredentials", ["CTokenHash", "TextFormats", .nioSSL]),
-    .module("Web/WebhookSigning", ["CTokenHash", "TextFormats"]),
+    .module("Web/SignedOperations", ["Networks", "TextFormats", .crypto]),
+    .module("Web/InboxLists", ["Contract", "GatewayAPI", "TextFormats", .crypto]),
+    .module("Web/ServerCredentials", ["TextFormats", .crypto, .nioSSL]),
+    .module("Web/WebhookSigning", ["TextFormats", .crypto]),
 ]
 
 /// The gateway. It links nothing from Keys or Signing.
@@ -142,9 +140,9 @@ let gateway: [Target] = [
     .module(
         "HostGateway",
         [
-            "CLinux", "CTokenHash", "Contract", "GatewayAPI", "HTTPClient", "InboxLists", "Networks", "ProcessStart",
+            "CLinux", "Contract", "GatewayAPI", "HTTPClient", "InboxLists", "Networks", "ProcessStart",
             "Prometheus", "Protocol", "ServerCredentials", "Settings", "SignedOperations", "StructuredLog",
-            "TAPNetwork", "TextFormats", "URLText", "WebhookSigning", .httpTypes, .logging,
+            "TAPNetwork", "TextFormats", "URLText", "WebhookSigning", .crypto, .httpTypes, .logging,
             .metrics, .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
         ], optimized: .keepingActorHops),
     .program(

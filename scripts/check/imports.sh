@@ -34,7 +34,7 @@ tool_libraries="^(?!($common|$secrets|libsqlite3\.so\.0)$)"
 gateway_symbols='^(sodium_|crypto_|EVP_|OPENSSL_(?!memory_(alloc|free|get_size)$)|utf8proc_|renclave_(p256|aes256gcm)_)'
 gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11Attestation|16NitroAttestation'
 gateway_symbols+='|19EmulatedAttestation|7CSodium|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
-gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog|13MemberFormats)'
+gateway_symbols+='|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog|13MemberFormats)'
 gateway_symbols+='|^(secp256k1|renclave_k256)_'
 # Nor may it contain the console's page: the server of that page can have anything approved.
 gateway_symbols+='|^renclave_console_'
@@ -239,7 +239,7 @@ self_check() {
     finds "$gateway_symbols" 'sodium_malloc crypto_auth EVP_DigestInit_ex OPENSSL_cleanse OPENSSL_memory_allocate
         $s11EnclaveCore8MnemonicV $s12SecretMemory0A5ArenaC $s6Quorum5ShareV $s11Attestation8DocumentV
         $s19EmulatedAttestation4RootV $s7CSodiumMXM $s10Primitives4P256O $s11CPrimitivesMXM
-        renclave_p256_sign $s6Crypto6SHA256V renclave_console_html $s13MemberFormats8Argon2idO' \
+        renclave_p256_sign $s4X50911CertificateV renclave_console_html $s13MemberFormats8Argon2idO' \
         'CNIOBoringSSL_EVP_DigestInit OPENSSL_memory_alloc $s8Protocol11AttestationV $s7NIOCore main'
     finds "$enclave_symbols" '$s7NIOCore10ByteBufferV $s8NIOPosixMXM CNIOLinux_mmsg
         $s10HTTPClientAAC $s11HostGateway5RouteV' '$s7Logging6LoggerV sodium_malloc $s11EnclaveCore8MnemonicV'

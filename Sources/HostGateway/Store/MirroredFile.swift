@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import CTokenHash
 import Contract
+import Crypto
+import FoundationEssentials
 import Glibc
 import Synchronization
 
@@ -172,12 +173,7 @@ final class MirroredFile<Content: StoredLines>: StoreFile {
 
 extension [UInt8] {
     /// The gateway links no `Primitives`.
-    var sha256: [UInt8] {
-        var hash = [UInt8](repeating: 0, count: 32)
-        // The array has its count, and the hash 32 bytes.
-        unsafe renclave_token_hash(self, count, &hash)
-        return hash
-    }
+    var sha256: [UInt8] { Array(SHA256.hash(data: self)) }
 }
 
 /// The first line of a ``MirroredFile``, with the format's version and the hash of the other lines.

@@ -154,9 +154,7 @@ final class Webhook: ServiceLifecycle.Service {
             request.headers.add(name: "webhook-id", value: event.identifier)
             request.headers.add(name: "webhook-timestamp", value: time)
             if let secret = try settings.secret() {
-                guard let signature = secret.signature(of: body, id: event.identifier, timestamp: time) else {
-                    throw FileProblem(WebhookSettings.secret, "cannot be used because the gateway is out of memory")
-                }
+                let signature = secret.signature(of: body, id: event.identifier, timestamp: time)
                 request.headers.add(name: "webhook-signature", value: signature)
             }
             let reply = try await http.send(request, to: target.origin, within: Self.timeLimit)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import CTokenHash
 import Contract
+import Crypto
+import FoundationEssentials
 package import GatewayAPI
 import TextFormats
 
@@ -103,9 +104,4 @@ package struct InboxList: Sendable {
 }
 
 /// The gateway links no `Primitives`.
-func sha256(_ bytes: [UInt8]) -> [UInt8] {
-    var hash = [UInt8](repeating: 0, count: 32)
-    // The input has this count, and the hash has 32 bytes.
-    unsafe renclave_token_hash(bytes, bytes.count, &hash)
-    return hash
-}
+func sha256(_ bytes: [UInt8]) -> [UInt8] { Array(SHA256.hash(data: bytes)) }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import CTokenHash
+import Crypto
+import FoundationEssentials
 import TextFormats
 
 /// The token file of a gateway or a signer: lines of `NAME ROLE SHA256-OF-TOKEN-IN-HEX`, in which `#` begins a comment.
@@ -57,14 +58,9 @@ package struct TokensFile<Role: RawRepresentable & CaseIterable & Sendable>: Sen
 
     /// Compares with every hash, in constant time. All of them have 32 bytes.
     package func holder(of token: Substring) -> Holder? {
-        var (token, found): (Substring, Int?) = (token, nil)
-        unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { hash in
-            token.withUTF8 { unsafe renclave_token_hash($0.baseAddress, $0.count, hash.baseAddress) }
-            for index in holders.indices where unsafe renclave_token_is_same(holders[index].hash, hash.baseAddress) == 1
-            {
-                found = index
-            }
-        }
+        let hash = SHA256.hash(data: Array(token.utf8))
+        var found: Int?
+        for index in holders.indices where hash == holders[index].hash { found = index }
         return found.map { holders[$0] }
     }
 }

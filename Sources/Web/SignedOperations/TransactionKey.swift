@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import CTokenHash
+import Crypto
+import FoundationEssentials
 import TextFormats
 
 /// The same for every signature of one transaction. A chain executes a transaction once, however often it is signed.
@@ -49,9 +50,7 @@ struct Digest: Hashable, Sendable {
     private let secondHalf: UInt128
 
     fileprivate init(bytes: [UInt8]) {
-        var hash = [UInt8](repeating: 0, count: 32)
-        // The input has this count, and the hash has 32 bytes.
-        unsafe renclave_token_hash(bytes, bytes.count, &hash)
+        let hash = Array(SHA256.hash(data: bytes))
         firstHalf = hash[..<16].reduce(0) { $0 << 8 | UInt128($1) }
         secondHalf = hash[16...].reduce(0) { $0 << 8 | UInt128($1) }
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import CTokenHash
+import Crypto
+import FoundationEssentials
 import TextFormats
 
 /// The keys that sign events as Standard Webhooks describes: one, or two while a secret is being replaced.
@@ -31,19 +32,11 @@ package struct WebhookSecret: Sendable, CustomReflectable {
         }
     }
 
-    /// The value of the header `webhook-signature`; nil if there was no memory to compute it.
-    package func signature(of body: [UInt8], id: String, timestamp: String) -> String? {
+    /// The value of the header `webhook-signature`.
+    package func signature(of body: [UInt8], id: String, timestamp: String) -> String {
         let message = Array("\(id).\(timestamp).".utf8) + body
-        var signatures: [String] = []
-        for key in keys {
-            var code = [UInt8](repeating: 0, count: 32)
-            // The arrays have their counts, and the code 32 bytes.
-            guard unsafe renclave_webhook_signature(key, key.count, message, message.count, &code) == 1 else {
-                return nil
-            }
-            signatures.append("v1,\(Base64.encode(code))")
-        }
-        return signatures.joined(separator: " ")
+        let codes = keys.map { HMAC<SHA256>.authenticationCode(for: message, using: SymmetricKey(data: $0)) }
+        return codes.map { "v1,\(Base64.encode(Array($0)))" }.joined(separator: " ")
     }
 
     /// Without the keys.

@@ -28,10 +28,10 @@ package struct WebhookTarget: Sendable {
         digest = SHA256.digest(Array(url.utf8))
     }
 
-    /// Signed by Standard Webhooks; nil if there is no memory for that.
-    func request(posting body: [UInt8], id: String) -> JSONRequest? {
+    /// Signed by Standard Webhooks.
+    func request(posting body: [UInt8], id: String) -> JSONRequest {
         let time = "\(Moment.now.milliseconds / 1000)"
-        guard let signature = secret.current.signature(of: body, id: id, timestamp: time) else { return nil }
+        let signature = secret.current.signature(of: body, id: id, timestamp: time)
         var request = address.request(posting: body)
         request.headers.add(contentsOf: [
             ("webhook-id", id), ("webhook-timestamp", time), ("webhook-signature", signature),
@@ -121,9 +121,7 @@ struct EventWebhook: Sendable {
     }
 
     private func post(_ event: PaymentEvent) async -> Undelivered? {
-        guard var request = target.request(posting: event.reported.written.bytes, id: event.id) else {
-            return Undelivered(cause: "not enough memory to sign the event")
-        }
+        var request = target.request(posting: event.reported.written.bytes, id: event.id)
         request.needsOnlyHead = true
         do {
             let status = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit).status

@@ -33,9 +33,7 @@ package struct ScreeningProgram: Sendable {
         }
         // Receivers of webhooks skip an ID that they have seen, but each question needs a new decision.
         let tag = Hex.encode((0..<16).map { _ in UInt8.random(in: 0...255) })
-        guard let request = target.request(posting: question.written.bytes, id: "screening-\(tag)") else {
-            return .later(failure: "not enough memory to sign the request")
-        }
+        let request = target.request(posting: question.written.bytes, id: "screening-\(tag)")
         do {
             let reply = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit)
             return ScreeningVerdict(status: reply.status, body: reply.body)
