@@ -125,12 +125,13 @@ let web: [Target] = [
     .module("Web/GatewayAPI", ["Contract", "Protocol", "TextFormats"]),
     .module("Web/HTTPClient", [.nioCore, .nioHTTP1, .nioPosix, .nioSSL]),
     .module("Web/URLText"),
+    .module("Web/Decimals"),
     .module("Web/LocalServer", ["Contract", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle]),
     .module("Web/Prometheus", ["TextFormats", .coreMetrics], optimized: .always),
     .module("Web/TAPNetwork", ["CNetwork", "URLText"]),
     .module("Web/CNetwork"),
     .module("Web/SignedOperations", ["Networks", "TextFormats", .crypto]),
-    .module("Web/InboxLists", ["Contract", "GatewayAPI", "TextFormats", .crypto]),
+    .module("Web/InboxLists", ["Contract", "Decimals", "GatewayAPI", "TextFormats", .crypto]),
     .module("Web/ServerCredentials", ["TextFormats", .crypto, .nioSSL]),
     .module("Web/WebhookSigning", ["TextFormats", .crypto]),
 ]
@@ -229,7 +230,7 @@ let payments: [Target] = [
     .module(
         "Payments/PaymentLists",
         [
-            "ChainNaming", "InboxLists", "Intent", "Networks", "Primitives", "Protocol", "QuotedText", "RuleAnalysis",
+            "ChainNaming", "Decimals", "Intent", "Networks", "Primitives", "Protocol", "QuotedText", "RuleAnalysis",
             "Session", "SignerAPI", "Tables", "TextFormats",
         ]),
     .module("Payments/NodeCache", ["SignerAPI", "TextFormats"], optimized: .keepingActorHops),
@@ -321,18 +322,18 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/PaymentCommands",
         [
-            "AuditLog", "ChainNaming", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists",
-            "Intent", "KeyImport", "Members", "Networks", "NodeAccess", "Operations", "PaymentEngine", "PaymentJournal",
-            "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules", "SecretMemory",
-            "SeedWords", "Session", "Settings", "Signer", "SignerAPI", "SignerClient", "StructuredLog", "Tables",
-            "TextFormats", "VerifiedLog", "Wallets", .argumentParser, .logging,
+            "AuditLog", "ChainNaming", "Chains", "CommandKit", "Contract", "Decimals", "GatewayAPI", "GatewayAccess",
+            "InboxLists", "Intent", "KeyImport", "Members", "Networks", "NodeAccess", "Operations", "PaymentEngine",
+            "PaymentJournal", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
+            "SecretMemory", "SeedWords", "Session", "Settings", "Signer", "SignerAPI", "SignerClient", "StructuredLog",
+            "Tables", "TextFormats", "VerifiedLog", "Wallets", .argumentParser, .logging,
         ], optimized: .never),
     .module(
         "Tool/Commands/ApproverCommands",
         [
-            "Chains", "CommandKit", "Console", "Contract", "GatewayAPI", "GatewayAccess", "InboxLists", "Intent",
-            "MemberCommands", "Members", "Operations", "Primitives", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
-            "Session", "TextFormats", .argumentParser,
+            "Chains", "CommandKit", "Console", "Contract", "Decimals", "GatewayAPI", "GatewayAccess", "InboxLists",
+            "Intent", "MemberCommands", "Members", "Operations", "Primitives", "Quorum", "QuotedText", "RuleAnalysis",
+            "Rules", "Session", "TextFormats", .argumentParser,
         ], optimized: .never),
     .module(
         "Tool/Commands/MemberCommands",
@@ -528,7 +529,8 @@ let fuzzers: [Target] = [
     .fuzz("Keys/FuzzPhrase", ["EnclaveCore", "FuzzKit", "Primitives", "Protocol", "SecretMemory", "SeedWords"]),
     .fuzz("Keys/FuzzShares", ["FuzzKit", "Quorum", "SecretMemory"]),
     .fuzz("Signing/FuzzABI", ["ABI", "Chains", "FuzzKit", "Intent", "RuleAnalysis"]),
-    .fuzz("Signing/FuzzApprovals", ["Contract", "FuzzKit", "GatewayAPI", "InboxLists", "Protocol", "Rules"]),
+    .fuzz(
+        "Signing/FuzzApprovals", ["Contract", "Decimals", "FuzzKit", "GatewayAPI", "InboxLists", "Protocol", "Rules"]),
     .fuzz("Signing/FuzzAptos", ["FuzzAccountKit", "FuzzKit"]),
     .fuzz("Signing/FuzzCosmos", ["FuzzAccountKit", "FuzzKit"]),
     .fuzz("Signing/FuzzEthereum", ["Chains", "Contract", "FuzzKit"]),

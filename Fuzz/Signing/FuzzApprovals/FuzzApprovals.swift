@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Decimals
 import FuzzKit
 import GatewayAPI
 import InboxLists

@@ -95,9 +95,9 @@ extension Enclave {
     func description() throws -> [UInt8] {
         let (roster, rules) = try roster()
         var object = JSONObject(capacity: 4096)
-        object.write(ConsoleCalls.Description.keys.words, lines: (rules?.words ?? []).map(ApprovalText.Line.init))
-        object.write(ConsoleCalls.Description.keys.people, roster.people) { object, person in
-            let keys = ConsoleCalls.Person.keys
+        object.write(RulesDescription.keys.words, lines: (rules?.words ?? []).map(ApprovalText.Line.init))
+        object.write(RulesDescription.keys.people, roster.people) { object, person in
+            let keys = RulesDescription.Person.keys
             object.write(keys.name, person.name)
             if let member = person.member { object.write(keys.member, member) }
             object.write(keys.passkey, person.passkey?.identifier)

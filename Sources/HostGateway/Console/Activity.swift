@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import SignedOperations
 import TextFormats
 

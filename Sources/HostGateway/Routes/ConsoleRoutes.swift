@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import Protocol
 
 /// What the console shows beside the inbox and the budgets. The gateway never serves the page itself.

@@ -55,9 +55,9 @@ final class SignInRoutes: RouteGroup {
     private func passkeys(inVersion version: UInt64, _ requestIdentifier: String) async throws -> Set<String> {
         if version > 0, let known = known.withLock({ $0 }), known.version == version { return known.passkeys }
         let description = try await fleet.enclave.answer(to: .describe, requestIdentifier: requestIdentifier)
-        let keys = ConsoleCalls.Description.keys
+        let keys = RulesDescription.keys
         let people = try JSONBody(answer: description, Fields(keys))[keys.people]
-        let passkeys = Set(try people.compactMap { try $0[ConsoleCalls.Person.keys.passkey] })
+        let passkeys = Set(try people.compactMap { try $0[RulesDescription.Person.keys.passkey] })
         known.withLock { $0 = (version, passkeys) }
         return passkeys
     }

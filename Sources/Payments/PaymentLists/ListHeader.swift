@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ChainNaming
-import InboxLists
+import Decimals
 import QuotedText
 import Session
 import SignerAPI

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Decimals
 package import GatewayAPI
 import TextFormats
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import Decimals
 import GatewayAPI
 import TextFormats
 

@@ -3,6 +3,7 @@
 
 import CommandKit
 import Contract
+import Decimals
 import GatewayAPI
 import GatewayAccess
 import InboxLists

@@ -4,6 +4,7 @@
 import ChainNaming
 import CommandKit
 import Contract
+import Decimals
 import InboxLists
 import Networks
 import PaymentLists

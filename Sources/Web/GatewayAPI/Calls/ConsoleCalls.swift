@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
 package import Protocol
 
 /// What the console shows beside the inbox and the budgets. Nothing in it is signed.
@@ -24,33 +25,11 @@ package enum ConsoleCalls {
         package let holdsGrant = Field("holds_grant", Truth(), "Whether the instance holds the budget grant.")
     }
 
-    /// A member, or an approver in the rules.
-    package struct Person: FieldSet {
-        /// The fields.
-        package static let keys = Person()
-
-        package let name = Field("name", Text(), "The person's name in the manifest or the rules.")
-        package let member = Field("member", Digits(32).optional, "For a member: the fingerprint of their key.")
-        package let passkey = Field("passkey_id", Text().optional, "The person's passkey ID, in base64url.")
-        package let origin = Field("origin", Text().optional, "The web origin where the passkey works.")
-    }
-
-    /// The enclave's part of the overview.
-    package struct Description: FieldSet {
-        /// The fields.
-        package static let keys = Description()
-
-        package let words = Field(
-            "words", List(Object(ApprovalText.LineKeys.keys)),
-            "A readable description of the rules. Empty if there are no rules.")
-        package let people = Field("people", List(Object(Person.keys)), "Everyone who can approve.")
-    }
-
     /// The instances.
     package static let instances = Field("instances", List(Object(Instance.keys)), "This instance, then its peers.")
-    /// A ``Description``.
+    /// A ``RulesDescription``.
     package static let rules = Field(
-        "rules", Object(Description.keys).optional,
+        "rules", Object(RulesDescription.keys).optional,
         "The rules and who can approve. Absent while this enclave has no key.")
     /// For the warning that the rules end.
     package static let rulesEnd = Field(
