@@ -364,7 +364,7 @@ let tool: [Target] = [
         [
             "Attestation", "CChildProcess", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient",
             "Members", "NodeAccess", "Protocol", "Quorum", "QuotedText", "SandboxChain", "SecretMemory", "Session",
-            "Signer", "TextFormats", .argumentParser,
+            "Signer", "TextFormats", .argumentParser, .subprocess, .systemPackage,
         ], optimized: .never),
     .module("Tool/CChildProcess"),
     .module(
@@ -613,7 +613,9 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+        .package(url: "https://github.com/apple/swift-system.git", from: "1.8.1"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
     ],
     targets: sources + selectedTests + (Context.environment["RENCLAVE_FUZZ"] == nil ? [] : fuzzers),
     swiftLanguageModes: [.v6]
@@ -635,6 +637,8 @@ extension Target.Dependency {
     static var nioPosix: Self { .product(name: "NIOPosix", package: "swift-nio") }
     static var nioSSL: Self { .product(name: "NIOSSL", package: "swift-nio-ssl") }
     static var serviceLifecycle: Self { .product(name: "ServiceLifecycle", package: "swift-service-lifecycle") }
+    static var subprocess: Self { .product(name: "Subprocess", package: "swift-subprocess") }
+    static var systemPackage: Self { .product(name: "SystemPackage", package: "swift-system") }
     static var unixSignals: Self { .product(name: "UnixSignals", package: "swift-service-lifecycle") }
     static var x509: Self { .product(name: "X509", package: "swift-certificates") }
 }

@@ -56,7 +56,7 @@ struct Sandbox {
         let session = try user.inside(folder)
 
         try await Self.startInstance(plan, workspace, gateway)
-        let console = try tool.serve(["console", "--port", "\(plan.consolePort)"])
+        let console = try await tool.serve(["console", "--port", "\(plan.consolePort)"])
         let manifest = try await SandboxCeremony.hold(at: gateway, saving: folder.quorumFile, in: session)
         for member in SandboxCeremony.members.prefix(Int(SandboxCeremony.threshold)) {
             try await tool.run(["unlock", "--as", member])
@@ -68,7 +68,7 @@ struct Sandbox {
         try await Faucet(node: node).send(SandboxRules.balance, "USDC", to: walletAddress)
         try await Faucet(node: node).send("100", "ETH", to: walletAddress)
 
-        let signer = try tool.serve(plan.signerArguments)
+        let signer = try await tool.serve(plan.signerArguments)
         signerLog = signer.log
         signerURL = try await tool.url(of: signer)
         consoleURL = try await tool.url(of: console)
@@ -80,9 +80,9 @@ struct Sandbox {
     private static func startInstance(_ plan: SandboxPlan, _ workspace: Workspace, _ client: GatewayClient) async throws
     {
         let environment = plan.serverSettings(in: workspace.folder)
-        try workspace.serve("enclave", [plan.enclaveProgram], environment: environment)
+        try await workspace.serve("enclave", [plan.enclaveProgram], environment: environment)
         try await workspace.wait(for: "its enclave") { MemberFiles.exists(workspace.folder.socket) ? () : nil }
-        try workspace.serve("gateway", [plan.gatewayProgram], environment: environment)
+        try await workspace.serve("gateway", [plan.gatewayProgram], environment: environment)
         try await workspace.wait(for: "its gateway") {
             (try? await client.call(Service.Readiness.call))?.status == 200 ? () : nil
         }
@@ -123,8 +123,8 @@ struct SandboxTool {
         return lines
     }
 
-    func serve(_ arguments: [String]) throws(CommandFailure) -> Workspace.Server {
-        try workspace.serve(arguments[0], [path] + arguments, environment: settings)
+    func serve(_ arguments: [String]) async throws -> Workspace.Server {
+        try await workspace.serve(arguments[0], [path] + arguments, environment: settings)
     }
 
     /// A server prints its URL once it accepts requests.

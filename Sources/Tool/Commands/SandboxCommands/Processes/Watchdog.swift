@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import CChildProcess
 import Glibc
-import Session
+import SystemPackage
 
 /// Stops the sandbox's servers and removes its folder after `kill -9`, which is how CI ends a job that hangs.
 ///
@@ -13,16 +12,13 @@ struct Watchdog {
 
     private let pipe: CInt
 
-    init(of folder: String, among children: ChildProcesses, writingTo output: CInt) throws(CommandFailure) {
-        var (reader, writer): (CInt, CInt) = (-1, -1)
-        // Both pointers are valid during the call.
-        let code = unsafe renclave_open_pipe(&reader, &writer)
-        guard code == 0 else { throw .system("The sandbox can't create a pipe", code) }
-        defer { close(reader) }
-        pipe = writer
-        _ = try children.start(
+    init(of folder: String, among children: ChildProcesses, writingTo output: CInt) async throws {
+        let (reader, writer) = try SystemPackage.FileDescriptor.pipe(options: .closeOnExec)
+        defer { try? reader.close() }
+        pipe = writer.rawValue
+        _ = try await children.start(
             ["/bin/sh", "-c", Self.script, folder], environment: ["PATH": "/usr/bin:/bin"], in: "/",
-            renclave_child_setup(input: reader, output: output, is_detached: true))
+            ChildProcesses.Setup(input: reader.rawValue, output: output))
     }
 
     /// Only for a process that lives as long as the sandbox, because the ID of any other could be reused.

@@ -26,13 +26,13 @@ final class Workspace {
     private let output: CommandOutput
     private var servers: [Server] = []
 
-    private init(_ folder: SandboxFolder, _ children: ChildProcesses, output: CommandOutput) throws(CommandFailure) {
+    private init(_ folder: SandboxFolder, _ children: ChildProcesses, output: CommandOutput) async throws {
         self.folder = folder
         self.children = children
         self.output = output
         // The pointer to the path is valid during the call.
         nullDevice = unsafe open("/dev/null", O_RDWR | O_CLOEXEC)
-        watchdog = try Watchdog(of: folder.path, among: children, writingTo: nullDevice)
+        watchdog = try await Watchdog(of: folder.path, among: children, writingTo: nullDevice)
     }
 
     /// Cleans up after `body`. If a signal has interrupted it, that signal then ends this process.
@@ -46,7 +46,7 @@ final class Workspace {
         } catch {
             result = .failure(error)
         }
-        children.stopAll()
+        await children.stopAll()
         try folder.remove()
         if case .failure(is CancellationError) = result { renclave_release_stop_signals() }
         return try result.get()
@@ -54,9 +54,9 @@ final class Workspace {
 
     /// Starts a program whose output goes to `NAME.log`.
     @discardableResult
-    func serve(_ name: String, _ words: [String], environment: [String: String]) throws(CommandFailure) -> Server {
+    func serve(_ name: String, _ words: [String], environment: [String: String]) async throws -> Server {
         let log = try LogFile(folder.file("\(name).log"))
-        let server = Server(name: name, log: log, child: try start(words, environment, log))
+        let server = Server(name: name, log: log, child: try await start(words, environment, log))
         watchdog.watch(server.child.identifier)
         servers.append(server)
         return server
@@ -65,7 +65,7 @@ final class Workspace {
     /// Runs a program to its end, and returns all lines that it has written.
     func finish(_ words: [String], environment: [String: String]) async throws -> (status: CInt, lines: [String]) {
         let log = try LogFile(folder.file("command.log"))
-        let child = try start(words, environment, log)
+        let child = try await start(words, environment, log)
         let status = try await wait(for: "a command to finish") { children.status(of: child) }
         return (status, log.newLines())
     }
@@ -77,9 +77,9 @@ final class Workspace {
         guard renclave_held_signal() == 0 else { throw CancellationError() }
         // In its own process group, its children can be reached too. At a terminal, it couldn't read there.
         let isDetached = !Self.hasTerminal
-        let child = try children.start(
+        let child = try await children.start(
             words, environment: environment, in: ".",
-            renclave_child_setup(input: -1, output: -1, is_detached: isDetached))
+            ChildProcesses.Setup(isDetached: isDetached))
         let target = isDetached ? -child.identifier : child.identifier
         watchdog.watch(target)
         while true {
@@ -132,9 +132,9 @@ final class Workspace {
 
     private func start(
         _ words: [String], _ environment: [String: String], _ log: LogFile
-    ) throws(CommandFailure) -> ChildProcesses.Child {
-        try children.start(
+    ) async throws -> ChildProcesses.Child {
+        try await children.start(
             words, environment: environment, in: folder.path,
-            renclave_child_setup(input: nullDevice, output: log.descriptor, is_detached: true))
+            ChildProcesses.Setup(input: nullDevice, output: log.descriptor))
     }
 }
