@@ -25,7 +25,7 @@ endif
 # Scripts and tests use the distribution's Python, also if another one is first on the PATH. Setup creates the link.
 export PATH := $(CURDIR)/.build/system-python:$(PATH)
 
-.PHONY: help setup setup-to-build setup-debian setup-to-test setup-machine setup-guests setup-to-release
+.PHONY: help help-all setup setup-to-build setup-debian setup-to-test setup-machine setup-guests setup-to-release
 .PHONY: build build-pair build-trial dev-build run trial-key run-vm run-enclave run-host demo sandbox
 .PHONY: docker-build docker-test image archive install uninstall deb docs release test-release test-reproducible
 .PHONY: release-image test-release-image
@@ -35,9 +35,26 @@ export PATH := $(CURDIR)/.build/system-python:$(PATH)
 .PHONY: test-platforms test-debian-12 test-debian-13 test-dockerfile test-deb test-docker test-server test-machine
 .PHONY: test-kubelet test-nitro test-upgrade fuzz fmt lint clippy bench clean
 
-help: ## List the targets (default)
-	@sed -n 's/^\([a-z0-9-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
-	while IFS='|' read -r name text; do printf '  make %-17s %s\n' "$$name" "$$text"; done
+# A target's description follows "##". The groups below say where it is listed.
+COMMON := run sandbox demo build install test check lint fmt clean
+GROUPS := RUNNING BUILDING TESTING SLOW_TESTS TOPIC_TESTS PLATFORM_TESTS RELEASING
+RUNNING := run sandbox demo trial-key run-enclave run-host run-vm
+BUILDING := setup build dev-build install uninstall docker-build docs clean
+TESTING := test test-rest test-all check lint clippy fmt snapshots test-swift test-system
+SLOW_TESTS := test-long test-upgrade fuzz bench
+TOPIC_TESTS := test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-openapi
+TOPIC_TESTS += test-documents docker-test
+PLATFORM_TESTS := test-platforms test-debian-12 test-debian-13 test-dockerfile test-deb test-docker test-kubelet
+PLATFORM_TESTS += test-server test-machine test-nitro
+RELEASING := deb image archive release release-image test-release test-release-image test-reproducible
+describe = for name in $(1); do printf '  make %-18s %s\n' "$$name" \
+	"$$(sed -n "s/^$$name:[^\#]*\#\# //p" $(firstword $(MAKEFILE_LIST)))"; done
+
+help:
+	@$(call describe,$(COMMON) help-all)
+
+help-all: ## List all targets, by topic
+	@$(foreach group,$(GROUPS),printf '\n%s\n' '$(subst _, ,$(group))'; $(call describe,$($(group)));)
 
 setup: ## Install missing tools and libraries, including test dependencies (Debian 12 or 13)
 	@scripts/setup.sh
@@ -117,15 +134,15 @@ snapshots: setup-debian ## Rewrite the tests' expected texts and the generated r
 test-long: setup-debian ## Run the random tests with more cases, for about two hours
 	@scripts/test.sh --long
 
-test-upgrade: FROM = 781091b6
-test-upgrade: SHARED = $(if $(filter 21572bdb,$(FROM)),,test_rolling_upgrade.py test_shared_store.py)
-test-upgrade: setup-to-test dev-build ## Test an upgrade from a release (FROM=781091b6, fafaf9c6 or 21572bdb)
+PREVIOUS_RELEASE := 987fb6d4
+test-upgrade: setup-to-test dev-build ## Test an upgrade from the previous release (RELEASED=FOLDER: its executables)
 ifndef RELEASED
-	@test -d .build/$(FROM) || { mkdir .build/$(FROM) && git archive $(FROM) | tar -x -C .build/$(FROM); }
-	@$(MAKE) --no-print-directory -C .build/$(FROM) dev-build
+	@test -d .build/$(PREVIOUS_RELEASE) || \
+		{ mkdir .build/$(PREVIOUS_RELEASE) && git archive $(PREVIOUS_RELEASE) | tar -x -C .build/$(PREVIOUS_RELEASE); }
+	@$(MAKE) --no-print-directory -C .build/$(PREVIOUS_RELEASE) dev-build
 endif
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" RENCLAVE_RELEASED_BIN_DIR="$(abspath $(or $(RELEASED),.build/$(FROM)/.build/debug))" \
-		$(PYTEST) Tests/System/upgrade/test_*from_$(FROM).py $(addprefix Tests/System/upgrade/,$(SHARED))
+	@RENCLAVE_RELEASED_BIN_DIR="$(abspath $(or $(RELEASED),.build/$(PREVIOUS_RELEASE)/.build/debug))" \
+		RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/upgrade $(ARGS)
 
 test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options for "swift test")
 	@scripts/build.sh --test $(ARGS)
