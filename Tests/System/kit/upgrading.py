@@ -7,9 +7,12 @@ import json
 import os
 import pathlib
 
+from calls import Wallet
 from instances import find_executables, wait_until
 from people import FILE, has_key
 from world import World
+
+STATES = "unfrozen", "frozen", "frozen without an ID"
 
 
 def released():
@@ -52,6 +55,20 @@ def upgrade(world, machine):
     machine.settings["PEERS"] = ",".join(each.url for each in world.machines)
     install(machine, find_executables(), "gateway")
     assert has_key(machine)
+
+
+def stop_signing(world, how):
+    """With the previous release's tool, or with an order that has no ID, as earlier builds have stored them."""
+    if how == "frozen":
+        world.freeze(world.first, world.carol)
+    elif how == "frozen without an ID":
+        route = "/machines/freeze" if hasattr(world.first, "state_file") else "/freeze"
+        Wallet(world.first).call(route, order=world.members.order_without_id(world.members.version), runs=[])
+    wait_until("all agree", lambda: refusals(world) == expected_refusals(how), 0.2)
+
+
+def expected_refusals(how):
+    return {None if how == "unfrozen" else "frozen"}
 
 
 def refusals(world):

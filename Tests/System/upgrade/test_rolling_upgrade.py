@@ -1,15 +1,27 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A rolling upgrade from a release since fafaf9c6, with its real executables."""
+"""A rolling upgrade from the previous release, with its real executables."""
 
 import pytest
 from instances import wait_until
-from upgrading import refusals, released, released_world, resume, upgrade
+from upgrading import STATES, expected_refusals, refusals, released, released_world, resume, stop_signing, upgrade
 
 
 @pytest.fixture
 def world(folder, stack, monkeypatch):
     return released_world(folder, stack, monkeypatch)
+
+
+@pytest.mark.parametrize("state", STATES)
+def test_the_key_is_forwarded_to_each_upgraded_machine_with_its_rules_and_its_freeze(world, old, state):
+    with old():
+        stop_signing(world, state)
+    for machine in reversed(world.machines):
+        upgrade(world, machine)
+        wait_until("all agree", lambda: refusals(world) == expected_refusals(state), 0.2)
+    if state != "unfrozen":
+        resume(world, world.first)
+    world.check()
 
 
 @pytest.mark.parametrize("asked", ["old", "new"])

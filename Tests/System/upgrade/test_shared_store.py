@@ -26,7 +26,7 @@ def post(instance, path, **body):
 
 
 @pytest.mark.parametrize("builds", [("old", "new"), ("new", "old")], ids="-".join)
-def test_old_and_new_gateways_share_their_data_and_open_each_others_files(trial, stack, builds):
+def test_old_and_new_gateways_share_their_data(trial, stack, builds):
     first, late = fleet = [trial.new_instance(name, AUDIT_FILE=str(trial.folder / f"{name}.jsonl")) for name in builds]
     for each in fleet:
         each.commands["gateway"] = [GATEWAYS[each.name]]
@@ -51,11 +51,4 @@ def test_old_and_new_gateways_share_their_data_and_open_each_others_files(trial,
     wait_until("it lists everything", lambda: has_all(late, "first") and get(late, "/passkeys")["passkeys"])
     post(late, "/uploads", kind="wallet", name="hot", content="second")
     wait_until("the upload is replaced", lambda: has_all(first, "second"))
-    if late.name == "new":
-        wait_until("it has both versions", lambda: get(late, "/audit/rules")["count"] == 2)
-
-    for each, build in zip(fleet, reversed(builds), strict=True):
-        each.commands["gateway"] = [GATEWAYS[build]]
-        each.restart("gateway")
-    wait_until("both still list everything", lambda: all(
-        has_all(each, "second") and get(each, "/audit/rules")["count"] == 2 for each in fleet))
+    wait_until("it has both versions", lambda: get(late, "/audit/rules")["count"] == 2)

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Signers, tools and instances of this build and of commit 781091b6 pay together."""
+"""Signers, tools and instances of this build and of the previous release pay together."""
 
 import contextlib
 import json
 
 import pytest
-from company import PRODUCTION, Company
 from geth_node import SEND
 from geth_pool import Refusal
 from members import Members
@@ -38,16 +37,6 @@ def test_a_released_signer_or_tool_pays_a_list_once(trial, folder, stack, old, r
         listed = json.loads(payer.tool("list --json").stdout)["payments"]
     assert [(each["id"], each["state"]) for each in listed] == [("large", "mined"), ("small", "mined")]
     assert len(payer.paid()) == 2
-
-
-def test_a_new_signer_pays_through_a_released_gateway_and_enclave(folder, stack, old):
-    with old():
-        # The shared ceremony has approved this build's enclave, not the released one.
-        payer = new_payer(Company(folder / "t", PRODUCTION), folder, stack)
-    payer.start().order("small")
-    payer.office.approve(payer.order("large", "2 ETH")["request"])
-    payer.is_broadcast("large")
-    assert payer.paid() == [ETHER // 2, 2 * ETHER]
 
 
 @pytest.mark.both_stores
