@@ -19,7 +19,7 @@ package struct SealSeedResult: Codable, Equatable, Sendable {
     package let wanted: WantedApprovals?
     package private(set) var refusal: RefusalMessage?
     package var decision: Decision?
-    /// Whether the phrase is derived from the quorum key. An earlier enclave does not say.
+    /// Whether the phrase is derived from the quorum key.
     package var usesKey: Bool?
 
     package init(_ refusal: RefusalMessage) {

@@ -34,7 +34,6 @@ export function checked({ id, to, amount, chain, note, list, requireApprovals, s
   if (![requireApprovals, sendAgain].every((option) => option === undefined || typeof option === "boolean")) {
     throw new TypeError("requireApprovals and sendAgain must be true or false.");
   }
-  // An older signer then refuses only a call that it can't honor.
   const options = { require_approvals: requireApprovals || undefined, send_again: sendAgain || undefined };
   return { id, to, amount, chain, note, list, ...options };
 }

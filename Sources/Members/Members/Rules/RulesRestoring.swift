@@ -123,7 +123,7 @@ package struct RulesRestoring: Sendable {
             session.reporter.suggest("To see your next step, run: renclave status")
             return freezes
         }
-        let offered = await offers(of: client).filter {
+        let offered = try await offers(of: client).filter {
             $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.rules.version == version
         }
         // An earlier offer may be a forgotten text with the same version.
@@ -154,11 +154,10 @@ package struct RulesRestoring: Sendable {
         RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
     }
 
-    /// The oldest first. An earlier gateway keeps no offers.
-    private func offers(of client: GatewayClient) async -> [ApprovedRules] {
-        let offers = try? await client.call(RulesCalls.offered).read(RulesCalls.offered, from: address) {
+    /// The oldest first.
+    private func offers(of client: GatewayClient) async throws(CommandFailure) -> [ApprovedRules] {
+        try await client.call(RulesCalls.offered).read(RulesCalls.offered, from: address) {
             body throws(RequestError) in try body[RulesCalls.offers].compactMap { try? ApprovedRules($0) }
         }
-        return offers ?? []
     }
 }

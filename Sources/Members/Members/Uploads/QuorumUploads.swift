@@ -75,8 +75,8 @@ extension QuorumFile {
     /// Twelve such files fit into a gateway's room.
     private static let mostWholeBytes = 80_000
 
-    /// What travels as links. The rest is still a quorum file: it has the genesis,
-    /// the present shares, and the manifest that enclaves run until the newest is installed.
+    /// What travels as links. The rest is still a quorum file: it has the genesis, the present shares, and the
+    /// manifest that enclaves run until the newest is installed.
     var linkedManifests: [ApprovedManifest] {
         guard confirmed.count + abandoned.count > 3, upload(without: []).utf8.count > Self.mostWholeBytes else {
             return []

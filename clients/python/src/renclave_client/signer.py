@@ -10,7 +10,6 @@ from typing import Any
 
 from .connection import Connection, with_query
 from .errors import (
-    CannotCancel,
     IdConflict,
     InvalidRequest,
     NotAuthorized,
@@ -256,7 +255,7 @@ def _terms(amount: str, to: str, id: str, note: str | None, chain: str | None, l
 
 
 def _options(**options: bool) -> dict[str, object]:
-    """Those that are set. An older signer then refuses only a call that it can't honor."""
+    """Those that are set."""
     for name, value in options.items():
         if not isinstance(value, bool):
             raise TypeError(f"{name} must be True or False.")
