@@ -80,7 +80,7 @@ package struct SavedTable: Sequence, IteratorProtocol {
         }
         guard let text = String(savedFile: file).map({ Array($0.utf8) }) else {
             throw .failed(
-                "The list isn't text in UTF-8, or in UTF-16 with a byte order mark.",
+                "The list contains a zero byte, or is neither UTF-8 nor UTF-16 with a byte order mark.",
                 hint: "Save it as \"CSV UTF-8\".")
         }
         let opening = String(decoding: text.drop(while: SavedText.isWhiteSpace).prefix(80), as: UTF8.self).lowercased()

@@ -16,7 +16,7 @@ import URLText
 package struct NodeAddress: Sendable {
     package static let rule =
         "must be http:// or https:// followed by a host, with an optional user:password@, port, path and "
-        + "query. Percent-encode special characters in a password"
+        + "query. Percent-encode special characters, such as [, | and %, and @ in a password"
 
     /// They decide how the request and its response are framed.
     private static let ownHeaders: Set<String> = [
