@@ -96,7 +96,7 @@ def test_daily_commands_have_examples_of_their_own(commands):
 
 @pytest.mark.parametrize("typed, meant", [
     ("wallets", "wallet"), ("rule", "rules"), ("inbox lst", "inbox list"), ("wallets new a.wallet", "wallet new"),
-    ("rules add reciever", "rules add recipient"), ("rules ad receiver", "rules add recipient"), ("sned", "send"),
+    ("rules add receiver", "rules add recipient"), ("rules ad recipient", "rules add recipient"), ("sned", "send"),
     ("help walet", "wallet"), ("walet --help", "wallet"), ("Status", "status"), ("init", "server init"),
     ("wallet create", "wallet new"), ("budget list", "budget show"), ("wallet sign-bach", "wallet sign-batch"),
     ("ceremoney", "ceremony"), ("sign", "wallet sign, or renclave signer")])

@@ -7,9 +7,10 @@ import Session
 
 /// The first words of a command line, as far as they name commands.
 struct CommandPath {
-    /// Verbs that people use for one another.
+    /// Words that people use for one another.
     private static let synonyms = [
         ["list", "ls", "show"], ["new", "create", "generate", "add"], ["remove", "rm", "delete"], ["check", "verify"],
+        ["recipient", "receiver"],
     ]
     private static let mostSuggestions = 5
 
