@@ -22,12 +22,9 @@ package struct GatewayLogs {
         fileprivate let file: String
         fileprivate var from: Int
         package let to: Int
-        /// The same for a file and its copies.
+        /// The same for a file and its copies, and in a later listing.
         package let head: String
         fileprivate let copyOf: String?
-
-        /// Recognizes the file in a later listing.
-        package var identity: String { head }
 
         /// The same file from its first line.
         package var whole: Part {
@@ -128,12 +125,12 @@ package struct GatewayLogs {
     package mutating func resume(at offsets: [String: Int]) {
         func resumed(_ part: Part) -> Part {
             var part = part
-            if let offset = offsets[part.identity], offset <= part.to { part.from = offset }
+            if let offset = offsets[part.head], offset <= part.to { part.from = offset }
             return part
         }
         parts = parts.map(resumed)
         for place in copies.indices {
-            copies[place].parts = copies[place].parts.filter { $0.to > offsets[$0.identity] ?? 0 }.map(resumed)
+            copies[place].parts = copies[place].parts.filter { $0.to > offsets[$0.head] ?? 0 }.map(resumed)
         }
     }
 

@@ -69,11 +69,11 @@ package struct LogTail {
     /// Reads the logs of a gateway and its peers, and then what only their copies have.
     package mutating func read(from client: GatewayClient, _ take: Consumer) async throws {
         var logs = try await GatewayLogs(since: 0, at: client)
-        let uncut = logs.parts.filter { $0.to >= position.offsets[$0.identity] ?? 0 }
-        let listed = Set((logs.parts + logs.copies.flatMap(\.parts)).map(\.identity))
+        let uncut = logs.parts.filter { $0.to >= position.offsets[$0.head] ?? 0 }
+        let listed = Set((logs.parts + logs.copies.flatMap(\.parts)).map(\.head))
         var offsets = position.offsets.filter { listed.contains($0.key) }
         logs.resume(at: offsets)
-        var files = logs.parts.map { (part: $0, source: LogPosition.Source.original(file: $0.identity)) }
+        var files = logs.parts.map { (part: $0, source: LogPosition.Source.original(file: $0.head)) }
         for copy in await logs.copiesOfLostLogs() { files += copy.parts.map { ($0, .copy(peer: copy.peer)) } }
         // A later file or a copy can have the key of an earlier line, and an offset can be outdated.
         var flawed: [Int] = []
@@ -84,11 +84,11 @@ package struct LogTail {
             let flaw =
                 flawed.contains(place) ? try await read(file.part.whole, of: &logs, from: file.source, take) : nil
             if case .original = file.source, let flaw { gaps.append(flaw) }
-            if flaw == nil { offsets[file.part.identity] = max(offsets[file.part.identity] ?? 0, file.part.to) }
+            if flaw == nil { offsets[file.part.head] = max(offsets[file.part.head] ?? 0, file.part.to) }
         }
-        for part in logs.parts { offsets[part.identity] = part.to }
+        for part in logs.parts { offsets[part.head] = part.to }
         position.offsets = offsets
-        gaps += position.close(originals: Set(uncut.map(\.identity)))
+        gaps += position.close(originals: Set(uncut.map(\.head)))
         missing = logs.missing.map(\.sentence)
         hasNoLog = files.isEmpty && logs.missing.allSatisfy { $0.silentPeer == nil }
     }

@@ -43,7 +43,6 @@ struct CommandPath {
 
     private var text: String { words.joined(separator: " ") }
     private var name: String { words.last ?? "" }
-    private var spellings: [String] { [name] + command.configuration.aliases }
 
     private var children: [CommandPath] {
         command.configuration.subcommands.map { Self(words: words + [$0.configuration.commandName ?? ""], command: $0) }
@@ -53,7 +52,7 @@ struct CommandPath {
 
     /// The longest path that the arguments spell from here, and the arguments after it.
     private func following(_ arguments: ArraySlice<String>) -> (path: CommandPath, rest: ArraySlice<String>) {
-        guard let word = arguments.first, let child = children.first(where: { $0.spellings.contains(word) }) else {
+        guard let word = arguments.first, let child = children.first(where: { $0.name == word }) else {
             return (self, arguments)
         }
         return child.following(arguments.dropFirst())
@@ -61,17 +60,17 @@ struct CommandPath {
 
     /// The commands that a word may stand for: one whose noun is left out, one that resembles it, else the nearest.
     private func resembling(_ word: String) -> [CommandPath] {
-        if let same = children.first(where: { $0.spellings.contains(word) }) { return [same] }
-        let withoutNoun = children.flatMap(\.descendants).filter { $0.spellings.contains(word) }
+        if let same = children.first(where: { $0.name == word }) { return [same] }
+        let withoutNoun = children.flatMap(\.descendants).filter { $0.name == word }
         let similar = withoutNoun + children.filter { $0.resembles(word) }
         guard similar.isEmpty else { return similar }
-        let nearest = FieldSuggestion.nearest(to: word, among: children.flatMap(\.spellings))
-        return children.filter { child in child.spellings.contains { $0 == nearest } }
+        let nearest = FieldSuggestion.nearest(to: word, among: children.map(\.name))
+        return children.filter { $0.name == nearest }
     }
 
     private func resembles(_ word: String) -> Bool {
         let isCutShort = word.count > 1 && name.hasPrefix(word)
-        let hasSwappedLetters = spellings.contains { $0.sorted() == word.sorted() }
+        let hasSwappedLetters = name.sorted() == word.sorted()
         let isSynonym = Self.synonyms.contains { $0.contains(word) && $0.contains(name) }
         return isCutShort || hasSwappedLetters || isSynonym
     }
