@@ -8,7 +8,7 @@
 /// Makes this process the parent of its orphaned descendants, so that it can stop them.
 void renclave_adopt_orphans(void);
 
-/// A child that has ended, which is left for its owner to collect; 0 if there is none.
+/// The PID of a child that has exited, without reaping it; 0 if there is none.
 pid_t renclave_ended_child(void);
 
 /// From now on, SIGINT, SIGTERM, SIGHUP and SIGQUIT are only recorded, and a closed pipe only makes a write fail.

@@ -30,7 +30,7 @@ final class ChildProcesses {
         let status = Mutex<CInt?>(nil)
     }
 
-    /// The library collects these, so nothing else may wait for them.
+    /// swift-subprocess reaps these, so nothing else may wait for them.
     private var started: [(child: Child, run: Task<Void, Never>)] = []
     /// A shell that has replaced itself with this program may have had children, which aren't ours to stop.
     private let inherited = Set(ChildProcesses.listed())
