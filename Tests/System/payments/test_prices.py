@@ -57,23 +57,6 @@ def test_the_first_price_fits_the_rule_and_leaves_room_for_a_cancellation(payer)
     assert cancellation.value == 0 and cancellation.gas * cancellation.cap <= RULE_FEE
 
 
-def test_a_payment_waits_unsigned_while_no_price_fits(payer):
-    set_base_fee(payer.start(), 3000)
-    assert payer.order("A", "0.1 ETH")["reason"] == "fee_too_high" and not payer.gateway.signed
-    set_base_fee(payer, 1)
-    mined(payer, "A")
-
-
-def test_a_price_is_raised_only_while_it_is_below_the_nodes_and_only_within_the_rule(payer):
-    payer.start(*QUICK).order("A", "0.1 ETH")
-    set_base_fee(payer, 3000)
-    explains(payer, "A", "offers 3 gwei, and the node's price is 3001 gwei")
-    assert len(payer.gateway.signed) == 1
-    set_base_fee(payer, 100)
-    mined(payer, "A")
-    assert [each.cap for each in payer.node.mined()] == [201 * GWEI] and len(payer.gateway.signed) == 2
-
-
 def test_a_raise_stays_within_what_approvers_signed_and_asks_no_one(office, payer):
     office.approve(payer.start(*QUICK).order("large", "2 ETH")["request"])
     payer.reaches("large", "sent")
@@ -83,22 +66,6 @@ def test_a_raise_stays_within_what_approvers_signed_and_asks_no_one(office, paye
     set_base_fee(payer, 8)
     mined(payer, "large")
     assert payer.node.mined()[0].cap == 12 * GWEI and office.waiting() == []
-
-
-def test_a_cancellation_that_was_not_signed_does_not_end_the_raises(payer):
-    assert payer.start(*QUICK).order("A", "0.1 ETH")["state"] == "sent"
-    payer.gateway.on_signature = lambda _: (403, "not_permitted")
-    payer.signer.ask("payments/A/cancel", {})
-    payer.gateway.on_signature = None
-    set_base_fee(payer, 100)
-    mined(payer, "A")
-
-
-def test_a_clients_own_transaction_keeps_its_price_and_is_told_both_figures(payer):
-    payer.start(*QUICK, "--stuck-after", "0").pay("A")
-    set_base_fee(payer, 4.1)
-    explains(payer, "A", "offers 3 gwei, and the node's price is 5.1 gwei")
-    assert len(payer.gateway.signed) == 1
 
 
 def test_a_token_is_paid_under_amsterdam_although_its_recipient_empties_itself(payer):

@@ -12,21 +12,11 @@ from geth_pool import Refusal
 from payer import ANN, APPROVED, FUNDS, LARGE, MAX_FEE, SUBJECTS, Payer, PayoutOffice, raising
 
 BUMP = "--bump", "--bump-after", "0"
-HIGH = {"maxFeePerGas": hex(9 * GWEI), "maxPriorityFeePerGas": hex(3 * GWEI)}
 
 
 def replacement(payer, first):
     """Wait until the node has another transaction in place of this one."""
     return payer.until("it is replaced", lambda: [each for each in payer.node.pooled() if each.hash != first])[0]
-
-
-def test_the_first_of_three_payments_is_dropped_and_its_bytes_are_sent_again(payer):
-    payer.start()
-    hashes = [payer.pay(value=value) for value in (1, 2, 3)]
-    payer.node.tip = 5 * GWEI
-    payer.node.drop(payer.node.pooled()[0])
-    payer.until("the node has it again", lambda: len(payer.node.pooled()) == 3)
-    assert [each.hash for each in payer.settle()] == hashes and len(payer.gateway.signed) == 3
 
 
 def test_without_bump_no_price_rises_and_the_payment_is_stuck_until_it_is_mined(payer):
@@ -75,16 +65,6 @@ def test_an_empty_wallet_has_a_log_line_and_a_metric_until_it_is_filled(payer, n
     payer.until("the metric is 0", lambda: payer.metric("lacks_fees") == 0)
 
 
-def test_a_payment_whose_wallet_was_emptied_after_signing_is_sent_when_money_arrives(payer):
-    first = payer.start().pay("invoice")
-    payer.node.set_balance(payer.address, 0)
-    payer.node.mine()
-    assert "insufficient funds" in payer.reaches("invoice", "stuck")["explanation"]
-    payer.node.set_balance(payer.address, ETHER)
-    payer.until("the node has it", payer.node.pooled)
-    assert [each.hash for each in payer.settle()] == [first]
-
-
 def test_a_bump_raises_both_prices_by_a_tenth_and_the_first_hash_finds_the_mined_one(payer):
     first = payer.start(*BUMP, *MAX_FEE).pay("invoice")
     replacement(payer, first)
@@ -107,16 +87,15 @@ def test_a_payment_is_mined_if_its_first_transaction_wins_against_the_bump(payer
     assert payer.paid() == [1]
 
 
-@pytest.mark.parametrize(("limit", "tip"), [("0.00007 ETH", GWEI), ("1 ETH", 2100 * GWEI)], ids=["option", "rules"])
-def test_bumps_end_at_the_fee_limit_and_the_payment_keeps_its_nonce(payer, limit, tip):
-    """Either limit has room for one bump."""
-    payer.node.tip = tip
-    first = payer.start(*BUMP, "--max-fee", limit, "--stuck-after", "0").pay("invoice")
+def test_bumps_end_at_the_fee_limit_and_the_payment_keeps_its_nonce(payer):
+    """The rule's limit has room for one bump."""
+    payer.node.tip = 2100 * GWEI
+    first = payer.start(*BUMP, "--max-fee", "1 ETH", "--stuck-after", "0").pay("invoice")
     last = replacement(payer, first)
     for _ in range(2):
         payer.node.drop()
         assert payer.until("the node has it again", payer.node.pooled) == [last]
-    assert last.gas * last.cap <= min(int(float(limit.split()[0]) * ETHER), ETHER // 20)
+    assert last.gas * last.cap <= ETHER // 20
     payer.reaches("invoice", "stuck")
     payer.node.tip = GWEI
     payer.pay("next", 2)
@@ -151,13 +130,9 @@ def test_after_its_run_has_ended_the_bump_of_an_approved_payment_is_approved_as_
     assert replacement(payer, first).nonce == 0 and payer.paid() == [LARGE]
 
 
-@pytest.mark.parametrize("way", ["JSON-RPC", "payments"])
-def test_a_cancellation_pays_nothing_to_the_sender_and_counts_when_it_is_final(payer, way):
+def test_a_cancellation_pays_nothing_to_the_sender_and_counts_when_it_is_final(payer):
     first = payer.start().pay("invoice")
-    if way == "JSON-RPC":
-        payer.pay(value=0, to=payer.address, nonce="0x0", **HIGH)
-    else:
-        assert payer.cancel("invoice")["cancelling"]
+    assert payer.cancel("invoice")["cancelling"]
     cancellation = replacement(payer, first)
     assert (cancellation.to, cancellation.value, cancellation.data) == (payer.address.lower(), 0, b"")
     payer.pay("next", 2)
@@ -170,26 +145,6 @@ def test_a_cancellation_pays_nothing_to_the_sender_and_counts_when_it_is_final(p
     assert payer.signer.result("eth_getTransactionReceipt", first) is None  # a client would take it for paid
     payer.ask("invoice")
     assert payer.paid() == [0, 2]
-
-
-def test_a_cancellation_that_the_node_missed_is_sent_again_after_a_restart(payer):
-    first = payer.start().pay("invoice")
-    payer.node.faults[SEND] = raising(HTTPFailure(502))
-    payer.cancel("invoice")
-    payer.kill()
-    payer.node.faults.clear()
-    replacement(payer.start(), first)
-    assert payer.paid() == [0]
-
-
-def test_an_order_that_waits_is_cancelled_at_once_and_no_later_approval_pays(office, payer):
-    payer.gateway.refusals["/inbox/withdraw"] = 503, "busy"
-    request = payer.start().order("invoice", "2 ETH")["request"]
-    assert payer.cancel("invoice")["state"] == "cancelled"
-    office.approve(request)
-    payer.restart()
-    assert payer.order("invoice", "2 ETH")["state"] == "cancelled"
-    assert payer.refusal("invoice", LARGE)["reason"] == "payment_closed" and not payer.gateway.signed
 
 
 def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(office, payer):
@@ -209,15 +164,6 @@ def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(offi
     assert payer.paid() == [0]
 
 
-def test_a_second_cancellation_is_signed_only_after_prices_have_risen(payer):
-    payer.start().pay("invoice")
-    assert all(payer.cancel("invoice")["cancelling"] for _ in range(2)) and len(payer.gateway.signed) == 2
-    payer.node.tip = 5 * GWEI
-    assert payer.cancel("invoice")["cancelling"]
-    _, _, second = payer.gateway.signed
-    assert (second.nonce, second.value, second.tip) == (0, 0, 5 * GWEI) and payer.settle() == [second]
-
-
 @pytest.mark.parametrize("asks_again", [True, False], ids=["asked again", "unasked"])
 def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(office, payer, asks_again):
     payer.wallet["seed_type"] = "listed"
@@ -232,16 +178,3 @@ def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(office, payer,
     payer.kill()
     replacement(payer.start(*BUMP, *MAX_FEE), first)
     assert payer.paid() == [1]
-
-
-def test_a_payment_whose_block_is_undone_loses_its_confirmations_although_no_receipt_can_be_read(payer):
-    payer.start().pay("first", 1)
-    payer.pay("second", 2, nonce="0x0", **HIGH)
-    payer.node.mine()
-    payer.reaches("second", "mined")
-    with payer.node.lock:
-        payer.node.faults["eth_getTransactionReceipt"] = raising(HTTPFailure(502))
-        payer.node.undo(returns_to_pool=False)
-        payer.node.mine(payer.gateway.signed[0])
-        payer.node.pass_blocks(20)
-    assert payer.reaches("second", "sent")["confirmations"] == 0

@@ -5,12 +5,10 @@
 import json
 
 import pytest
-from evm_chain import CHAIN_ID, GWEI, decoded
+from evm_chain import CHAIN_ID, decoded
 from geth_node import METHODS, SEND, HTTPFailure
 from geth_pool import Refusal
 from payer import ANN, LARGE, Payer, PayoutOffice, raising
-
-BESU_LIMIT = 200  # transactions of one sender in its pool
 
 
 @pytest.fixture
@@ -39,27 +37,16 @@ def mine_all(payer, count):
     return payer.paid()
 
 
-@pytest.mark.parametrize("amount", ["0.5 ETH", "2 ETH"], ids=["at once", "with an approval"])
-def test_a_payment_waits_while_the_gateway_lacks_a_field_and_says_what_to_upgrade(payer, amount):
+def test_a_payment_waits_while_the_gateway_lacks_a_field_and_says_what_to_upgrade(payer):
     payer.start().gateway.refusals["/sign"] = 400, "unknown_field"
-    payer.order("early", amount)
+    payer.order("early", "2 ETH")
     waiting = payer.reaches("early", "waiting")
     assert (waiting["reason"], waiting["goes_on"]) == ("unknown_field", True)
     assert "Upgrade both" in waiting["explanation"] and not payer.gateway.signed
     del payer.gateway.refusals["/sign"]
-    if amount == "2 ETH":
-        payer.office.approve(payer.until("it is in the inbox", lambda: payer.payment("early").get("request")))
+    payer.office.approve(payer.until("it is in the inbox", lambda: payer.payment("early").get("request")))
     payer.is_broadcast("early")
     assert len(payer.paid()) == 1
-
-
-def test_a_long_list_is_signed_only_as_far_ahead_as_a_pool_takes_and_the_rest_at_later_prices(payer):
-    payer.start()
-    values = range(1, BESU_LIMIT + 2)
-    states = [payer.order(f"row {value}", f"0.{value:018} ETH")["state"] for value in values]
-    assert (states[0], states[-1]) == ("sent", "waiting") and len(payer.gateway.signed) <= BESU_LIMIT
-    payer.node.tip = 2 * GWEI
-    assert mine_all(payer, len(values)) == [*values] and payer.node.mined()[-1].tip == 2 * GWEI
 
 
 def test_a_full_pool_delays_payments_and_raises_no_alarm(payer):

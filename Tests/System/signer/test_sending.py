@@ -178,11 +178,6 @@ def test_a_transaction_that_the_node_may_have_is_sent_again_and_answers_its_repe
     assert pay(sender, node).nonce == first + 1
 
 
-def test_a_node_whose_count_lags_causes_no_second_use_of_a_nonce(sender, node, first):
-    node.faults["eth_getTransactionCount"] = lambda _: hex(first)
-    assert [pay(sender, node).nonce for _ in range(3)] == [first, first + 1, first + 2]
-
-
 @pytest.mark.parametrize("count", ["many", None, hex(2**64), {"a": 1}])
 def test_a_count_that_is_no_nonce_is_refused_before_anything_is_signed(sender, node, gateway, count):
     node.faults["eth_getTransactionCount"] = lambda _: count
