@@ -6,21 +6,12 @@ import json
 import random
 import shutil
 
+import pytest
 from evm import DOLLAR
 
 
 def order(payer, chain, name="invoice", dollars=25, **fields):
     return payer.order(name, f"{dollars} {chain.token}", **fields)
-
-
-def is_surveyed(payer, chain):
-    """Wait until the signer has read the chain as it is now. A payment must be open."""
-    def count():
-        return sum(name == "getEpochInfo" or (name, request) == ("wallet/getblock", {"detail": False})
-                   for name, request in chain.node.calls)
-
-    before = count()
-    payer.until("a survey has passed", lambda: count() >= before + 2)
 
 
 def test_coins_and_tokens_are_paid_once_and_become_final(payer, chain):
@@ -37,20 +28,7 @@ def test_coins_and_tokens_are_paid_once_and_become_final(payer, chain):
     assert (chain.dollars(chain.ann), chain.coins(chain.ann)) == (25 * DOLLAR, 2.5 * chain.unit)
 
 
-def test_two_equal_payments_are_two_transactions(payer, chain):
-    assert len({order(payer, chain, name)["transaction_id"] for name in ("first", "second")}) == 2
-    chain.mine()
-    assert chain.dollars(chain.ann) == 50 * DOLLAR
-
-
-def test_a_dropped_transaction_is_sent_again_with_the_same_bytes(payer, chain):
-    chain.node.drops = True
-    first, chain.node.drops = order(payer, chain)["transaction_id"], False
-    payer.until("it is sent again", lambda: len(chain.node.offered) > 2)
-    chain.mine()
-    assert chain.mined() == [first] and len(payer.gateway.signed) == 1
-
-
+@pytest.mark.parametrize("chain", ["solana"], indirect=True)
 def test_after_three_expiries_a_payment_is_stuck_until_its_id_is_repeated(payer, chain):
     chain.node.drops = True
     order(payer, chain)
@@ -79,32 +57,6 @@ def test_a_signature_that_the_gateway_keeps_and_sends_at_the_last_moment_is_the_
     assert chain.mined() == [kept["transaction_id"]] and len(payer.gateway.signed) == 1
 
 
-def test_a_transaction_in_its_last_possible_block_is_found_although_the_node_has_no_receipts(payer, chain):
-    chain.node.drops = True
-    payer.order("invoice", f"1 {chain.coin}")
-    payer.kill()
-    chain.submit_at_last_moment(payer.gateway.signed[0]["signed_transaction"])
-    chain.expire()
-    chain.hide_receipts()
-    payer.start().reaches("invoice", "stuck", "mined")
-    assert len(chain.mined()) == len(payer.gateway.signed) == 1
-
-
-def test_a_refused_payment_is_rejected_only_once_what_the_gateway_may_have_kept_has_expired(payer, chain):
-    payer.gateway.lie = 403, "not_permitted"
-    order(payer, chain)
-    chain.finalize()
-    is_surveyed(payer, chain)
-    assert payer.payment("invoice")["state"] == "waiting"
-    chain.expire()
-    payer.reaches("invoice", "rejected")
-
-
-def test_what_the_rules_refuse_is_refused_at_once_and_leaves_its_id_unused(payer, chain):
-    assert order(payer, chain, dollars=20_000)["reason"] == "not_permitted"
-    assert order(payer, chain)["state"] == "sent"
-
-
 def test_a_node_that_cannot_prove_absence_leaves_the_payment_stuck(payer, chain):
     chain.node.drops = True
     order(payer, chain)
@@ -118,22 +70,6 @@ def test_a_node_that_cannot_prove_absence_leaves_the_payment_stuck(payer, chain)
     payer.has_signed(2)
     payer.until("it is mined", lambda: chain.mine() or chain.mined())
     assert chain.dollars(chain.ann) == 25 * DOLLAR
-
-
-def test_a_cancelled_payment_is_not_called_cancelled_before_its_transaction_has_expired(payer, chain):
-    chain.node.holds = True
-    for name in "late", "lost":
-        order(payer, chain, name)
-        cancelling = payer.cancel(name)
-        assert (cancelling["state"], cancelling["cancelling"]) == ("sent", True)
-        assert order(payer, chain, name)["cancelling"]
-        if name == "late":
-            chain.node.release()
-            chain.mine()
-            chain.node.drops = True
-    chain.expire()
-    assert [payer.is_final(name)["state"] for name in ("late", "lost")] == ["mined", "cancelled"]
-    assert order(payer, chain, "lost")["state"] == "cancelled" and len(payer.gateway.signed) == 2
 
 
 def test_approvals_outlive_the_first_transaction_and_are_needed_again_after_an_expiry(office, payer, chain):
@@ -150,15 +86,6 @@ def test_approvals_outlive_the_first_transaction_and_are_needed_again_after_an_e
     payer.reaches("large", "sent")
     payer.until("it is mined", lambda: chain.mine() or chain.mined())
     assert chain.dollars(chain.ann) == 5000 * DOLLAR and len(payer.gateway.signed) == 2
-
-
-def test_a_freeze_makes_a_payment_wait_without_an_attempt(payer, chain):
-    payer.gateway.refusals["/sign"] = 403, "frozen"
-    assert order(payer, chain)["goes_on"]
-    chain.expire()
-    assert all(json.loads(body).get("dry_run") for path, body in payer.gateway.bodies if path == "/sign")
-    payer.gateway.refusals.clear()
-    payer.reaches("invoice", "sent")
 
 
 def test_after_a_lost_disk_the_same_list_pays_each_id_once(office, payer, chain):

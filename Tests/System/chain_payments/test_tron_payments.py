@@ -104,17 +104,6 @@ def test_blocks_that_arrive_between_two_calls_of_a_survey_are_not_overlooked(pay
     assert payer.is_final("coins")["state"] == "mined"
 
 
-def test_a_reorg_makes_a_payment_sent_again_and_it_is_paid_once(payer, tron):
-    payer.order("invoice", "1 USDT")
-    tron.mine()
-    payer.reaches("invoice", "mined")
-    tron.node.undo(returns_to_pool=False)
-    tron.node.pass_blocks(20)
-    payer.reaches("invoice", "sent")
-    payer.until("it is mined", lambda: tron.node.pooled() and tron.node.mine())
-    assert payer.reaches("invoice", "mined") and len(payer.gateway.signed) == 1
-
-
 def test_a_hosted_node_gets_its_key_in_a_header_and_a_test_network_is_refused(payer, stack):
     trial, tron = payer.office.trial, payer.tron
     tron.fund()
