@@ -177,14 +177,16 @@ def bad_transactions():
         "no hexadecimal digits": ("xyz", "bad_encoding"),
         "another owner": (APTOS.transaction(entry("0x1::aptos_account::transfer", FRIEND, 5), sender=FRIEND),
                           "foreign_key"),
-        "a signed transaction": (APTOS.answer(good)["signed_transaction"], "already_signed")}, {
-        "an amount of 9 bytes": replaced(good, amount, "09" + amount[2:] + "01"),
-        "a third argument": APTOS.transaction(entry("0x1::aptos_account::transfer", FRIEND, 5, 6)),
-        "no type": APTOS.transaction(entry("0x1::coin::transfer", FRIEND, 5)),
-        "more amounts than receivers": APTOS.transaction(entry("0x1::aptos_account::batch_transfer", [FRIEND], [5, 6]))}
+        "a signed transaction": (APTOS.answer(good)["signed_transaction"], "already_signed"),
+        "an amount of 9 bytes": (replaced(good, amount, "09" + amount[2:] + "01"), "trailing_bytes"),
+        "a third argument": (APTOS.transaction(entry("0x1::aptos_account::transfer", FRIEND, 5, 6)), bad,
+                             "wrong number of arguments"),
+        "more amounts than receivers": (
+            APTOS.transaction(entry("0x1::aptos_account::batch_transfer", [FRIEND], [5, 6])), bad,
+            "one amount for each recipient")}
 
 
-BAD, MISFITS = bad_transactions()
+BAD = bad_transactions()
 
 
 @pytest.mark.parametrize("name", BAD)
@@ -192,10 +194,9 @@ def test_bad_input_is_refused_by_name(wallet, name):
     refuses(wallet, APTOS, *BAD[name])
 
 
-@pytest.mark.parametrize("name", MISFITS)
-def test_a_transfer_whose_arguments_do_not_fit_is_no_payment(wallet, name):
-    status, answer = wallet.ask("/sign", {"chain": "aptos", "transaction": MISFITS[name], "dry_run": True})
-    assert status == 400 or [each["action"] for each in answer["intent"]["actions"]] == ["unread"]
+def test_a_transfer_of_a_coin_without_its_type_is_unread(wallet):
+    typeless = APTOS.transaction(entry("0x1::coin::transfer", FRIEND, 5))
+    assert [each["action"] for each in actions(wallet, typeless)] == ["unread"]
 
 
 def test_a_transaction_that_is_cut_anywhere_is_refused(wallet):

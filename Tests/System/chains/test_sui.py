@@ -201,8 +201,8 @@ def test_bad_input_is_refused_by_name(wallet, name):
 
 @pytest.mark.parametrize("name", MISFITS)
 def test_a_split_whose_arguments_do_not_fit_is_no_payment(wallet, name):
-    status, answer = wallet.ask("/sign", {"chain": "sui", "transaction": MISFITS[name], "dry_run": True})
-    assert status == 400 or [each["action"] for each in answer["intent"]["actions"]] == ["unread"]
+    answer = wallet.call("/sign", chain="sui", transaction=MISFITS[name], dry_run=True)
+    assert [each["action"] for each in answer["intent"]["actions"]] == ["unread"]
 
 
 def test_a_transaction_that_is_cut_anywhere_is_refused(wallet):
