@@ -24,6 +24,7 @@ static const unsigned char script[] = {
 #embed "Page/phrases.js" suffix(,)
 #embed "Page/text.js" suffix(,)
 #embed "Page/parts.js" suffix(,)
+#embed "Page/redraw.js" suffix(,)
 #embed "Page/gateway.js" suffix(,)
 #embed "Page/authenticator.js" suffix(,)
 #embed "Page/passkey.js" suffix(,)

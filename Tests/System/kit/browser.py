@@ -14,7 +14,6 @@ import urllib.parse
 
 from instances import PATIENCE, Failure, ask, free_port, wait_until
 from needs import find_tool, lacks_tool
-from selenium.common.exceptions import StaleElementReferenceException
 from selenium.webdriver import ActionChains, Chrome, ChromeOptions, ChromeService, Keys
 
 # It resolves only localhost, and calls no service of its makers.
@@ -22,6 +21,8 @@ FLAGS = ["--headless", "--no-sandbox", "--disable-background-networking", "--dis
          "--disable-sync", "--disable-quic", "--no-pings", "--no-proxy-server", "--disable-breakpad",
          "--disable-domain-reliability", "--host-resolver-rules=MAP localhost 127.0.0.1, MAP * ~NOTFOUND",
          "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1280,900"]
+# The page's timers run only in `poll`.
+HOLD_TIMERS = "const heldTimers = []; setInterval = (run) => void heldTimers.push(run);"
 
 
 class Browser:
@@ -31,6 +32,7 @@ class Browser:
         self.driver, self.script = driver, driver.execute_script
         self.command("WebAuthn.enable")
         self.device = self.add_device()
+        self.command("Page.addScriptToEvaluateOnNewDocument", source=HOLD_TIMERS)
 
     def command(self, name, **parameters):
         return self.driver.execute_cdp_cmd(name, parameters)
@@ -86,17 +88,15 @@ class Browser:
 
     def find(self, what):
         self.wait(f"the page has {what}", lambda: self.texts(what))
+        self.notice_changes()
         return self.driver.find_element("css selector", what)
 
-    def click(self, what):
-        """If the page is drawn again before the click, the driver doesn't click, so the new element is looked up."""
-        def has_clicked():
-            with contextlib.suppress(StaleElementReferenceException):
-                self.find(what).click()
-                return True
-            return False
+    def notice_changes(self):
+        """End the moment after a change in which the page ignores clicks on what has moved."""
+        self.script("for (const each of document.getAnimations()) each.finish()")
 
-        self.wait(f"{what} is clicked", has_clicked)
+    def click(self, what):
+        self.find(what).click()
 
     def view(self, name, subject=""):
         """Follow a link to a view. It is loaded again if it is open."""
@@ -140,8 +140,8 @@ class Browser:
         raise Failure(f"the keyboard does not reach {what}")
 
     def poll(self):
-        """What the page's timer does."""
-        self.script("document.dispatchEvent(new Event('visibilitychange'))")
+        """Run the page's timers once."""
+        self.script("for (const run of heldTimers) run()")
 
     def errors(self):
         """Uncaught exceptions and breaches of the policy, since the last call."""

@@ -61,7 +61,7 @@ function bannersOf(overview) {
 
 // What to do is folded, so that banners leave a phone's screen to the view.
 function showBanners(banners) {
-  fill(document.getElementById("banners"), banners.map(([tone, words, advice]) => (advice
+  redraw(document.getElementById("banners"), banners.map(([tone, words, advice]) => (advice
     ? el(`details.notice.${tone}`, el("summary", prose(words)), el("p", prose(advice)))
     : el(`p.notice.${tone}`, prose(words)))));
 }

@@ -28,7 +28,7 @@ const contentOf = (answer) => (view.content ?? JSON.stringify)(answer) + JSON.st
 // Without a label, the button is only its icon.
 function offer(label = "", tone = "") {
   refresh.className = `small ${tone}`;
-  fill(refresh, icon("refresh"), label || el("span.spoken", "Refresh"));
+  redraw(refresh, icon("refresh"), label || el("span.spoken", "Refresh"));
   if (news.textContent !== label) fill(news, label);
 }
 
@@ -56,7 +56,7 @@ function presentBanners() {
 function present(answer) {
   const hadFocus = area.contains(document.activeElement);
   presentBanners();
-  fill(area, view.show(answer, subject));
+  redraw(area, view.show(answer, subject));
   shown = contentOf(answer);
   offer();
   if (hadFocus) title.focus();
@@ -82,7 +82,7 @@ function presentFailure(error) {
   shown = null;
   offer();
   presentBanners();
-  fill(area, failureOf(error));
+  redraw(area, failureOf(error));
   if (hasStopped(error)) {
     freezeLink.hidden = true;
     showCount(0);
@@ -117,7 +117,7 @@ async function update(cause) {
       banners = bannersOf(found);
       isSigningFrozen = isAllFrozen(asObjects(found.instances, 256));
     });
-    const answer = await view.load(overview, subject, cause).finally(() => noted);
+    const answer = await view.load(overview, subject, cause).finally(() => noted.then(fingerLifted));
     if (own !== turn) return;
     if (cause === "asked") present(answer);
     else presentUnasked(answer, cause);

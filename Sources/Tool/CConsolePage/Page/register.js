@@ -177,16 +177,17 @@ function passkeyCard(entry) {
     last = JSON.stringify(standing);
     const hadFocus = card.contains(document.activeElement);
     card.dataset.state = standing.state;
-    fill(card, standingParts(entry, standing));
+    redraw(card, standingParts(entry, standing));
     if (hadFocus) card.querySelector("h2").focus();
   };
   const ask = async () => {
     isBusy = true;
     try {
       const overview = await askOverview();
-      draw(await standingOf(entry, overview));
+      draw(await standingOf(entry, overview).finally(fingerLifted));
       if (card.isConnected) showBanners(bannersOf(overview));
     } catch (error) {
+      await fingerLifted();
       draw({ state: "silent", problem: whyNoAnswer(error) });
     }
     isBusy = false;
