@@ -65,7 +65,7 @@ struct RepricingTests {
 
     @Test("a client's own transaction keeps its price, and is told both figures")
     func clientsOwn() async throws {
-        let signer = try await EVMSigner(stuckAfter: .seconds(20))
+        let signer = try await EVMSigner(maxFee: "0.05 ETH", stuckAfter: .seconds(20))
         try await signer.pay("invoice")
         signer.setBaseFee(4_100_000_000)
         try await signer.wait {
