@@ -124,19 +124,6 @@ def test_empty_blocks_prove_that_a_dropped_payment_of_a_lost_journal_was_not_min
     assert solana.dollars(solana.ann) == DOLLAR
 
 
-def test_a_balancer_whose_backends_have_different_histories_does_not_make_it_pay_twice(payer, solana):
-    payer.order("invoice", "1 USDC")
-    payer.kill()
-    solana.expire()
-    pruned = solana.node.peer()
-    pruned.status_cache_blocks, pruned.pruned_below = 0, pruned.chain.head.slot - 60
-    for method in "getSignatureStatuses", "getSignaturesForAddress":
-        solana.node.faults[method] = lambda parameters, method=method: pruned.honest(method, parameters)
-    assert "is in slot" in payer.start().reaches("invoice", "stuck")["explanation"]
-    solana.node.faults.clear()
-    assert payer.is_final("invoice")["state"] == "mined" and len(payer.gateway.signed) == 1
-
-
 def test_a_node_that_refuses_blocks_leaves_one_payment_stuck_and_holds_up_no_other(payer, solana):
     solana.node.drops, solana.node.faults["getBlock"] = True, raising(RPCError("Not in your plan", -32601))
     payer.order("expired", "1 USDC")

@@ -88,22 +88,6 @@ def test_without_receipts_the_blocks_show_what_is_mined_and_nothing_is_paid_agai
     assert payer.is_final("token")["state"] == "mined" and len(payer.gateway.signed) == 2
 
 
-def test_blocks_that_arrive_between_two_calls_of_a_survey_are_not_overlooked(payer, tron):
-    node = tron.node
-    node.has_history = False
-    payer.order("coins", "1 TRX")
-
-    def before_new_blocks(request):
-        del node.faults["wallet/getblock"]
-        head = node.honest("wallet/getblock", request)
-        tron.mine()
-        tron.expire()
-        return head
-
-    node.faults["wallet/getblock"] = before_new_blocks
-    assert payer.is_final("coins")["state"] == "mined"
-
-
 def test_a_hosted_node_gets_its_key_in_a_header_and_a_test_network_is_refused(payer, stack):
     trial, tron = payer.office.trial, payer.tron
     tron.fund()

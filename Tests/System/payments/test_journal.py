@@ -186,18 +186,6 @@ def test_after_a_reset_payments_without_an_id_go_on(payer):
     assert payer.paid() == [3]
 
 
-def test_a_node_that_lags_behind_final_blocks_gets_no_nonce_used_twice(payer):
-    payer.start().pay("invoice")
-    payer.settle()
-    payer.is_confirmed("invoice", FINALITY + 1)
-    payer.node.lag = lambda: FINALITY + 1
-    payer.ask("next", 2)
-    payer.node.lag = lambda: 0
-    payer.until("it is sent, without an operator", lambda: "result" in payer.ask("next", 2))
-    payer.until("the node has it", payer.node.pooled)
-    assert payer.paid() == [1, 2]
-
-
 def test_a_chain_that_is_ahead_of_the_journal_stops_new_ids_until_an_operator_confirms(payer):
     first = payer.start().hide_log().pay("invoice")
     elsewhere = payer.signer.result("eth_signTransaction", {

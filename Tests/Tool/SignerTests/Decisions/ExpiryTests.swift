@@ -4,6 +4,7 @@
 import Testing
 import TextFormats
 
+@testable import NodeCache
 @testable import PaymentEngine
 @testable import SignerAPI
 
@@ -71,6 +72,36 @@ struct ExpiryTests {
         try await signer.wait(until: "invoice", is: .mined)
         #expect(signer.paid == [3] && signer.gateway.signed.count == 1)
     }
+
+    @Test("on Tron, blocks that arrive between two calls of a survey are not overlooked", arguments: 1...4)
+    func blocksDuringSurvey(afterCall call: Int) async throws {
+        let signer = try await ExpiringSigner<SimulatedTron>()
+        signer.node.faults.hasReceipts = false
+        try await signer.order("coins", of: 1)
+        let last = signer.node.callCount + call
+        signer.node.beforeCall = { [weak signer] in
+            guard let signer, signer.node.callCount == last + 1 else { return }
+            // The first of them has the payment, and its transaction has expired before the finalized one.
+            signer.makeBlocks(until: signer.now.adding(.seconds(200)))
+        }
+        try await signer.wait { try signer.payment("coins").isFinal }
+        #expect(try signer.payment("coins").state == .mined)
+        #expect(signer.paid == [1] && signer.gateway.signed.count == 1)
+    }
+
+    @Test("on Solana, a balancer whose backends have different histories doesn't make it pay twice")
+    func balancer() async throws {
+        let signer = try await ExpiringSigner<SimulatedSolana>()
+        try await signer.order("invoice", of: 3)
+        signer.kill()
+        try await signer.wait { signer.hasExpired(signer.gateway.signed[0]) }
+        (signer.node.faults.hasReceipts, signer.node.faults.hasHistories) = (false, false)
+        try await signer.start()
+        #expect(try await signer.wait(until: "invoice", is: .stuck).explains("is in slot"))
+        signer.node.faults = SimulatedNode.Faults()
+        try await signer.wait { try signer.payment("invoice").isFinal }
+        #expect(try signer.payment("invoice").state == .mined && signer.gateway.signed.count == 1)
+    }
 }
 
 /// On Solana or Tron, whose blocks come as time passes. The amount 3 is a token's, and 1 is the coin's.
@@ -92,8 +123,10 @@ private final class ExpiringSigner<World: SimulatedWorld>: ScriptedSigner<World>
         try await start()
     }
 
-    override func makeDueBlocks() {
-        while case let time = chain.head.time + pace.milliseconds, time <= now.milliseconds {
+    override func makeDueBlocks() { makeBlocks(until: now) }
+
+    func makeBlocks(until end: Moment) {
+        while case let time = chain.head.time + pace.milliseconds, time <= end.milliseconds {
             let isLastChance = latecomer?.canFollow(chain.head.number + 1, at: time) == false
             chain.mine(atMost: .max, direct: isLastChance ? [latecomer.take()].compactMap(\.self) : [], at: time)
         }
@@ -101,7 +134,7 @@ private final class ExpiringSigner<World: SimulatedWorld>: ScriptedSigner<World>
     }
 
     /// Whether finalized blocks prove that it can't be mined any more.
-    private func hasExpired(_ transaction: ChainTransaction) -> Bool {
+    func hasExpired(_ transaction: ChainTransaction) -> Bool {
         !transaction.canFollow(chain.blocks[Int(chain.finalized)])
     }
 

@@ -43,6 +43,19 @@ struct NonceTests {
         #expect(signer.gateway.signed.map(\.nonce) == [0, 1, 2] && signer.paid == [1, 1, 1])
     }
 
+    @Test("a node that lags behind final blocks gets no nonce used twice, and no operator is needed afterwards")
+    func behindFinalBlocks() async throws {
+        let signer = try await EVMSigner()
+        try await signer.pay("invoice")
+        try await signer.settle()
+        try #require(signer.payment("invoice").isFinal)
+        signer.rpc.reportedCount = { _ in 0 }
+        #expect(try await signer.refusal("next", value: 2).reason == "needs_confirmation")
+        signer.rpc.reportedCount = { _ in nil }
+        try await signer.pay("next", value: 2)
+        #expect(try await signer.settle() == [1, 2])
+    }
+
     @Test("behind a node that hides its pool, a payment waits for no block")
     func noBlock() async throws {
         let signer = try await EVMSigner()
