@@ -141,7 +141,7 @@ FAULTS_IN_SCRIPTS = {
             "EVMFamily+Outcomes", "book.hasAttempt(.unexplained, in: $0)", "!book.hasAttempt(.open, in: $0)")},
     "freedSuspect": {
         "a suspicion holds up lower nonces": ("NonceLedger", "nonce < lowestSuspect", "false"),
-        "a suspicion lets every ID pass": ("Engine+Paying", "order.id != nil && !isExempt", "false")},
+        "a suspicion lets every ID pass": ("Engine+Paying", "order.variant.hasID && !isExempt", "false")},
     "unloggedSuspect": {
         "a suspicion lets lower nonces pass without the audit log": (
             "NonceLedger", "isLogged($0, in: book)", "true")},

@@ -24,8 +24,7 @@ package protocol ChainFamily: ChainTypes {
     /// What a node says about the open slots.
     associatedtype Survey: Sendable
 
-    /// True if transactions expire, and false if they conflict by a nonce. Then each refused request for a signature
-    /// delays its payment until the expiry, and nothing can replace or cancel a transaction.
+    /// True if transactions expire, and false if they conflict by a nonce. ``SlotEnding`` says what follows from that.
     static var transactionsExpire: Bool { get }
     /// The longest pause between two surveys while mined transactions become final.
     static var finalityPause: Duration { get }
@@ -112,6 +111,8 @@ package struct Draft<Chain: ChainTypes>: Sendable {
     var fallbacks: [Chain.Transaction] = []
     /// How many dearer transactions the rules have refused.
     var refusedFees = 0
+
+    var hasFlexibleApprovals: Bool { maxFee != nil }
 
     /// nil if it has no fallback.
     var cheaper: Draft? {

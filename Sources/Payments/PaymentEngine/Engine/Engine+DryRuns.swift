@@ -26,7 +26,7 @@ extension Engine {
     }
 
     mutating func dryRun(_ order: SignatureOrder<Family>, asking question: Job<Family>.Question) {
-        job.stage = .dryRun(question)
+        job.awaitDryRun(asking: question)
         perform(.dryRun(order))
     }
 
@@ -35,7 +35,7 @@ extension Engine {
         switch question {
         case .outage: try outageChecked(result)
         case .lastRequest(let key): try lastRequestChecked(result, of: key)
-        case .draft(let draft): try draftChecked(result, draft)
+        case .draft(let draft, let variant): try draftChecked(result, draft, variant)
         case .opening(let signing): try openingEnded(result, signing)
         case .replacement(let signing): try replacementChecked(result, signing)
         case .newPrice(let signing): try newPriceChecked(result, signing)
@@ -49,51 +49,50 @@ extension Engine {
         case .success(.wouldSign), .success(.needsApprovals): noteFreeze(false)
         }
         if let key = job.key { lastRequests[key]?.hasMetOutage = false }
-        job.stage = .ready(.needsQuote(nil))
+        job.proceedToQuote(with: nil)
     }
 
     private mutating func lastRequestChecked(
         _ result: Result<DryRun, SignerError>, of key: PaymentKey
     ) throws(SignerError) {
         switch try outcome(of: result, for: key) {
-        case .outdated: job.stage = .ready(.checkedForDrops)
+        case .outdated: job.checkLastRequestAgain()
         case .stillInInbox(let entry): endAsStillWaiting(key, entry)
         case .refused(let error):
             // That transaction has an earlier fee, which may have fallen since.
             let mayPass = error.setback == .declined || error.isOf(.feeTooHigh)
             guard mayPass, job.order != nil, lastRequests[key] != nil else { throw error }
-            job.stage = .ready(.needsQuote(nil))
+            job.proceedToQuote(with: nil)
         case .cleared(let route):
-            // A refused attempt would have to expire before the next one. And only a dry run of the new transaction
-            // tells a high fee from a refusal for good.
-            let needsDryRun = Family.transactionsExpire || job.order?.continues == true
-            job.stage = .ready(.needsQuote(needsDryRun ? nil : Job.Clearance(route: route)))
+            let needsDryRun = job.order?.variant.needsDryRunOfEachTransaction == true
+            job.proceedToQuote(with: needsDryRun ? nil : Job.Clearance(route: route))
         }
     }
 
     private mutating func draftChecked(
-        _ result: Result<DryRun, SignerError>, _ draft: Draft<Family>
+        _ result: Result<DryRun, SignerError>, _ draft: Draft<Family>, _ variant: OrderVariant
     ) throws(SignerError) {
         switch try outcome(of: result, for: job.key) {
-        case .outdated: job.stage = .ready(.drafted(draft))
-        case .cleared(let route): job.stage = .ready(.cleared(draft, route))
+        case .outdated: job.proceedToDryRun(of: draft)
+        case .cleared(let route): job.clear(draft, route)
         case .stillInInbox(let entry):
-            // With nonces, a client's repeat gets the refusal itself, which has more details.
-            let isEnough = Family.transactionsExpire || job.call == nil && draft.maxFee != nil
-            guard isEnough, let key = job.key else { return job.stage = .ready(.cleared(draft, .toInbox)) }
+            guard variant.acceptsInboxEntryAsResult(for: draft), let key = job.key else {
+                return job.clear(draft, .toInbox)
+            }
             endAsStillWaiting(key, entry)
         case .refused(let error):
-            if error.isOfLimit, let cheaper = draft.cheaper { return job.stage = .ready(.drafted(cheaper)) }
-            guard case .success = result, needsRealRefusal(after: error) else { throw error }
-            job.stage = .ready(.cleared(draft, .toSignature))
+            if error.isOfLimit, let cheaper = draft.cheaper { return job.proceedToDryRun(of: cheaper) }
+            guard case .success = result, needsRealRefusal(after: error, variant) else { throw error }
+            job.clear(draft, .toSignature)
         }
     }
 
     /// With nonces, a refused attempt delays nothing else, and its refusal has more details than a dry run's.
-    private func needsRealRefusal(after error: SignerError) -> Bool {
-        let isFollowUp = job.call == nil && activePayment?.refusal?.request != nil && error.setback == .declined
+    private func needsRealRefusal(after error: SignerError, _ variant: OrderVariant) -> Bool {
+        guard !variant.slots.refusalDelaysPayment else { return false }
+        let isFollowUp = variant.isOwnRetry && activePayment?.refusal?.request != nil && error.setback == .declined
         let isOwnVerdict = error.circumstance == .passingCondition || error.circumstance == .noApprovers
-        return !Family.transactionsExpire && error.setback != .outage && !isOwnVerdict && !isFollowUp
+        return error.setback != .outage && !isOwnVerdict && !isFollowUp
     }
 
     /// New flexible approvals could pay once more, in another slot. So a replacement is flexible only while the
@@ -155,7 +154,7 @@ extension Engine {
         do {
             run = try result.get()
         } catch {
-            let isFeeTooHigh = error.refusal?.isOfMaxFee == true && job.order?.continues == true
+            let isFeeTooHigh = error.refusal?.isOfMaxFee == true && job.isContinuedBySigner
             return .refused(isFeeTooHigh ? .aboveMaxFee : error)
         }
         let wasHeld = requiresApprovals
@@ -177,7 +176,7 @@ extension Engine {
 
     /// A client's repeat can hold a payment, or make it continue by itself again.
     private func changesPayment(_ payment: Payment<Family>) -> Bool {
-        guard let order = job.order, order.continues else { return false }
+        guard let order = job.order, order.variant.signerContinues else { return false }
         return !payment.continues(as: settings.caller) || requiresApprovals && !payment.review.requiresApprovals
     }
 
@@ -206,7 +205,7 @@ extension Engine {
         try review(result, (try? result.get())?.rejections ?? Rejections(), of: signing)
         switch result.map(verdict(in:)) {
         case .success(.refused(let error)), .failure(let error): throw error
-        case .success(.wouldSign), .success(.needsApprovals): job.stage = .ready(.cleared(signing.draft, .toSignature))
+        case .success(.wouldSign), .success(.needsApprovals): job.clear(signing.draft, .toSignature)
         }
     }
 }

@@ -30,7 +30,7 @@ extension Engine {
 
     mutating func readLog(before signing: Job<Family>.Signing, offering position: String?) throws(SignerError) {
         guard job.readingCount < Self.mostReadingsOfJob else { throw .overtaken }
-        job.stage = .readingLog(signing, since: now)
+        job.awaitLog(before: signing, at: now)
         noteReading(offering: position)
     }
 
@@ -44,7 +44,7 @@ extension Engine {
         let hasPosition = standing.endReading(failed: report.failure != nil, at: now)
         take(report)
         guard !standing.wantsReading, let active = jobs.first else { return }
-        if case .ready(let progress) = active.stage { job.stage = .ready(progress.withoutDraft) }
+        job.discardDraft()
         guard case .readingLog(let signing, let start) = active.stage else { return }
         // Later, its fee, its expiry and its screening may be out of date.
         let isUnchanged = active.importCount == importCount && !now.hasReached(start.adding(.seconds(2)))
@@ -54,9 +54,7 @@ extension Engine {
             }
             if let start = signing.requested { engine.updateReview { $0.endRequest(begunAt: start, waitingAs: nil) } }
             guard hasPosition else { throw .unreadableLog(report.failure ?? "") }
-            // The payment may be paid already, or its slot may be taken.
-            engine.job.quote = .missing
-            engine.job.stage = .ready(.new)
+            engine.job.startOver()
         }
     }
 
@@ -102,7 +100,7 @@ extension Engine {
     private mutating func stopWaitingPayments(as end: End) {
         for payment in book.payments.values {
             // Once its transaction has expired, it must not be rebuilt by itself either.
-            if Family.transactionsExpire, case .sent = payment.state, case .sending = payment.phase {
+            if Family.slots.rebuildsSentPayments, case .sent = payment.state, case .sending = payment.phase {
                 book.update(payment.key) { $0.stopSending() }
             }
             guard case .waiting(let own, let continues) = payment.phase else { continue }

@@ -13,7 +13,8 @@ extension Engine {
     static var longestWait: Duration { .seconds(3 * 24 * 3600) }
 
     mutating func submit(
-        _ order: Order<Family>, after earlier: Payment<Family>?, _ retry: EngineRequest<Family>.Retry, from call: CallID
+        _ order: ClassifiedOrder<Family>, after earlier: Payment<Family>?, _ retry: EngineRequest<Family>.Retry,
+        from call: CallID
     ) {
         if let earlier { lookUp(earlier) }
         let earlier = earlier.flatMap { book[$0.key] }
@@ -23,14 +24,14 @@ extension Engine {
         enqueue(.pay(order, retry), from: call)
         // A quote takes time, so that of a plain new payment is fetched while earlier jobs run.
         let isPlain =
-            order.id == nil
-            ? book.paymentsWithoutID(effect: order.effect).allSatisfy { $0.firstTransaction != nil } : earlier == nil
-        guard isPlain, Family.slot(namedIn: order.transfer) == nil, !mustQueue(order, from: call) else { return }
+            order.variant.hasID
+            ? earlier == nil
+            : book.paymentsWithoutID(effect: order.terms.effect).allSatisfy { $0.firstTransaction != nil }
+        guard isPlain, order.variant.signerChoosesSlot, !mustQueue(order.variant) else { return }
         // A job that leaves the queue to be screened would miss its quote.
         guard !settings.screens else { return }
-        // Further back, it would be too old by its turn.
-        guard !Family.transactionsExpire || jobs.count <= 8 else { return }
-        requestQuote(for: .pay(order, earlier: nil, age: retry.age), at: jobs.count - 1)
+        guard order.variant.slots.quoteLasts(forJobs: jobs.count) else { return }
+        requestQuote(for: .pay(order.terms, earlier: nil, age: retry.age), at: jobs.count - 1)
     }
 
     mutating func enqueueOwnJob() {
@@ -44,9 +45,7 @@ extension Engine {
             guard let payment = book[key], payment.continues(as: settings.caller), settings.owns(payment),
                 let transfer = payment.transfer
             else { continue }
-            let order = Order<Family>(
-                id: payment.id, note: payment.note, transfer: transfer, effect: payment.effect,
-                summary: payment.summary, continues: true)
+            let order = ClassifiedOrder(retrying: payment, transfer)
             return enqueue(.pay(order, .init(awaitsApprovals: true)), from: nil, hint: schedule.takeHint(for: key))
         }
     }
@@ -55,7 +54,7 @@ extension Engine {
 
     /// Does the order's next step.
     mutating func pay(
-        _ order: Order<Family>, _ retry: EngineRequest<Family>.Retry, _ progress: Job<Family>.Progress
+        _ order: ClassifiedOrder<Family>, _ retry: EngineRequest<Family>.Retry, _ progress: Job<Family>.Progress
     ) throws(SignerError) {
         guard !job.hasClientLeft else { throw .clientLeft }
         job.key = earlierPayment(of: order)?.key
@@ -71,19 +70,20 @@ extension Engine {
         case .deny(let reason): throw recordDenial(of: order, for: reason)
         case .replace(let payment): try replace(payment, as: order)
         case .detectDrops(let slots):
-            job.stage = .detectingDrops
+            job.awaitDropDetection()
             rebroadcast(slots, onlyIfDropped: true)
         case .repeatDryRun(let request, let question): dryRun(request, asking: question)
         case .queue: queue(order)
-        case .screen: startScreening(of: order, then: progress.withoutDraft)
+        case .screen: startScreening(of: order)
         case .quote(let clearance):
-            job.stage = .ready(.needsQuote(clearance))
-            guard let quote = try quote(for: .pay(order, earlier: earlier, age: retry.age)) else { return }
-            job.stage = .ready(.quoted(quote, clearance))
+            job.proceedToQuote(with: clearance)
+            guard let quote = try quote(for: .pay(order.terms, earlier: earlier, age: retry.age)) else { return }
+            job.proceedToBuild(from: quote, with: clearance)
         case .build(let quote, let clearance): try build(order, retry, from: quote, clearance)
         case .dryRun(let draft):
-            let payment = (earlier ?? blankPayment(for: order)).accepting(order)
-            dryRun(payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee), asking: .draft(draft))
+            let payment = (earlier ?? blankPayment(for: order)).accepting(order.terms)
+            let request = payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)
+            dryRun(request, asking: .draft(draft, order.variant))
         case .askPeople(let draft):
             let (signing, payment) = try beginRequest(for: draft, of: order)
             openRequest(signing, of: payment)
@@ -94,32 +94,33 @@ extension Engine {
     }
 
     private mutating func build(
-        _ order: Order<Family>, _ retry: EngineRequest<Family>.Retry, from quote: Family.Quote,
+        _ order: ClassifiedOrder<Family>, _ retry: EngineRequest<Family>.Retry, from quote: Family.Quote,
         _ clearance: Job<Family>.Clearance?
     ) throws(SignerError) {
         let earlier = activePayment
         try requireMatchingChain(for: order)
-        let goal = Goal.pay(order, earlier: earlier, age: retry.age)
+        let goal = Goal.pay(order.terms, earlier: earlier, age: retry.age)
         guard var draft = try family.build(goal, from: quote, in: book, at: now) else { return giveUp(earlier) }
         while draft.refusedFees < clearance?.refusedFees ?? 0, let cheaper = draft.cheaper { draft = cheaper }
-        if order.id != nil, isLeftToOtherJournal(draft.slot) { throw .slotTaken }
-        if retry.awaitsApprovals, job.call != nil, let earlier, earlier.maxFee == nil {
+        if order.variant.hasID, isLeftToOtherJournal(draft.slot) { throw .slotTaken }
+        if retry.awaitsApprovals, order.variant.isFromClient, let earlier, earlier.maxFee == nil {
             guard earlier.attempts.last?.slot == draft.slot else { throw .approvalsOvertaken }
         }
         // A dry run meets most refusals without making an attempt, and shows what people have decided.
-        let review = (earlier ?? blankPayment(for: order)).accepting(order).review
-        let needsDryRun = clearance == nil && (order.waitsWithoutAttempt(draft) || review.needsInbox)
-        job.stage = .ready(needsDryRun ? .drafted(draft) : .cleared(draft, clearance?.route ?? .toSignature))
+        let review = (earlier ?? blankPayment(for: order)).accepting(order.terms).review
+        let needsDryRun = clearance == nil && (order.variant.waitsWithoutAttempt(draft) || review.needsInbox)
+        if needsDryRun { return job.proceedToDryRun(of: draft) }
+        job.clear(draft, clearance?.route ?? .toSignature)
     }
 
-    private func requireMatchingChain(for order: Order<Family>) throws(SignerError) {
+    private func requireMatchingChain(for order: ClassifiedOrder<Family>) throws(SignerError) {
         let isExempt = activePayment.map { family.precedesUnknownTransactions($0, in: book) } ?? false
-        try family.requireMatchingChain(forID: order.id != nil && !isExempt)
+        try family.requireMatchingChain(forID: order.variant.hasID && !isExempt)
     }
 
     /// - Returns: the payment as the journal must have it before the request leaves.
     private mutating func beginRequest(
-        for draft: Draft<Family>, of order: Order<Family>
+        for draft: Draft<Family>, of order: ClassifiedOrder<Family>
     ) throws(SignerError) -> (Job<Family>.Signing, Payment<Family>) {
         // A survey can have ended since the draft was built.
         try requireMatchingChain(for: order)
@@ -127,32 +128,35 @@ extension Engine {
         var payment = earlier ?? newPayment(for: order)
         // If the signer crashes now, a first `POST payments` has had no response, so it is not continued.
         payment.wait(
-            for: order, payment.refusal, continues: payment.continues(as: settings.caller), as: settings.caller, at: now
+            for: order.terms, payment.refusal, continues: payment.continues(as: settings.caller), as: settings.caller,
+            at: now
         )
-        // Most repeats of a refused payment are refused again, and clients must get no events for those.
-        if let earlier, case .rejected = earlier.phase, !Family.transactionsExpire { payment.phase = earlier.phase }
+        if let earlier, case .rejected = earlier.phase, order.variant.staysRejectedUntilSigned {
+            payment.phase = earlier.phase
+        }
         payment.maxFee = draft.maxFee
-        payment.followsPrices = order.continues && !Family.transactionsExpire
-        if order.id != nil { payment.review.beginRequest(at: now) }
+        payment.followsPrices = order.variant.followsPrices
+        if order.variant.hasID { payment.review.beginRequest(at: now) }
         return (Job.Signing(key: payment.key, draft: draft, phaseBefore: payment.phase, requested: now), payment)
     }
 
     /// The payment that ``newPayment(for:)`` would make.
-    func blankPayment(for order: Order<Family>) -> Payment<Family> {
+    func blankPayment(for order: ClassifiedOrder<Family>) -> Payment<Family> {
         Payment(
-            key: book.nextKey, id: order.id, effect: order.effect, created: now, note: order.note,
-            summary: order.summary, phase: .waiting(nil, continues: false), since: now, needsScreening: settings.screens
+            key: book.nextKey, id: order.terms.id, effect: order.terms.effect, created: now, note: order.terms.note,
+            summary: order.terms.summary, phase: .waiting(nil, continues: false), since: now,
+            needsScreening: settings.screens
         )
     }
 
-    mutating func newPayment(for order: Order<Family>) -> Payment<Family> {
+    mutating func newPayment(for order: ClassifiedOrder<Family>) -> Payment<Family> {
         let payment = blankPayment(for: order)
         job.key = book.newKey()
         return payment
     }
 
-    private mutating func queue(_ order: Order<Family>) {
-        guard order.continues else { return endUnsigned(order, after: .queued) }
+    private mutating func queue(_ order: ClassifiedOrder<Family>) {
+        guard order.variant.signerContinues else { return endUnsigned(order, after: .queued) }
         schedule.enqueue(record(.queued, for: order, continues: true).key)
         finish(.success(.recorded))
     }
@@ -160,15 +164,17 @@ extension Engine {
     // MARK: Orders that are not signed
 
     /// Ends the job of an order whose payment has no signature.
-    mutating func endUnsigned(_ order: Order<Family>, after error: SignerError) {
+    mutating func endUnsigned(_ order: ClassifiedOrder<Family>, after error: SignerError) {
         let earlier = activePayment
         let isInInbox = earlier?.refusal?.request != nil && earlier?.state.name == .waiting
         let setback = error.setback
         // A hold that no rule can honor must not end a payment that would continue without it.
-        if error.circumstance == .noApprovers, job.call != nil, earlier?.continues(as: settings.caller) == true {
+        if error.circumstance == .noApprovers, order.variant.isFromClient,
+            earlier?.continues(as: settings.caller) == true
+        {
             return finish(.failure(error))
         }
-        if setback.rejects(isInInbox: isInInbox, hasID: order.id != nil) {
+        if setback.rejects(isInInbox: isInInbox, hasID: order.variant.hasID) {
             if let earlier {
                 if isInInbox, error.reason != Reason.rejected.rawValue { withdrawRequests(of: earlier.key) }
                 book.update(earlier.key) { $0.phase = .rejected(Refusal(error, after: nil)) }
@@ -178,7 +184,7 @@ extension Engine {
             let mustExpire = earlier?.attempts.contains { $0.expires && $0.status.isWatched } ?? false
             return finish(mustExpire ? .success(.recorded) : .failure(error))
         }
-        let isAccepted = order.continues && (setback.passesByItself || isInInbox)
+        let isAccepted = order.variant.signerContinues && (setback.passesByItself || isInInbox)
         let continues = isAccepted || earlier?.continues(as: settings.caller) == true
         // An order that failed before its first attempt leaves its id unused.
         guard earlier != nil || continues else { return finish(.failure(error)) }
@@ -194,10 +200,12 @@ extension Engine {
             }
             schedule.retry(payment, after: setback, isCostly: job.hasAskedNode, at: now)
         }
-        finish(order.continues && continues ? .success(.recorded) : .failure(error))
+        finish(order.variant.signerContinues && continues ? .success(.recorded) : .failure(error))
     }
 
-    private mutating func record(_ error: SignerError, for order: Order<Family>, continues: Bool) -> Payment<Family> {
+    private mutating func record(
+        _ error: SignerError, for order: ClassifiedOrder<Family>, continues: Bool
+    ) -> Payment<Family> {
         let earlier = activePayment
         var payment = earlier ?? newPayment(for: order)
         var refusal = Refusal(error, after: payment.refusal)
@@ -208,9 +216,9 @@ extension Engine {
         // A retry that its client abandoned says nothing new about why the payment waits.
         let isAbandoned = job.hasClientLeft && error.reason == Reason.requestTimeout.rawValue
         if isAbandoned, case .waiting(let known?, _) = payment.phase { refusal = known }
-        payment.wait(for: order, refusal, continues: continues, as: settings.caller, at: now)
+        payment.wait(for: order.terms, refusal, continues: continues, as: settings.caller, at: now)
         // Most retries end as the one before, and need no write.
-        if payment.phase != earlier?.phase || job.call != nil { book.save(payment) }
+        if payment.phase != earlier?.phase || order.variant.isFromClient { book.save(payment) }
         return payment
     }
 

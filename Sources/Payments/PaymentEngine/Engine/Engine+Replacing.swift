@@ -11,12 +11,12 @@ extension Engine {
     // MARK: By a client that names the slot
 
     /// The sent payment that an order repeats, bumps or cancels; nil if the order is a payment of its own.
-    func paymentReplaced(by order: Order<Family>) throws(SignerError) -> Payment<Family>? {
-        guard let slot = Family.slot(namedIn: order.transfer) else { return nil }
+    func paymentReplaced(by order: ClassifiedOrder<Family>) throws(SignerError) -> Payment<Family>? {
+        guard let slot = order.variant.namedSlot else { return nil }
         let sent = book.occupants(of: slot).filter(\.attempt.isSent).compactMap { book[$0.key] }
-        let cancelled = order.id == nil && family.isCancellation(order.transfer) ? sent.last : nil
-        guard let replaced = sent.last(where: { $0.effect == order.effect }) ?? cancelled else { return nil }
-        guard order.id == nil else {
+        let cancelled = !order.variant.hasID && family.isCancellation(order.terms.transfer) ? sent.last : nil
+        guard let replaced = sent.last(where: { $0.effect == order.terms.effect }) ?? cancelled else { return nil }
+        guard !order.variant.hasID else {
             // One transaction would count for both.
             throw SignerError(
                 .idConflict, "An identical payment without this ID is already using nonce \(slot).",
@@ -25,12 +25,12 @@ extension Engine {
         return replaced
     }
 
-    mutating func replace(_ payment: Payment<Family>, as order: Order<Family>) throws(SignerError) {
+    mutating func replace(_ payment: Payment<Family>, as order: ClassifiedOrder<Family>) throws(SignerError) {
         job.key = payment.key
-        if case .mined(let receipt) = payment.state, payment.effect == order.effect {
+        if case .mined(let receipt) = payment.state, payment.effect == order.terms.effect {
             return finish(.success(.transaction(receipt.transaction)))
         }
-        try signReplacement(for: .replace(order, payment))
+        try signReplacement(for: .replace(order.terms, payment))
     }
 
     // MARK: By the signer
@@ -80,23 +80,27 @@ extension Engine {
         switch payment.state {
         case .cancelled, .withdrawn:
             finish(.success(.recorded))
-        case .waiting where Family.transactionsExpire, .rejected where Family.transactionsExpire,
-            .sent where Family.transactionsExpire:
-            try letExpire(payment)
         case .waiting, .rejected:
+            guard Family.slots.allowsReplacements else { return try letExpire(payment) }
             try withdraw(key)
         case .sent:
-            if case .cancelled = payment.phase { return finish(.success(.recorded)) }
-            guard let slot = payment.attempts.last(where: \.isSent)?.slot, book.unmined.contains(slot) else {
-                throw .cannotCancel("A transaction with this payment's nonce has already been mined")
-            }
-            guard book.occupants(of: slot).last?.key == key else {
-                throw .cannotCancel("Another payment is taking over this payment's nonce")
-            }
-            try signReplacement(for: .cancel(payment, slot, isPooled: broadcaster.isPooled(slot)))
+            guard Family.slots.allowsReplacements else { return try letExpire(payment) }
+            try outbid(payment)
         case .mined, .failed, .replaced, .outcomeUnknown:
             throw .cannotCancel("This payment's state is \(payment.state.name.rawValue)")
         }
+    }
+
+    /// Signs a transaction that pays nothing, with the payment's nonce and a higher fee.
+    private mutating func outbid(_ payment: Payment<Family>) throws(SignerError) {
+        if case .cancelled = payment.phase { return finish(.success(.recorded)) }
+        guard let slot = payment.attempts.last(where: \.isSent)?.slot, book.unmined.contains(slot) else {
+            throw .cannotCancel("A transaction with this payment's nonce has already been mined")
+        }
+        guard book.occupants(of: slot).last?.key == payment.key else {
+            throw .cannotCancel("Another payment is taking over this payment's nonce")
+        }
+        try signReplacement(for: .cancel(payment, slot, isPooled: broadcaster.isPooled(slot)))
     }
 
     /// `cancelled` leads people to pay again, so the node must first show that no attempt has been mined.

@@ -10,7 +10,7 @@ import TextFormats
 extension Engine {
     /// With the terms of the active job's order; nil for a bump or a cancellation.
     private var acceptedReview: Review? {
-        job.order.map { (activePayment ?? blankPayment(for: $0)).accepting($0).review }
+        job.order.map { (activePayment ?? blankPayment(for: $0)).accepting($0.terms).review }
     }
 
     var requiresApprovals: Bool { acceptedReview?.requiresApprovals == true }
@@ -18,7 +18,7 @@ extension Engine {
     /// A dry run's verdict, except that a passing condition makes a payment wait instead of asking people. A client
     /// that waits for its response has no other way than to ask them.
     func verdict(in run: DryRun) -> DryRun.Verdict {
-        guard job.order?.continues == true else { return run.verdict }
+        guard job.isContinuedBySigner else { return run.verdict }
         switch (run.verdict, run.passingCondition) {
         case (.needsApprovals, let condition?) where !requiresApprovals:
             return .refused(.waiting(for: condition, canAskPeople: true))
@@ -32,7 +32,7 @@ extension Engine {
 
     /// - Throws: a rejection that the journal didn't have yet.
     mutating func review(_ run: DryRun) throws(SignerError) {
-        if job.order?.id != nil {
+        if job.order?.variant.hasID == true {
             updateReview { [now] review in
                 review.compare(withInbox: run.requests, at: now)
                 if case .needsApprovals(entry: .some) = run.verdict, run.passingCondition == nil { review.hold() }
@@ -60,22 +60,22 @@ extension Engine {
         guard error.setback == .needsApprovals || error.setback == .inboxFull else { return }
         guard let condition = error.refusal?.passingCondition, !payment.review.requiresApprovals else {
             // Also if the inbox is full, because the client is told that approvers will see it.
-            if error.openRequest != nil || job.order?.continues == true { updateReview { $0.hold() } }
+            if error.openRequest != nil || job.isContinuedBySigner { updateReview { $0.hold() } }
             return
         }
         // The condition has begun since the dry run.
-        guard job.order?.continues == true else { return }
+        guard job.isContinuedBySigner else { return }
         if error.openRequest != nil { withdrawRequests(of: payment.key) }
         throw .waiting(for: condition, canAskPeople: true)
     }
 
     private mutating func record(_ news: Rejections) throws(SignerError) {
-        guard let order = job.order, order.id != nil, let accepted = acceptedReview else { return }
+        guard let order = job.order, order.variant.hasID, let accepted = acceptedReview else { return }
         let ofList = news.ofList.flatMap { accepted.wasSent(after: $0) ? nil : $0 }
         var new: Rejection?
         updateReview { new = $0.add(news.ofPayment) }
         if let ofList {
-            let note = activePayment.map { $0.accepting(order) }.map { $0.marked($0.note) } ?? order.note
+            let note = activePayment.map { $0.accepting(order.terms) }.map { $0.marked($0.note) } ?? order.terms.note
             let rejection = new ?? Rejection(note: note, with: ofList)
             updateReview { $0.add([rejection]) }
             rejectList(ofList)
@@ -91,7 +91,7 @@ extension Engine {
         let earlier = activePayment
         let before = earlier?.review ?? Review()
         var review = before
-        if let recovered = order.review.recovered { review.merge(recovered: recovered) }
+        if let recovered = order.terms.review.recovered { review.merge(recovered: recovered) }
         change(&review)
         guard review != before else { return }
         var payment = earlier ?? newPayment(for: order)
@@ -103,7 +103,7 @@ extension Engine {
 
     /// Rejects the other unsigned rows of the active payment's list, unless they were sent after that rejection.
     private mutating func rejectList(_ rejection: ListRejection) {
-        guard let order = job.order, let name = activePayment?.accepting(order).summary.list else { return }
+        guard let order = job.order, let name = activePayment?.accepting(order.terms).summary.list else { return }
         rejectedLists.append(RejectedList(caller: settings.caller, name: name, rejection: rejection))
         for row in book.payments.values where row.summary.list == name && row.key != job.key {
             guard row.caller == settings.caller, case .waiting = row.phase, row.firstTransaction == nil,

@@ -40,37 +40,40 @@ extension Engine {
     }
 
     /// Whether only a signer with a screening program may continue the payment.
-    func lacksScreening(for payment: Payment<Family>, _ order: Order<Family>) -> Bool {
+    func lacksScreening(for payment: Payment<Family>, _ order: ClassifiedOrder<Family>) -> Bool {
         payment.needsScreening && !settings.screens && !paysNothing(order)
     }
 
     /// A transaction from JSON-RPC can do anything, so no recipient and amount describe it.
-    func cannotScreen(_ order: Order<Family>) -> Bool { settings.screens && !order.continues && !paysNothing(order) }
+    func cannotScreen(_ order: ClassifiedOrder<Family>) -> Bool {
+        settings.screens && !order.variant.signerContinues && !paysNothing(order)
+    }
 
-    private func paysNothing(_ order: Order<Family>) -> Bool {
-        !order.continues && family.isCancellation(order.transfer)
+    private func paysNothing(_ order: ClassifiedOrder<Family>) -> Bool {
+        !order.variant.signerContinues && family.isCancellation(order.terms.transfer)
     }
 
     /// Call it before each step of an order.
-    mutating func markForScreening(by order: Order<Family>) {
-        guard settings.screens, let payment = activePayment, !payment.needsScreening, payment.effect == order.effect
+    mutating func markForScreening(by order: ClassifiedOrder<Family>) {
+        guard settings.screens, let payment = activePayment, !payment.needsScreening,
+            payment.effect == order.terms.effect
         else { return }
         book.update(payment.key) { $0.needsScreening = true }
     }
 
     /// Whether the active job lacks the program's recent consent.
-    func needsVerdict(_ order: Order<Family>) -> Bool {
+    func needsVerdict(_ order: ClassifiedOrder<Family>) -> Bool {
         guard settings.screens, !paysNothing(order) else { return false }
         guard let (verdict, time) = job.screening, verdict == .allow else { return true }
         return now.hasReached(time.adding(Self.verdictLifetime))
     }
 
     /// While the program decides, the job leaves the queue, so a program that hangs holds up no other job.
-    mutating func startScreening(of order: Order<Family>, then progress: Job<Family>.Progress) {
+    mutating func startScreening(of order: ClassifiedOrder<Family>) {
         var job = jobs.removeFirst()
-        job.stage = .ready(progress)
+        job.discardDraft()
         jobsInScreening[job.number] = job
-        perform(.screen(job: job.number, order))
+        perform(.screen(job: job.number, order.terms))
     }
 
     /// Set if the active job has returned from the program without its consent.
@@ -83,7 +86,7 @@ extension Engine {
     }
 
     /// Without a row, a process that doesn't screen could pay this ID.
-    mutating func recordDenial(of order: Order<Family>, for reason: String) -> SignerError {
+    mutating func recordDenial(of order: ClassifiedOrder<Family>, for reason: String) -> SignerError {
         let payment = activePayment ?? newPayment(for: order)
         book.save(payment)
         return .screeningDenied(reason, of: payment)
@@ -96,10 +99,10 @@ extension Engine {
         if verdict == .allow, let key = job.key { schedule.recordConsent(for: key) }
         if case .deny = verdict {
             // A concurrent repeat must not be signed on an older verdict.
-            for place in jobs.indices where jobs[place].order?.id == job.order?.id {
+            for place in jobs.indices where jobs[place].order?.terms.id == job.order?.terms.id {
                 jobs[place].screening = job.screening
             }
-            for (number, other) in jobsInScreening where other.order?.id == job.order?.id {
+            for (number, other) in jobsInScreening where other.order?.terms.id == job.order?.terms.id {
                 jobsInScreening[number]?.screening = job.screening
             }
         }

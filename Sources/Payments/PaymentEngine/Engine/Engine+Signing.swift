@@ -16,10 +16,10 @@ extension Engine {
         let draft = signing.draft
         let attempt = Attempt<Family>(
             slot: draft.slot, transaction: draft.transaction, isCancellation: draft.isCancellation,
-            lifetime: Family.transactionsExpire ? .expires(requested: now) : .untilSlotIsUsed)
+            lifetime: Family.slots.lifetime(ofAttemptAt: now))
         guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "still has an unresolved transaction") }
         book.save(payment)
-        job.stage = .signing(signing)
+        job.awaitSignature(signing)
         var order = payment.order(
             for: draft.transaction, in: draft.slot, maxFee: draft.maxFee, isCancellation: draft.isCancellation)
         if settings.namesPosition, payment.id != nil { order.positions = standing.positions }
@@ -44,10 +44,10 @@ extension Engine {
         let signed = try result.get()
         noteFreeze(false)
         // A client without an id that has left believes that nothing was sent.
-        if job.hasClientLeft, let order = job.order, order.id == nil { throw .clientLeft }
+        if job.hasClientLeft, let order = job.order, !order.variant.hasID { throw .clientLeft }
         signing.isRepeat = try store(signed, for: signing)
         recoverRivals(in: signing.draft.slot, of: signed.id)
-        job.stage = .broadcasting(signing, signed)
+        job.awaitBroadcast(of: signed, signing)
         watch.noteActivity(at: now)
         broadcaster.beginFirstBroadcast(in: signing.draft.slot, at: now, settings)
         perform(.broadcast(Broadcast(signed: signed, transaction: signing.draft.transaction, mode: .first)))
@@ -95,11 +95,11 @@ extension Engine {
         guard case .broadcasting(let signing, let signed) = job.stage else { return }
         let slot = signing.draft.slot
         let order = job.order
-        let isNewPayment = signing.phaseBefore != nil && order.flatMap { Family.slot(namedIn: $0.transfer) } == nil
+        let isNewPayment = signing.phaseBefore != nil && order?.variant.namedSlot == nil
         let delivery = family.classify(reply, in: slot, isNewPayment: isNewPayment)
         broadcaster.record(delivery, in: slot, at: now, settings)
         if case .slotUsed = delivery { watch.hurry() }
-        if let order, order.id == nil {
+        if let order, !order.variant.hasID {
             return try endOrderWithoutID(after: delivery, signing, signed.id, isNewPayment: isNewPayment)
         }
         // With an id, no reply of the node fails a payment. The signer keeps sending it, so the client gets its ID.
@@ -160,7 +160,7 @@ extension Engine {
             if [.waiting, .rejected].contains(payment.state.name) || endsStuckState {
                 return endUnsigned(order, after: error)
             }
-            if let id = order.id, id == payment.id, let first = payment.firstTransaction {
+            if let id = order.terms.id, id == payment.id, let first = payment.firstTransaction {
                 return finish(.success(.transaction(first)))
             }
         case (.bump, _), (.cancel, _), (.check, _), (.compareWithChain, _), (.confirm, _): break

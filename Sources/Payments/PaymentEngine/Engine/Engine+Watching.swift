@@ -9,8 +9,7 @@ import TextFormats
 
 extension Engine {
     mutating func surveyIfDue() {
-        // Such a chain never mines a new transaction at once.
-        if Family.transactionsExpire, !book.hasWatchedSlots { watch.postpone(at: now) }
+        if !Family.slots.mayMineAtOnce, !book.hasWatchedSlots { watch.postpone(at: now) }
         guard watch.begin(at: pace, now) else { return }
         perform(.survey(family.surveyRequest(in: book, at: now)))
     }
@@ -18,11 +17,19 @@ extension Engine {
     /// nil if there is nothing to watch.
     private var pace: Watch.Pace? {
         guard book.hasWatchedSlots else { return nil }
-        if Family.transactionsExpire {
-            let awaitsOnlyFinality = book.unmined.isEmpty && book.undecided.isEmpty
-            return Watch.Pace(
-                shortest: .seconds(1), longest: awaitsOnlyFinality ? Family.finalityPause : .seconds(4), growth: 2)
+        return switch Family.slots {
+        case .byUse: paceForNonces
+        case .byExpiry: paceForExpiries
         }
+    }
+
+    private var paceForExpiries: Watch.Pace {
+        let awaitsOnlyFinality = book.unmined.isEmpty && book.undecided.isEmpty
+        return Watch.Pace(
+            shortest: .seconds(1), longest: awaitsOnlyFinality ? Family.finalityPause : .seconds(4), growth: 2)
+    }
+
+    private var paceForNonces: Watch.Pace {
         // In a long list, every payment is new activity. Until the pool fills up, nothing waits for the survey.
         let isKeepingUp =
             book.mined.count > 32 && book.unmined.count > 1 && book.unmined.count < settings.mostUnmined / 2
@@ -55,7 +62,7 @@ extension Engine {
         if broadcaster.isIdle {
             rebroadcast(broadcaster.due(among: sendable, hasNewBlock: hasNewBlock, at: now), onlyIfDropped: false)
         }
-        guard !Family.transactionsExpire else { return }
+        guard Family.slots.allowsReplacements else { return }
         let priced =
             settings.bumps ? sendable : sendable.filter { needsPriceCheck(in: $0, isNext: $0 == unmined.first) }
         schedule.bump(broadcaster.dueForBump(among: raisable(among: priced), head: head, at: now, settings))
@@ -161,7 +168,7 @@ extension Engine {
             return perform(
                 .rebroadcast(Broadcast(signed: signed, transaction: occupant.attempt.transaction, mode: mode)))
         }
-        if let job = jobs.first, case .detectingDrops = job.stage { self.job.stage = .ready(.checkedForDrops) }
+        if !jobs.isEmpty { job.endDropDetection() }
     }
 
     /// The newest transaction in the slot, or an earlier equal one if the node refuses a bump.

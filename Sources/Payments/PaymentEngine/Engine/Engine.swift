@@ -155,8 +155,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
             if let key = deliveries.removeValue(forKey: call) { book.update(key) { $0.repeatMark = nil } }
         case .quoted(let number, let quote):
             guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
-            jobs[place].quote = .received(quote, at: now)
-            if case .quoting(let progress) = jobs[place].stage { jobs[place].stage = .ready(progress) }
+            jobs[place].receive(quote, at: now)
         case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
         case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
         case .logRead(let report): readingEnded(with: report)
@@ -180,7 +179,8 @@ package struct Engine<Family: ChainFamily>: Sendable {
 
     private mutating func accept(_ request: EngineRequest<Family>, from call: CallID) {
         switch request {
-        case .pay(let order, let earlier, let retry): submit(order, after: earlier, retry, from: call)
+        case .pay(let order, let earlier, let retry):
+            submit(ClassifiedOrder(fromClient: order), after: earlier, retry, from: call)
         case .cancel(let payment):
             lookUp(payment)
             enqueue(.cancel(payment.key), from: call)
@@ -198,7 +198,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
             reply(.success(.recorded), to: call)
         case .survey:
             // Someone is waiting, so unexplained nonces are looked up without their pause.
-            if !Family.transactionsExpire { family.record(loggedSlots: [], in: book, at: now) }
+            if Family.slots.canBeTakenByOthers { family.record(loggedSlots: [], in: book, at: now) }
             watch.nextListeners.append(call)
         }
     }
@@ -215,7 +215,7 @@ package struct Engine<Family: ChainFamily>: Sendable {
         while true {
             if !jobs.isEmpty || needsTicks, let demand = standing.beginReading() { perform(.readLog(demand)) }
             guard !standing.isReading else { return }
-            if isStarted, standing.obstacle == nil, !jobs.contains(where: { $0.call == nil }) { enqueueOwnJob() }
+            if isStarted, standing.obstacle == nil, !jobs.contains(where: { $0.isEnginesOwn }) { enqueueOwnJob() }
             guard let job = jobs.first, case .ready(let progress) = job.stage else { return }
             continueJob { engine throws(SignerError) in
                 switch job.task {
@@ -265,10 +265,10 @@ package struct Engine<Family: ChainFamily>: Sendable {
     ///
     /// - Returns: nil if the job must wait for it.
     mutating func quote(for goal: Goal<Family>?) throws(SignerError) -> Family.Quote? {
-        if job.hasOldQuote(at: now) { job.quote = .missing }
+        job.discardOldQuote(at: now)
         guard case .received(let result, _) = job.quote else {
             requestQuote(for: goal, at: 0)
-            if case .ready(let progress) = job.stage { job.stage = .quoting(then: progress) }
+            job.awaitQuote()
             return nil
         }
         let quote = try result.get()
@@ -278,13 +278,13 @@ package struct Engine<Family: ChainFamily>: Sendable {
 
     mutating func requestQuote(for goal: Goal<Family>?, at place: Int) {
         guard case .missing = jobs[place].quote else { return }
-        jobs[place].quote = .requested
+        jobs[place].markQuoteAsRequested()
         let (number, request) = (jobs[place].number, family.quoteRequest(for: goal, in: book, at: now))
-        guard case .pay(let order, let earlier, _) = goal, order.continues else {
+        guard case .pay(let order, let earlier, _) = goal, jobs[place].isContinuedBySigner else {
             return perform(.quote(job: number, request, order: nil, wasAccepted: false))
         }
         let wasAccepted =
-            jobs[place].call == nil && earlier?.attempts.isEmpty == true && earlier?.isKnownToApprovers == false
+            jobs[place].isEnginesOwn && earlier?.attempts.isEmpty == true && earlier?.isKnownToApprovers == false
         perform(.quote(job: number, request, order: order, wasAccepted: wasAccepted))
     }
 

@@ -5,10 +5,10 @@ import NodeCache
 import SignerAPI
 import TextFormats
 
-/// One piece of work that may lead to a signature.
+/// One piece of work that may lead to a signature. Its stage changes only by the transitions at the end of this file.
 struct Job<Family: ChainFamily>: Sendable {
     enum Task: Sendable {
-        case pay(Order<Family>, EngineRequest<Family>.Retry)
+        case pay(ClassifiedOrder<Family>, EngineRequest<Family>.Retry)
         case bump(PaymentKey, Slot)
         case cancel(PaymentKey)
         case check
@@ -42,7 +42,7 @@ struct Job<Family: ChainFamily>: Sendable {
         case cleared(Draft<Family>, Route)
 
         /// For a job that lets others go first, because they can take its slot.
-        var withoutDraft: Progress {
+        fileprivate var withoutDraft: Progress {
             switch self {
             case .new, .checkedForDrops, .needsQuote: self
             case .quoted(_, let clearance): .needsQuote(clearance)
@@ -71,7 +71,7 @@ struct Job<Family: ChainFamily>: Sendable {
         /// What has become of the payment's last request.
         case lastRequest(PaymentKey)
         /// What the rules and people make of a new transaction.
-        case draft(Draft<Family>)
+        case draft(Draft<Family>, OrderVariant)
         /// Under which ID the payment enters the inbox.
         case opening(Signing)
         /// Whether the payment's flexible approvals cover this replacement.
@@ -100,13 +100,13 @@ struct Job<Family: ChainFamily>: Sendable {
 
     let number: Int
     let task: Task
-    /// nil if the engine has started the job by itself.
+    /// Where its reply goes; nil if the engine has started the job by itself.
     let call: CallID?
     /// What has woken its payment.
     let hint: InboxHint?
-    var stage = Stage.ready(.new)
+    private(set) var stage = Stage.ready(.new)
     /// It can be fetched while earlier jobs run.
-    var quote = PendingQuote.missing
+    private(set) var quote = PendingQuote.missing
     /// The earlier or new payment of an order.
     var key: PaymentKey?
     var hasClientLeft = false
@@ -115,14 +115,33 @@ struct Job<Family: ChainFamily>: Sendable {
     var importCount: Int?
     var screening: (verdict: ScreeningVerdict, time: Moment)?
 
-    var order: Order<Family>? { if case .pay(let order, _) = task { order } else { nil } }
+    init(number: Int, task: Task, call: CallID?, hint: InboxHint?) {
+        self.number = number
+        self.task = task
+        self.call = call
+        self.hint = hint
+    }
+
+    var order: ClassifiedOrder<Family>? { if case .pay(let order, _) = task { order } else { nil } }
+
+    /// Whether it's a retry or a bump that no client has asked for.
+    var isEnginesOwn: Bool {
+        switch task {
+        case .pay(let order, _): order.variant.isOwnRetry
+        case .bump: true
+        case .cancel, .check, .compareWithChain, .confirm: false
+        }
+    }
+
+    /// Whether it has an order, and the signer continues that.
+    var isContinuedBySigner: Bool { order?.variant.signerContinues == true }
 
     var hasAskedNode: Bool { if case .missing = quote { false } else { true } }
 
     /// The transaction that it's working on.
     var draft: Draft<Family>? {
         switch stage {
-        case .ready(.drafted(let draft)), .ready(.cleared(let draft, _)), .dryRun(.draft(let draft)): draft
+        case .ready(.drafted(let draft)), .ready(.cleared(let draft, _)), .dryRun(.draft(let draft, _)): draft
         case .dryRun(.opening(let signing)), .dryRun(.replacement(let signing)), .dryRun(.newPrice(let signing)),
             .signing(let signing),
             .readingLog(let signing, _), .broadcasting(let signing, _):
@@ -133,15 +152,81 @@ struct Job<Family: ChainFamily>: Sendable {
 
     /// A quote can wait behind other jobs or for the gateway, while its transaction's time runs out.
     func hasOldQuote(at now: Moment) -> Bool {
-        guard Family.transactionsExpire, case .received(.success, let time) = quote else { return false }
-        return now.hasReached(time.adding(.seconds(10)))
+        guard let lifetime = Family.slots.quoteLifetime, case .received(.success, let time) = quote else {
+            return false
+        }
+        return now.hasReached(time.adding(lifetime))
     }
 
     func concerns(_ payment: Payment<Family>) -> Bool {
         switch task {
-        case .pay(let order, _): key == payment.key || order.id != nil && order.id == payment.id
+        case .pay(let order, _): key == payment.key || order.variant.hasID && order.terms.id == payment.id
         case .bump(let key, _), .cancel(let key): key == payment.key
         case .check, .compareWithChain, .confirm: false
         }
+    }
+}
+
+// MARK: - Transitions
+
+// In the order in which a payment takes them. Each `await…` ends with one event, and the others make the job ready for
+// its next step.
+
+extension Job {
+    mutating func awaitDropDetection() { stage = .detectingDrops }
+
+    /// Does nothing unless the job waits for that.
+    mutating func endDropDetection() {
+        if case .detectingDrops = stage { stage = .ready(.checkedForDrops) }
+    }
+
+    /// - Parameter clearance: nil if the next transaction needs a dry run of its own.
+    mutating func proceedToQuote(with clearance: Clearance?) { stage = .ready(.needsQuote(clearance)) }
+
+    /// Also for a job whose turn hasn't come, so its stage stays.
+    mutating func markQuoteAsRequested() { quote = .requested }
+
+    /// Once the quote has arrived, the job repeats its step.
+    mutating func awaitQuote() {
+        if case .ready(let progress) = stage { stage = .quoting(then: progress) }
+    }
+
+    mutating func receive(_ result: Result<Family.Quote, SignerError>, at now: Moment) {
+        quote = .received(result, at: now)
+        if case .quoting(let progress) = stage { stage = .ready(progress) }
+    }
+
+    mutating func discardOldQuote(at now: Moment) {
+        if hasOldQuote(at: now) { quote = .missing }
+    }
+
+    mutating func proceedToBuild(from quote: Family.Quote, with clearance: Clearance?) {
+        stage = .ready(.quoted(quote, clearance))
+    }
+
+    mutating func proceedToDryRun(of draft: Draft<Family>) { stage = .ready(.drafted(draft)) }
+
+    mutating func awaitDryRun(asking question: Question) { stage = .dryRun(question) }
+
+    /// For a dry run of the payment's last request whose verdict no longer applies.
+    mutating func checkLastRequestAgain() { stage = .ready(.checkedForDrops) }
+
+    mutating func clear(_ draft: Draft<Family>, _ route: Route) { stage = .ready(.cleared(draft, route)) }
+
+    mutating func awaitSignature(_ signing: Signing) { stage = .signing(signing) }
+
+    mutating func awaitLog(before signing: Signing, at now: Moment) { stage = .readingLog(signing, since: now) }
+
+    mutating func awaitBroadcast(of signed: SignedBytes, _ signing: Signing) { stage = .broadcasting(signing, signed) }
+
+    /// For a ready job whose slot others may take before its next step. It keeps what its dry run has shown.
+    mutating func discardDraft() {
+        if case .ready(let progress) = stage { stage = .ready(progress.withoutDraft) }
+    }
+
+    /// For a job whose payment may be paid already, or whose slot may be taken.
+    mutating func startOver() {
+        quote = .missing
+        stage = .ready(.new)
     }
 }

@@ -41,7 +41,7 @@ extension Engine {
 
     /// The journal can change while a job waits, so everything that ends or delays an order is checked at each step.
     func nextStep(
-        for order: Order<Family>, after earlier: Payment<Family>?, _ retry: EngineRequest<Family>.Retry,
+        for order: ClassifiedOrder<Family>, after earlier: Payment<Family>?, _ retry: EngineRequest<Family>.Retry,
         _ progress: Job<Family>.Progress
     ) -> NextStep<Family> {
         if let step = repeatWithoutID(order, progress) ?? end(of: order, after: earlier) { return step }
@@ -54,26 +54,28 @@ extension Engine {
         case .drafted(let draft): return .dryRun(draft)
         case .cleared(let draft, let route) where job.hasOldQuote(at: now):
             return .quote(Job.Clearance(route: route, refusedFees: draft.refusedFees))
-        case .cleared(let draft, .toInbox) where order.waitsWithoutAttempt(draft): return .askPeople(draft)
+        case .cleared(let draft, .toInbox) where order.variant.waitsWithoutAttempt(draft): return .askPeople(draft)
         case .cleared(let draft, _): return .sign(draft)
         }
     }
 
     /// Without an ID, it's the oldest equal one that is unsigned, so that a retry finds its slot and its approvals.
-    func earlierPayment(of order: Order<Family>) -> Payment<Family>? {
-        if let id = order.id { return book.payment(withID: id) }
-        let named = Family.slot(namedIn: order.transfer)
-        return book.paymentsWithoutID(effect: order.effect).first { payment in
+    func earlierPayment(of order: ClassifiedOrder<Family>) -> Payment<Family>? {
+        if let id = order.terms.id { return book.payment(withID: id) }
+        let named = order.variant.namedSlot
+        return book.paymentsWithoutID(effect: order.terms.effect).first { payment in
             [.waiting, .rejected].contains(payment.state.name) && (named == nil || payment.attempts.last?.slot == named)
         }
     }
 
     // MARK: Orders that get no first signature
 
-    private func end(of order: Order<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
+    private func end(of order: ClassifiedOrder<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
         if let earlier {
-            if job.call == nil, !earlier.continues(as: settings.caller) { return .reply(.success(.recorded)) }
-            if job.call != nil, let result = result(ofRepeating: earlier, with: order) { return .reply(result) }
+            if order.variant.isOwnRetry, !earlier.continues(as: settings.caller) { return .reply(.success(.recorded)) }
+            if order.variant.isFromClient, let result = result(ofRepeating: earlier, with: order) {
+                return .reply(result)
+            }
         }
         do {
             try requireCompleteJournal()
@@ -83,8 +85,10 @@ extension Engine {
         }
         if cannotScreen(order) { return .reply(.failure(.cannotBeScreened)) }
         // A cancellation pays nothing, and is the way to clear a slot that blocks others.
-        if order.id == nil, settings.requiresID, !family.isCancellation(order.transfer) { return .fail(.idRequired) }
-        if let rejection = (earlier ?? blankPayment(for: order)).rejection(repeatedBy: order) {
+        if !order.variant.hasID, settings.requiresID, !family.isCancellation(order.terms.transfer) {
+            return .fail(.idRequired)
+        }
+        if let rejection = (earlier ?? blankPayment(for: order)).rejection(repeatedBy: order.terms) {
             return .reject(rejection)
         }
         if let objection = objectionOfScreening { return objection }
@@ -93,21 +97,23 @@ extension Engine {
     }
 
     /// nil if the payment may be signed for this order.
-    func result(ofRepeating payment: Payment<Family>, with order: Order<Family>) -> Result<Reply, SignerError>? {
-        guard payment.effect == order.effect else {
+    func result(
+        ofRepeating payment: Payment<Family>, with order: ClassifiedOrder<Family>
+    ) -> Result<Reply, SignerError>? {
+        guard payment.effect == order.terms.effect else {
             return .failure(.conflict(with: payment, of: family.accountDescription))
         }
         if let first = payment.firstTransaction { return .success(.transaction(first)) }
         let isUnpaid = [.failed, .replaced, .cancelled].contains(payment.state.name)
         let closed: Result<Reply, SignerError> =
-            order.continues ? .success(.recorded) : .failure(isUnpaid ? .cancelled : .stillCancelling)
+            order.variant.signerContinues ? .success(.recorded) : .failure(isUnpaid ? .cancelled : .stillCancelling)
         if payment.isCancelRequested { return closed }
         let canBeSigned = [.waiting, .rejected].contains(payment.state.name) || payment.hasExpiredTooOften
         if canBeSigned, lacksScreening(for: payment, order) { return .failure(.lacksScreening) }
-        let addsHold = order.review.requiresApprovals && !payment.review.requiresApprovals
+        let addsHold = order.terms.review.requiresApprovals && !payment.review.requiresApprovals
         switch payment.state {
         case .sent where payment.hasExpiredTooOften: return nil
-        case .waiting where order.continues && payment.continues(as: settings.caller) && !addsHold:
+        case .waiting where order.variant.signerContinues && payment.continues(as: settings.caller) && !addsHold:
             return .success(.recorded)
         case .waiting, .rejected: return nil
         case .outcomeUnknown: return .failure(.mayBePaid(payment))
@@ -121,9 +127,11 @@ extension Engine {
     // repeat: the client has missed the response, or the node has dropped the transaction.
 
     /// nil if the order is a payment of its own.
-    private func repeatWithoutID(_ order: Order<Family>, _ progress: Job<Family>.Progress) -> NextStep<Family>? {
-        guard order.id == nil, Family.slot(namedIn: order.transfer) == nil else { return nil }
-        let equal = book.paymentsWithoutID(effect: order.effect)
+    private func repeatWithoutID(
+        _ order: ClassifiedOrder<Family>, _ progress: Job<Family>.Progress
+    ) -> NextStep<Family>? {
+        guard order.variant.repeatLooksLikeNewPayment else { return nil }
+        let equal = book.paymentsWithoutID(effect: order.terms.effect)
         let beingDelivered = Set(deliveries.values)
         guard let twin = equal.first(where: { $0.repeatMark != nil && !beingDelivered.contains($0.key) }) else {
             return if case .new = progress { dropDetection(among: equal) } else { nil }
@@ -147,34 +155,36 @@ extension Engine {
 
     /// A dry run can't be signed, so it's no attempt, and its transaction may have expired.
     private func repeatedDryRun(
-        of payment: Payment<Family>, for order: Order<Family>, _ retry: EngineRequest<Family>.Retry,
+        of payment: Payment<Family>, for order: ClassifiedOrder<Family>, _ retry: EngineRequest<Family>.Retry,
         _ progress: Job<Family>.Progress
     ) -> NextStep<Family>? {
         switch progress {
         case .new, .checkedForDrops: break
         case .needsQuote, .quoted, .drafted, .cleared: return nil
         }
-        if retry.awaitsApprovals, let request = requestInInbox(of: payment) {
+        if retry.awaitsApprovals, let request = requestInInbox(of: payment, for: order) {
             return .repeatDryRun(request, .lastRequest(payment.key))
         }
-        if job.call == nil, let last = lastRequests[payment.key], last.hasMetOutage {
+        if order.variant.isOwnRetry, let last = lastRequests[payment.key], last.hasMetOutage {
             return .repeatDryRun(payment.order(for: last.transaction, in: last.slot, maxFee: last.maxFee), .outage)
         }
         // A repeat that had to wait for its turn, only to be refused again, would write a second pair of events.
-        guard order.continues, case .rejected = payment.state, let last = payment.attempts.last,
-            let transaction = last.transaction, !hasFreeSlot(payment, for: order) || mustQueue(order, from: job.call)
+        guard order.variant.signerContinues, case .rejected = payment.state, let last = payment.attempts.last,
+            let transaction = last.transaction, !hasFreeSlot(payment, for: order) || mustQueue(order.variant)
         else { return nil }
-        let request = payment.accepting(order).order(for: transaction, in: last.slot, maxFee: nil)
+        let request = payment.accepting(order.terms).order(for: transaction, in: last.slot, maxFee: nil)
         return .repeatDryRun(request, .lastRequest(payment.key))
     }
 
     /// nil if only a new transaction can tell how the payment's request stands.
-    private func requestInInbox(of payment: Payment<Family>) -> SignatureOrder<Family>? {
+    private func requestInInbox(
+        of payment: Payment<Family>, for order: ClassifiedOrder<Family>
+    ) -> SignatureOrder<Family>? {
         guard payment.refusal?.request != nil else { return nil }
         // The new transaction gets a dry run of its own.
         if job.hint == .approved, payment.maxFee != nil, payment.permittedSlots == .any { return nil }
         // Only a transaction at today's prices can show that a high fee has passed.
-        if job.call == nil, payment.maxFee != nil, !payment.review.requiresApprovals { return nil }
+        if order.variant.isOwnRetry, payment.maxFee != nil, !payment.review.requiresApprovals { return nil }
         if payment.maxFee != nil, let last = lastRequests[payment.key] {
             return payment.order(for: last.transaction, in: last.slot, maxFee: payment.maxFee)
         }
@@ -186,36 +196,30 @@ extension Engine {
 
     // MARK: Waiting for a turn
 
-    private func delay(of order: Order<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
+    private func delay(of order: ClassifiedOrder<Family>, after earlier: Payment<Family>?) -> NextStep<Family>? {
         if let earlier, !hasFreeSlot(earlier, for: order) {
             return .fail(.mustWait(for: earlier, "belongs to another payment that is not final yet"))
         }
-        if earlier?.permittedSlots ?? .any == .any, mustQueue(order, from: job.call) { return .queue }
+        if earlier?.permittedSlots ?? .any == .any, mustQueue(order.variant) { return .queue }
         return needsVerdict(order) ? .screen : nil
     }
 
-    private func hasFreeSlot(_ payment: Payment<Family>, for order: Order<Family>) -> Bool {
+    private func hasFreeSlot(_ payment: Payment<Family>, for order: ClassifiedOrder<Family>) -> Bool {
         switch payment.permittedSlots {
         case .any: true
-        case .only(let slot): !book.isTaken(slot) || Family.slot(namedIn: order.transfer) == slot
+        case .only(let slot): !book.isTaken(slot) || order.variant.namedSlot == slot
         case .none: false
         }
     }
 
     var hasRoom: Bool { book.unmined.count < settings.mostUnmined && !broadcaster.isPoolFull(among: book.unmined) }
 
-    func mustQueue(_ order: Order<Family>, from call: CallID?) -> Bool {
+    func mustQueue(_ variant: OrderVariant) -> Bool {
         // A client that numbers its transactions also decides how many are unmined.
-        guard Family.slot(namedIn: order.transfer) == nil else { return false }
-        guard order.continues else { return book.unmined.count >= settings.mostUnmined }
-        return !hasRoom || call != nil && isStarted && schedule.hasBacklog
-    }
-}
-
-extension Order where Chain: ChainFamily {
-    /// Approvals of exact bytes name a nonce, which only an attempt keeps on record.
-    func waitsWithoutAttempt(_ draft: Draft<Chain>) -> Bool {
-        Chain.transactionsExpire || continues && draft.maxFee != nil
+        guard variant.signerChoosesSlot else { return false }
+        guard variant.signerContinues else { return book.unmined.count >= settings.mostUnmined }
+        let wouldOvertakeBacklog = variant.isFromClient && isStarted && schedule.hasBacklog
+        return !hasRoom || wouldOvertakeBacklog
     }
 }
 
