@@ -28,12 +28,6 @@ def mint_odd_token(payer, amount, has_events):
         call_token(payer, keccak(text="silence()")[:4])
 
 
-def settle_together(payer):
-    """Balances prove nothing to a round of the watch that began before the block's last payment was sent."""
-    payer.is_watched()
-    payer.settle()
-
-
 @pytest.mark.parametrize("has_events", [True, False], ids=["with events", "without events"])
 def test_a_token_that_returns_false_has_failed_and_is_never_called_mined(payer, has_events):
     mint_odd_token(payer.start(), 10 * DOLLAR, has_events)
@@ -51,7 +45,7 @@ def test_a_token_without_events_is_mined_by_its_balances(payer):
     mint_odd_token(payer.start(), 10 * DOLLAR, has_events=False)
     for name, to in ("first", "Ann"), ("second", "Ann"), ("third", "Ben"):
         payer.order(name, "2 USD", to)
-    settle_together(payer)
+    payer.settle()
     assert all(payer.reaches(name, "mined") for name in ("first", "second", "third"))
     assert (payer.dollars(ANN), payer.dollars(BEN)) == (4 * DOLLAR, 2 * DOLLAR)
 
@@ -64,7 +58,7 @@ def test_of_two_equal_transfers_in_a_block_the_one_that_moved_nothing_is_not_cal
     for name in names:
         payer.order(name, "5 USD")
     take(payer, payer.address, DOLLAR)
-    settle_together(payer)
+    payer.settle()
     assert [payer.reaches(name, "mined", "failed", "outcome_unknown")["state"] for name in names] == states
     assert payer.dollars(ANN) == 5 * DOLLAR
 

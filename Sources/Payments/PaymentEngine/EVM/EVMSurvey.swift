@@ -62,6 +62,10 @@ package struct EVMSurvey: Sendable {
     var blockTimes: [[UInt8]: Moment] = [:]
     /// For the nonces that the chain counts.
     package var lookups: [(lookup: EVMSurveyRequest.Lookup, receipt: Receipt?)] = []
+    /// All lookups of its request. The journal can have more by the time the survey ends.
+    var requested: [EVMSurveyRequest.Lookup] = []
+    /// The nonces of the token transfers whose result only balances can tell, and their blocks.
+    var judgedByBalances: [Slot: Int64] = [:]
     var isPartial = false
     /// What was found before it stays valid.
     package var failure: SignerError?
@@ -172,6 +176,7 @@ extension EVMNode {
     private func readReceipts(
         into survey: inout EVMSurvey, _ view: ChainView, _ request: EVMSurveyRequest
     ) async throws(SignerError) {
+        survey.requested = request.lookups
         let lookups = request.lookups.filter { $0.slot < view.count }
         if let leftOut = request.lowestLeftOut, leftOut < view.count { survey.isPartial = true }
         var found: [(lookup: EVMSurveyRequest.Lookup, mined: MinedTransaction?)] = []
@@ -185,6 +190,7 @@ extension EVMNode {
                 continue
             }
             var result = evidence.result(of: mined)
+            if result == nil { survey.judgedByBalances[lookup.slot] = mined.receipt.block }
             // Balances can be compared only with all of the block's transactions.
             if result == nil, failure == nil { result = try await resultByBalances(of: mined, evidence) }
             guard let result else { continue }

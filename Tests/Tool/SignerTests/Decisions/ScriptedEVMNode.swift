@@ -17,6 +17,9 @@ final class ScriptedEVMNode: EVMNode {
     /// The response to each question whether it has a transaction.
     var lookup: Result<Bool, SignerError>?
     var failureOfReceipts: SignerError?
+    /// The nonce whose receipt it doesn't have yet.
+    var unindexedNonce: Int64?
+    var tokenHasEvents = true
     var gasEstimate: UInt64?
     /// Each broadcast, whatever became of it.
     private(set) var offered: [TransactionID] = []
@@ -45,7 +48,30 @@ final class ScriptedEVMNode: EVMNode {
 
     func receipt(of id: TransactionID) throws(SignerError) -> NodeReceipt? {
         if let failureOfReceipts { throw failureOfReceipts }
-        return try honest.receipt(of: id)
+        return try honest.receipt(of: id).flatMap(shown)
+    }
+
+    func receipts(inBlock number: Int64, among ids: Set<TransactionID>) -> [NodeReceipt] {
+        honest.receipts(inBlock: number, among: ids).compactMap(shown)
+    }
+
+    private func shown(_ receipt: NodeReceipt) -> NodeReceipt? {
+        if let unindexedNonce, honest.chain.signed[receipt.id]?.nonce == unindexedNonce { return nil }
+        var receipt = receipt
+        if !tokenHasEvents { receipt.transfers = [] }
+        return receipt
+    }
+
+    /// All tokens that have left the wallet are the recipient's.
+    func balance(
+        of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
+    ) throws(SignerError) -> Amount? {
+        let funds = try honest.balance(of: address, at: block).low
+        var blocks = honest.chain.blocks[...]
+        if case .number(let number) = block { blocks = blocks.prefix(Int(number) + 1) }
+        let transfers = blocks.flatMap(\.transactions).filter { $0.isToken && $0.result == .paid }
+        let moved = transfers.reduce(0) { $0 + $1.amount }
+        return Amount(address == SimulatedEVM.address ? funds - moved : moved)
     }
 
     func estimateGas(of transaction: EthereumTransaction, from sender: EthereumAddress) throws(SignerError) -> Amount {
@@ -67,16 +93,6 @@ final class ScriptedEVMNode: EVMNode {
 
     func balance(of address: EthereumAddress, at block: BlockTag) throws(SignerError) -> Amount {
         try honest.balance(of: address, at: block)
-    }
-
-    func balance(
-        of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
-    ) throws(SignerError) -> Amount? {
-        try honest.balance(of: address, in: token, at: block)
-    }
-
-    func receipts(inBlock number: Int64, among ids: Set<TransactionID>) -> [NodeReceipt] {
-        honest.receipts(inBlock: number, among: ids)
     }
 }
 

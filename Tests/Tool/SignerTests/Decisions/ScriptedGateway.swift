@@ -34,6 +34,9 @@ final class ScriptedGateway<World: SimulatedWorld> {
         honest.checksPositions = false
     }
 
+    /// What the chain will do with the transactions for an amount that are signed from now on.
+    func setResult(_ result: Receipt.Result, of amount: UInt64) { honest.results[amount] = result }
+
     /// From now on, a payment with an ID needs their approval unless a budget covers it.
     @discardableResult
     func addPeople(hasBudget: Bool) -> SimulatedPeople {

@@ -34,6 +34,7 @@ class ScriptedSigner<World: SimulatedWorld> {
     private var messages: [Message] = []
     private var replies: [CallID: Result<Reply, SignerError>] = [:]
     private var lastCall = 0
+    private var slowSurvey: Family.SurveyRequest?
 
     init(settings: EngineSettings) throws {
         let (chain, database) = (SimulatedChain(), try SQLiteDatabase(nil))
@@ -136,6 +137,25 @@ class ScriptedSigner<World: SimulatedWorld> {
         case .withdraw(let ids): return .withdrawalEnded(ids: gateway.withdraw(ids))
         case .notify, .screen: return nil
         }
+    }
+
+    // MARK: A slow survey
+
+    /// The engine requests a survey, which doesn't reach the node yet.
+    func beginSlowSurvey() async throws {
+        try await run()
+        _ = try begin(request: .survey)
+        guard case .action(.survey(let request)) = messages.popLast() else {
+            throw Violation(description: "no survey begins")
+        }
+        slowSurvey = request
+    }
+
+    /// The node responds from the chain as it is now.
+    func endSlowSurvey() async throws {
+        now = now.adding(.seconds(1))
+        node.setClock(to: now)
+        try deliver(.surveyed(await survey(try #require(slowSurvey))))
     }
 
     // MARK: Time

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Testing
+
+@testable import PaymentEngine
+@testable import SignerAPI
+
+@Suite("a survey that misses a token payment of a block")
+struct IncompleteBlockTests {
+    /// The simulated chain pays this amount in tokens.
+    private let tokens: UInt64 = 3
+
+    @Test("a token without events is mined, although the block's last payment was sent during the survey")
+    func lastPayment() async throws {
+        let signer = try await signer(hasEvents: false, paying: ["first", "second"])
+        try await pay("third", duringSurveyOf: signer)
+        try await signer.settle()
+        #expect(try signer.states(of: ["first", "second", "third"]) == [.mined, .mined, .mined])
+    }
+
+    @Test("it is also mined if the survey knew only a payment of coins in its block")
+    func afterCoins() async throws {
+        let signer = try await signer(hasEvents: false, paying: [])
+        try await signer.order("coins", of: 1)
+        try await pay("tokens", duringSurveyOf: signer)
+        try await signer.settle()
+        #expect(try signer.states(of: ["coins", "tokens"]) == [.mined, .mined])
+    }
+
+    @Test(
+        "a transfer that moved nothing is not called mined for the balances of an equal one",
+        arguments: [true, false], [true, false])
+    func equalTransfers(hasEvents: Bool, isFinalAtOnce: Bool) async throws {
+        let signer = try await signer(hasEvents: hasEvents, paying: ["paid"])
+        if isFinalAtOnce { signer.finality = 0 }
+        signer.gateway.setResult(.movedNothing, of: tokens)
+        try await pay("empty", duringSurveyOf: signer)
+        try await signer.settle()
+        let expected: [StateName] = hasEvents ? [.mined, .failed] : [.outcomeUnknown, .outcomeUnknown]
+        #expect(try signer.states(of: ["paid", "empty"]) == expected)
+    }
+
+    @Test("the payments of an earlier block don't wait for the next survey")
+    func earlierBlock() async throws {
+        let signer = try await signer(hasEvents: false, paying: ["first", "second"])
+        try await signer.beginSlowSurvey()
+        try await signer.order("third", of: tokens)
+        signer.chain.mine(atMost: 1)
+        signer.mine()
+        try await signer.endSlowSurvey()
+        #expect(try signer.states(of: ["first", "second", "third"]) == [.mined, .sent, .sent])
+    }
+
+    @Test("balances wait for a receipt that the node doesn't have yet, and events don't", arguments: [true, false])
+    func lateReceipt(hasEvents: Bool) async throws {
+        let signer = try await signer(hasEvents: hasEvents, paying: ["first", "second"])
+        signer.rpc.unindexedNonce = 0
+        signer.mine()
+        try await signer.wait()
+        #expect(try signer.states(of: ["first", "second"]) == [.sent, hasEvents ? .mined : .sent])
+        signer.rpc.unindexedNonce = nil
+        try await signer.settle()
+        #expect(try signer.states(of: ["first", "second"]) == [.mined, .mined])
+    }
+
+    @Test("in a block with more payments than a survey looks up, only events prove them", arguments: [true, false])
+    func largeBlock(hasEvents: Bool) async throws {
+        let signer = try await signer(hasEvents: hasEvents, paying: [])
+        signer.settings.mostUnmined = 1000
+        try await signer.restart()
+        let ids = (1...EVMFamily.mostLookups).map { "INV-\($0)" }
+        for id in ids { try await signer.order(id, of: tokens) }
+        signer.gateway.setResult(.movedNothing, of: tokens)
+        try await signer.order("empty", of: tokens)
+        try await signer.settle()
+        #expect(try Set(signer.states(of: ids)) == [hasEvents ? .mined : .outcomeUnknown])
+        #expect(try signer.payment("empty").state == .outcomeUnknown)
+    }
+
+    private func signer(hasEvents: Bool, paying ids: [String]) async throws -> EVMSigner {
+        let signer = try await EVMSigner()
+        signer.rpc.tokenHasEvents = hasEvents
+        for id in ids { try await signer.order(id, of: tokens) }
+        return signer
+    }
+
+    /// A survey begins, the payment is sent, one block takes the whole pool, and only then the node responds.
+    private func pay(_ id: String, duringSurveyOf signer: EVMSigner) async throws {
+        try await signer.beginSlowSurvey()
+        try await signer.order(id, of: tokens)
+        signer.mine()
+        try await signer.endSlowSurvey()
+    }
+}
+
+extension EVMSigner {
+    fileprivate func states(of ids: [String]) throws -> [StateName] { try ids.map { try payment($0).state } }
+}
