@@ -19,9 +19,8 @@ def test_an_unknown_outcome_stays_after_a_failed_asking_and_cannot_be_cancelled(
 
 
 def test_an_unsigned_payment_whose_nonce_is_used_is_unknown_and_not_cancelled(payer):
-    payer.node.faults["eth_blockNumber"] = raising(HTTPFailure(502))  # so the watch can't find it out first
     payer.node.mine(payer.start().hide_log().keep_signature("invoice"))
-    assert payer.cancel("invoice")["reason"] == "outcome_unknown"
+    assert payer.cancel("invoice")["reason"] == "cannot_cancel"
     found = payer.payment("invoice")
     assert (found["state"], found["nonce"]) == ("outcome_unknown", 0) and payer.paid() == [1]
 

@@ -87,7 +87,7 @@ extension Engine {
             guard Family.slots.allowsReplacements else { return try letExpire(payment) }
             try outbid(payment)
         case .mined, .failed, .replaced, .outcomeUnknown:
-            throw .cannotCancel("This payment's state is \(payment.state.name.rawValue)")
+            throw .cannotCancel(inState: payment.state.name)
         }
     }
 
@@ -106,7 +106,9 @@ extension Engine {
     /// `cancelled` leads people to pay again, so the node must first show that no attempt has been mined.
     private mutating func withdraw(_ key: PaymentKey) throws(SignerError) {
         guard let quote = try quote(for: nil), let payment = book[key] else { return }
-        guard [.waiting, .rejected].contains(payment.state.name) else { throw .mayBePaid(payment) }
+        // The quote can show a used nonce before a survey does, and the response must not depend on which was first.
+        let state = payment.state.name
+        guard [.waiting, .rejected].contains(state) else { throw .cannotCancel(inState: state) }
         let open = payment.attempts.filter { $0.status == .open }
         for attempt in open { try family.requireUnused(attempt.slot, by: quote, in: book) }
         try family.requireMatchingChain(forID: true)

@@ -185,6 +185,10 @@ extension SignerError {
             hint: "check the payment's state; do not pay it again under a new ID unless that says it was never paid")
     }
 
+    static func cannotCancel(inState state: StateName) -> SignerError {
+        cannotCancel("This payment's state is \(state.rawValue)")
+    }
+
     /// Libraries know this error by its first words.
     static func slotUsed(_ slot: Slot) -> SignerError {
         SignerError(.nodeRefused, "nonce too low: a transaction with the nonce \(slot) is already mined.")
