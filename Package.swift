@@ -183,10 +183,11 @@ let client: [Target] = [
             "AuditLog", "Contract", "GatewayAPI", "Intent", "Networks", "Protocol", "Quorum", "SignedOperations",
             "TextFormats",
         ]),
+    .module("Client/LogGaps", ["Primitives", "TextFormats"], optimized: .never),
     .module(
         "Client/VerifiedLog",
         [
-            "Attestation", "AuditLog", "AuditReader", "Contract", "GatewayAPI", "GatewayAccess", "Networks",
+            "Attestation", "AuditLog", "AuditReader", "Contract", "GatewayAPI", "GatewayAccess", "LogGaps", "Networks",
             "Primitives", "Protocol", "Quorum", "QuotedText", "Rules", "Session", "SignedOperations", "TextFormats",
         ], optimized: .never),
     .module("Client/CRecovery", libraries: ["secp256k1"]),
@@ -250,7 +251,7 @@ let payments: [Target] = [
     .module(
         "Payments/PaymentEngine",
         [
-            "Chains", "Contract", "Intent", "Networks", "NodeCache", "Primitives", "Protocol", "QuotedText",
+            "Chains", "Contract", "Intent", "LogGaps", "Networks", "NodeCache", "Primitives", "Protocol", "QuotedText",
             "Rules", "SignerAPI", "TextFormats",
         ], optimized: .keepingActorHops),
     .module(
@@ -265,7 +266,7 @@ let payments: [Target] = [
         "Payments/Signer",
         [
             "AuditLog", "AuditReader", "CRecovery", "ChainNaming", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
-            "HTTPClient", "Intent", "LocalServer", "Networks", "NodeAccess", "NodeCache", "PaymentEngine",
+            "HTTPClient", "Intent", "LocalServer", "LogGaps", "Networks", "NodeAccess", "NodeCache", "PaymentEngine",
             "PaymentJournal", "PaymentLists", "Primitives", "Prometheus", "Protocol", "Quorum", "QuotedText",
             "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "SignerAPI",
             "SignerClient", "Tables", "TextFormats", "URLText", "VerifiedLog", "Wallets", "WebhookSigning",
@@ -502,9 +503,9 @@ let tests: [Target] = [
     .tests(
         "Tool/SignerTests",
         [
-            "ChainNaming", "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "Networks", "NodeAccess",
-            "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives", "ServerCredentials",
-            "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "VectorKit", .nioHTTP1,
+            "ChainNaming", "Chains", "Contract", "GatewayAccess", "Intent", "LogGaps", "ModelKit", "Networks",
+            "NodeAccess", "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives",
+            "ServerCredentials", "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "VectorKit", .nioHTTP1,
         ]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),

@@ -29,7 +29,7 @@ NODE_ACCESS = "NodeAccess"
 COMMANDS_WITH_PAYMENTS = {"PaymentCommands", "OperatorCommands", "SandboxCommands", "RootCommand"}
 ENGINE = "PaymentEngine"
 # What the engine may need besides the signing modules and their foundations. None of it does I/O.
-FOR_THE_ENGINE = {"SignerAPI", "NodeCache", "ChainNaming", "QuotedText"}
+FOR_THE_ENGINE = {"SignerAPI", "NodeCache", "ChainNaming", "LogGaps", "QuotedText"}
 # Any module may import these from the toolchain, so Package.swift doesn't show them.
 IO_IN_SOURCE = re.compile(r"import (Glibc|FoundationEssentials)\b|\b(print|debugPrint|dump|readLine)\(")
 

@@ -26,20 +26,11 @@ READING = re.compile("|".join([
     rf"(?<!explanation) [=!]= [\w.?$]*{PROSE}",
     rf'\b(in|parsing): [\w.?$("]*{PROSE}',
 ]))
-# A file, and the code in it that is allowed to read a text.
-EXCEPTIONS = {
-    # The released field `accept` of a confirmation is the error that the operator has seen.
-    "Sources/Payments/Signer/Recovery/LogFollower.swift": "sentence?.contains($0)",
-}
 
 
 def findings(path: str, source: str) -> list[str]:
-    exception = EXCEPTIONS.get(path)
-    if exception and exception not in source:
-        return [f"{path}: remove its exception from sentences.py"]
-    lines = (source.replace(exception, "", 1) if exception else source).splitlines()
     return [f"{path}:{number}: reads a text that is meant for people; use a typed cause or an enum"
-            for number, line in enumerate(lines, 1) if READING.search(line)]
+            for number, line in enumerate(source.splitlines(), 1) if READING.search(line)]
 
 
 def main() -> int:

@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 package import GatewayAccess
+import LogGaps
 import Primitives
 import QuotedText
 import Session
@@ -58,8 +59,7 @@ package struct GatewayLogs {
 
         /// Says how far a copy reaches.
         package static func sentence(of peer: String, endingAt time: Int64) -> String {
-            "An audit log from \(peer) is only available as a copy, which ends at "
-                + "\(Moment(milliseconds: time).text). Its most recent entries may be missing."
+            LogGap.endOfCopy(peer: peer, lastTime: time).sentence
         }
     }
 
@@ -69,6 +69,8 @@ package struct GatewayLogs {
     /// Each instance's in their order.
     package private(set) var parts: [Part] = []
     package private(set) var missing: [MissingLog] = []
+    /// The same instances, for a reader that asks people to vouch for them.
+    private(set) var outages: [LogOutage] = []
     /// Also those whose originals are among ``parts``.
     package private(set) var copies: [Copy] = []
     /// Whether the gateway finds peers by name, so that its list may lack an instance.
@@ -92,10 +94,9 @@ package struct GatewayLogs {
         for log in logs {
             let (peer, files) = (try log[AuditCalls.Log.keys.peer], try parts(in: log))
             if try log[AuditCalls.Log.keys.gateway] == nil {
-                missing.append(
-                    MissingLog(sentence: "The peer \(instance(peer)) did not send its log.", silentPeer: peer))
+                add(.silentPeer(instance(peer)), silentPeer: peer)
             } else if files.isEmpty {
-                missing.append(MissingLog(sentence: "The instance \(instance(peer)) doesn't keep an audit log."))
+                add(.instanceWithoutLog(instance(peer)))
             }
             parts += files
         }
@@ -103,6 +104,11 @@ package struct GatewayLogs {
             let byPeer = Dictionary(grouping: try parts(in: log)) { $0.copyOf ?? "" }
             copies += byPeer.sorted { $0.key < $1.key }.map(Copy.init)
         }
+    }
+
+    private mutating func add(_ outage: LogOutage, silentPeer: String? = nil) {
+        outages.append(outage)
+        missing.append(MissingLog(sentence: outage.sentence, silentPeer: silentPeer))
     }
 
     private func instance(_ peer: String?) -> String { peer?.cut(toScalars: 100).quoted ?? client.address.text }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
+import LogGaps
 import Protocol
 import Quorum
 package import TextFormats
@@ -67,33 +68,28 @@ package struct LogPosition: Sendable {
     /// Ends a reading. A reading that continues from here doesn't report the same gaps again.
     ///
     /// - Parameter originals: the heads of the files that instances still serve in full.
-    /// - Returns: a sentence for each place where entries are missing, or may be.
-    mutating func close(originals: Set<String>) -> [String] {
+    /// - Returns: each place where entries are missing, or may be.
+    mutating func close(originals: Set<String>) -> [LogGap] {
         let ends = Set(runs.values.map(\.hash) + [Receipt.noEntry])
         let followed = Set(runs.values.compactMap(\.previous))
-        var gaps: [String] = []
+        var gaps: [LogGap] = []
         for (name, run) in runs {
             let lacksStart = !run.numbers.contains(0) || run.previous.map(ends.contains) == false
-            if lacksStart, let time = run.firstTime {
-                gaps.append("An audit log begins at \(Moment(milliseconds: time).text). Earlier entries are missing.")
-            }
+            if lacksStart, let time = run.firstTime { gaps.append(.start(run: Hex.encode(name), firstTime: time)) }
             if let first = run.numbers.ranges.first, run.numbers.ranges.count > 1 {
-                gaps.append("The audit log is missing entries from \(Hex.encode(name).prefix(8))/\(first.upperBound).")
+                gaps.append(.entries(run: Hex.encode(name), firstNumber: Int64(first.upperBound)))
             }
             var source: Source?
             switch followed.contains(run.hash) ? nil : run.source {
             case .original(let file) where originals.contains(file): source = run.source
-            case .original:
-                gaps.append(
-                    "An audit log that reached \(Moment(milliseconds: run.time).text) is no longer available. Its "
-                        + "most recent entries may be missing.")
-            case .copy(let peer): gaps.append(GatewayLogs.Copy.sentence(of: peer, endingAt: run.time))
+            case .original: gaps.append(.end(run: Hex.encode(name), lastTime: run.time))
+            case .copy(let peer): gaps.append(.endOfCopy(peer: peer, lastTime: run.time))
             case nil: break
             }
             runs[name] = Run(numbers: RangeSet(0..<run.count), hash: run.hash, time: run.time, source: source)
             if followed.contains(run.hash) { keys[name] = nil }
         }
-        return gaps.sorted()
+        return gaps.sorted(by: { $0.sentence < $1.sentence })
     }
 
     // MARK: As JSON

@@ -4,6 +4,7 @@
 package import AuditLog
 import AuditReader
 package import GatewayAccess
+package import LogGaps
 package import Protocol
 package import Quorum
 import Session
@@ -15,10 +16,10 @@ package struct LogTail {
     package typealias Consumer = ([AuditEntry]) async throws -> Void
 
     package private(set) var position: LogPosition
-    /// Where entries are missing, or may be. Each is a sentence.
-    package private(set) var gaps: [String] = []
+    /// Where entries are missing, or may be.
+    package private(set) var gaps: [LogGap] = []
     /// The instances that gave no log, and may give it later.
-    package private(set) var missing: [String] = []
+    package private(set) var outages: [LogOutage] = []
     /// Whether every instance has responded that it keeps no log.
     package private(set) var hasNoLog = false
     private let liveKey: (AuditEntry) async throws -> QuorumPublicKey?
@@ -89,7 +90,7 @@ package struct LogTail {
         for part in logs.parts { offsets[part.head] = part.to }
         position.offsets = offsets
         gaps += position.close(originals: Set(uncut.map(\.head)))
-        missing = logs.missing.map(\.sentence)
+        outages = logs.outages
         hasNoLog = files.isEmpty && logs.missing.allSatisfy { $0.silentPeer == nil }
     }
 
@@ -98,7 +99,7 @@ package struct LogTail {
     /// - Returns: its first flaw.
     private mutating func read(
         _ part: GatewayLogs.Part, of logs: inout GatewayLogs, from source: LogPosition.Source, _ take: Consumer
-    ) async throws -> String? {
+    ) async throws -> LogGap? {
         var (check, buffer) = (AuditCheck(expecting: []), LineBuffer())
         var first: AuditCheck.Finding?
         try await logs.fetch(part) { page in
@@ -107,7 +108,7 @@ package struct LogTail {
             first = first ?? found
         }
         guard let finding = first ?? check.endFile().first, let flaw = finding.flaw else { return nil }
-        return "Line \(finding.lines.lowerBound) of \(part.source) \(flaw.rawValue)."
+        return .line(number: Int64(finding.lines.lowerBound), file: part.head, source: part.source, flaw: flaw.rawValue)
     }
 
     /// - Returns: the first lines that no signature covers. The position finds breaks in the chain by itself.

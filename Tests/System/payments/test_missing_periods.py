@@ -2,12 +2,23 @@
 # Copyright (c) the renclave authors
 """What the signer can't read in the audit log, or reads early, is not forgotten."""
 
+import contextlib
 import itertools
+import json
+import re
 import shutil
+import sqlite3
 
+import pytest
 from evm_chain import CHAIN_ID, GWEI
 from fleet_faults import after, log_of, rotate
+from instances import ROOT
 from payer import ANN, Payer, PayoutOffice
+
+
+def bookmark_in(journal):
+    with contextlib.closing(sqlite3.connect(journal)) as database:
+        return json.loads(database.execute("SELECT body FROM log_positions").fetchone()[0])["complete"]
 
 
 def test_a_gap_is_reported_until_its_archive_is_read(trial, members, instance, folder, stack):
@@ -26,6 +37,42 @@ def test_a_gap_is_reported_until_its_archive_is_read(trial, members, instance, f
     payer.tool("recover --archive old")
     payer.until("the gap has closed", lambda: payer.metric("can_catch_up") == 1)
     assert payer.pay("archived", 1) == paid and payer.paid() == [1]
+
+
+@pytest.mark.parametrize("version", ["32", "33"])
+def test_a_stored_gap_is_reported_until_a_person_vouches_for_it(office, folder, stack, version):
+    sample = bookmark_in(shutil.copy(ROOT / f"Tests/Vectors/files/{version}/signer/payments.sqlite", folder))
+    payer = Payer(office, folder, stack)
+    payer.start().pay("first", 1)
+    payer.stop()
+    # The sample's place is in another gateway's log, so only its gaps are taken.
+    bookmark = bookmark_in(payer.journal) | {name: sample[name] for name in ("gaps", "missing") if name in sample}
+    with contextlib.closing(sqlite3.connect(payer.journal)) as journal, journal:
+        journal.execute("UPDATE log_positions SET body = ?", [json.dumps({"complete": bookmark})])
+    payer.start().pay("second", 2)
+    payer.restart()
+    payer.until("it reports the gap", lambda: sample["gaps"][0] in payer.log())
+    assert " ".join(sample["gaps"]) in payer.tool("confirm --yes").stdout
+    payer.restart()
+    assert "There is nothing to confirm" in payer.tool("confirm --yes").stdout
+    assert not {"gaps", "missing"} & bookmark_in(payer.journal).keys()
+
+
+@pytest.mark.parametrize("form", ["error", "gap IDs"])
+def test_a_confirmation_accepts_only_the_gaps_that_it_names(members, instance, folder, stack, form):
+    def confirm(error):
+        accept = error if form == "error" else " ".join(re.findall(r"\b[0-9a-f]{16}\b", error))
+        return payer.signer.ask("payments/confirm", {"accept": accept})[1]
+
+    payer = Payer(PayoutOffice(members, instance), folder, stack)
+    payer.start().stop()
+    shutil.rmtree(payer.state)
+    rotate(instance, 1).unlink()
+    error = payer.start().signer.ask("payments/confirm", {})[1]["error"]
+    assert confirm(re.sub(r"\b[0-9a-f]{16}\b", "0" * 16, error))["error"] == error
+    assert [each["doubt"] for each in confirm(error)["confirmed"]] == [error]
+    payer.restart()
+    assert payer.pay("next", 1)
 
 
 def test_a_journal_is_new_for_a_signer_although_another_has_used_it(trial, members, instance, folder, stack):

@@ -5,12 +5,9 @@
 import pytest
 import sentences
 
-FOLLOWER = "Sources/Payments/Signer/Recovery/LogFollower.swift"
-COMPARISON = "missing.allSatisfy { sentence?.contains($0) == true }"
-
 
 @pytest.mark.parametrize("line", [
-    COMPARISON,
+    "missing.allSatisfy { sentence?.contains($0) == true }",
     "guard obstacles.isEmpty || accepted == error.sentence else { throw error }",
     'let messages = NodeQuotation.messages(in: json.text("explanation") ?? "")',
     'let messages = NodeQuotation.messages(in: payment.explanation ?? "")',
@@ -26,9 +23,3 @@ def test_reading_a_sentence_is_found(line):
                                   "before?.explanation != payment.explanation"])
 def test_passing_on_a_sentence_is_allowed(line):
     assert sentences.findings("Sources/Any.swift", line) == []
-
-
-def test_an_exception_covers_one_place_and_must_still_be_needed():
-    assert sentences.findings(FOLLOWER, COMPARISON) == []
-    assert len(sentences.findings(FOLLOWER, f"{COMPARISON}\n{COMPARISON}")) == 1
-    assert sentences.findings(FOLLOWER, "") == [f"{FOLLOWER}: remove its exception from sentences.py"]

@@ -67,6 +67,8 @@ extension SolanaNode {
                 case "freedSuspect": try await Script<SimulatedEVM>().freeLoggedSuspect()
                 case "unloggedSuspect": try await Script<SimulatedEVM>().freeUnloggedSuspect()
                 case "recoveredRow": try await Script<SimulatedEVM>().resumeRecoveredRow()
+                case "lostEntry": try await Script<SimulatedTron>().loseEntryWithJournal()
+                case "passedGap": try await Script<SimulatedTron>().passGap()
                 default: try await Simulation<SimulatedEVM>(seed: seed).run()
                 }
             } catch let missed as MissedCase {
@@ -116,6 +118,7 @@ FAULTS_ON_SOLANA = {
 FAULTS_ON_TRON = {
     "the search of blocks ends one early": ("TronNode", "block.time > expiry", "block.time + 6000 > expiry"),
     "a missing receipt proves absence": ("TronNode", "block.transactions[id]", "nil"),
+    "the bookmark passes entries that weren't imported": ("LogComparison", "outcome.skipped.isEmpty", "true"),
 }
 FAULTS_IN_DECISIONS = {
     "a budget can pay an ID that has asked people": ("Review", "exposure = Exposure.held", "()"),
@@ -127,7 +130,7 @@ FAULTS_IN_DECISIONS = {
 FAULTS_IN_PASSING_CONDITIONS = {
     "a passing condition holds a payment": ("Engine+Review", "!payment.review.requiresApprovals", "false"),
 }
-# By the name of the test in SimulationTests.swift whose script must catch them.
+# By the name of the test in SimulationTests.swift or FollowerTests.swift whose script must catch them.
 FAULTS_IN_SCRIPTS = {
     "restoredBackup": {
         "a restored journal reports an unpaid end as final": (
@@ -148,6 +151,12 @@ FAULTS_IN_SCRIPTS = {
     "recoveredRow": {
         "a signature doesn't wake the payment with the next nonce": (
             "Engine+Signing", "schedule.wake(next.key)", "()")},
+    "lostEntry": {
+        "the bookmark passes a gap that stops the journal": ("LogComparison", "obstacle == nil", "true"),
+        "consent to one gap covers another": ("LogComparison", "ids.isSuperset(of: report.missingIDs)", "true")},
+    "passedGap": {
+        "the bookmark passes an outage": ("LogComparison", "found.isWhole", "found.position != nil"),
+        "the bookmark forgets a gap": ("LogComparison", "bookmark.gaps + reading.gaps", "reading.gaps")},
 }
 STORIES = {"evm": FAULTS, "solana": FAULTS_ON_SOLANA, "tron": FAULTS_ON_TRON, "decisions": FAULTS_IN_DECISIONS,
            "passing": FAULTS_IN_PASSING_CONDITIONS, **FAULTS_IN_SCRIPTS}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import LogGaps
 import NodeCache
 package import SignerAPI
 import TextFormats
@@ -17,8 +18,10 @@ import TextFormats
 
 /// The end of a reading of the audit log. Its entries have been imported.
 package struct LogReport: Equatable, Sendable {
-    /// The parts that are lost, or that the signer can't read. Each is a sentence.
-    package var missing: [String] = []
+    /// The parts that the signer can't read.
+    package var outages: [LogOutage] = []
+    /// The parts that are lost.
+    package var gaps: [LogGap] = []
     /// Why the reading has failed, although the next one may not.
     package var failure: String?
     /// Whether no log was ever kept, so that there is nothing to ask about a new journal.
@@ -33,6 +36,12 @@ package struct LogReport: Equatable, Sendable {
     /// The report of a complete reading.
     package init() {}
 
+    /// All parts that the reading didn't get.
+    package var missing: [any MissingPart] { outages + gaps }
+
+    /// What a confirmation must name.
+    package var missingIDs: [GapID] { missing.map(\.id) }
+
     /// Why nothing may be signed. A journal without a sign of a loss protects on its own, so nothing stops it.
     ///
     /// - Parameter isRestored: whether an earlier sign for the address is still unsettled.
@@ -46,9 +55,11 @@ package struct LogReport: Equatable, Sendable {
             ).marked(as: .restoredJournal)
         }
         guard !missing.isEmpty else { return nil }
+        let parts = missing.map(\.sentence).joined(separator: " ")
+        // A client accepts them by sending this error back, of which only the IDs count.
+        let ids = missingIDs.map(\.description).joined(separator: ", ")
         return SignerError(
-            .needsConfirmation,
-            "\(doubt), and a part of the audit log is missing. \(missing.joined(separator: " "))",
+            .needsConfirmation, "\(doubt), and a part of the audit log is missing. \(parts) Gap IDs: \(ids).",
             hint: "make that part readable, or pass archived files to renclave payments recover --archive; if it is "
                 + "lost, run renclave payments confirm", field: SignerRefusal.missingLogField
         ).marked(as: .restoredJournal)

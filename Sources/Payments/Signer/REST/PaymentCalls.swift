@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import LogGaps
 import NIOHTTP1
 import Networks
 import NodeAccess
@@ -45,7 +46,7 @@ struct PaymentCalls: PaymentService {
 
     /// It reads the audit log first. Other signers may send for some of the addresses.
     func confirm(_ order: ConfirmationOrder) async throws -> ConfirmedAddresses {
-        let doubt = try await payments.confirmLog(accepting: order.accept)
+        let doubt = try await payments.confirmLog(accepting: GapID.all(in: order.accept ?? ""))
         var confirmed: [ConfirmedAddress] = []
         var inUse: SignerError?
         for (chain, payer) in payments.accounts {
@@ -71,10 +72,10 @@ struct PaymentCalls: PaymentService {
 }
 
 extension Payments {
-    /// - Parameter accepted: the error that has named the missing parts of the log.
+    /// - Parameter accepted: the missing parts of the log that a person vouches for.
     /// - Returns: the doubt that the confirmation has ended.
     @discardableResult
-    func confirmLog(accepting accepted: String?) async throws -> String? {
+    func confirmLog(accepting accepted: Set<GapID>) async throws -> String? {
         _ = try journal.requireTerm()
         for chain in chains { _ = try await chain.context.nodes.name() }
         let before = await readings.ask(.read(after: .now, .nothing))
@@ -94,8 +95,8 @@ extension Payments {
     private func acceptPassedGaps() async throws -> String? {
         let gaps = try await journal.read { [key = bookmarkKey] in try $0.bookmark(key)?.gaps ?? [] }
         guard !gaps.isEmpty else { return nil }
-        let doubt = gaps.joined(separator: " ")
-        guard await readings.ask(.read(after: .now, .named(doubt))).isAccepted else { return nil }
+        let doubt = gaps.map(\.sentence).joined(separator: " ")
+        guard await readings.ask(.read(after: .now, .named(Set(gaps.map(\.id))))).isAccepted else { return nil }
         monitor.logConfirmation(lacking: nil, ending: doubt)
         return doubt
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import LogGaps
 import PaymentJournal
 import Primitives
 import Session
@@ -18,8 +19,8 @@ struct Bookmark: Equatable, Sendable {
     var signatureCount: Int64 = 0
     /// The times of the first and the last entry that were read; nil from an earlier release.
     var period: ClosedRange<Int64>?
-    /// What is missing before the position, and no one has vouched for. Each is a sentence.
-    var gaps: [String] = []
+    /// What is missing before the position, and no one has vouched for.
+    var gaps: [LogGap] = []
     /// Earlier releases left entries here that the journal didn't have.
     var unmatched = LogExtract()
 
@@ -27,7 +28,9 @@ struct Bookmark: Equatable, Sendable {
         .fields([
             "position": position, "count": .number(signatureCount),
             "first_ms": period.map { .number($0.lowerBound) }, "last_ms": period.map { .number($0.upperBound) },
-            "gaps": gaps.isEmpty ? nil : .array(gaps.map(JSONValue.string)),
+            "missing": gaps.isEmpty ? nil : .array(gaps.map(\.json)),
+            // A released field of the API. Without it, a client would take the log before the position for complete.
+            "gaps": gaps.isEmpty ? nil : .array(gaps.map { .string($0.sentence) }),
             "signatures": .array(unmatched.signatures.map(\.json)),
             "requests": .array(unmatched.requests.map(\.json)),
         ])
@@ -41,22 +44,25 @@ extension Bookmark {
             case .array(let requests) = json.member("requests"),
             let unmatched = try? LogExtract(
                 signatures: signatures.map { try RecoveredSignature(response: $0.compact()) },
-                requests: requests.map { try RecoveredRequest(response: $0.compact()) })
+                requests: requests.map { try RecoveredRequest(response: $0.compact()) }),
+            let gaps = Self.gaps(in: json)
         else { return nil }
-        self.init(position: json.member("position"), signatureCount: Int64(count), unmatched: unmatched)
-        if case .array(let sentences) = json.member("gaps") {
-            for case .string(let sentence) in sentences { gaps.append(sentence) }
-        }
+        self.init(position: json.member("position"), signatureCount: Int64(count), gaps: gaps, unmatched: unmatched)
         if case .integer(let first) = json.member("first_ms"), case .integer(let last) = json.member("last_ms") {
             let times = [first, last].map { Int64(clamping: $0.magnitude) }
             period = times.min().flatMap { start in times.max().map { start...$0 } }
         }
     }
 
-    /// For a reading that imports the unmatched entries.
-    init(after earlier: Bookmark) {
-        self = earlier
-        unmatched = LogExtract()
+    /// nil if one is unreadable, because no gap may be forgotten.
+    private static func gaps(in json: JSONValue) -> [LogGap]? {
+        if case .array(let stored) = json.member("missing") {
+            let gaps = stored.compactMap { LogGap($0) }
+            return gaps.count == stored.count ? gaps : nil
+        }
+        // Earlier releases stored only their descriptions.
+        guard case .array(let texts) = json.member("gaps") else { return [] }
+        return texts.compactMap { if case .string(let text) = $0 { .described(text) } else { nil } }
     }
 
     mutating func advance(over reading: LogReading) {

@@ -15,6 +15,8 @@ struct LogExtract: Equatable, Sendable {
 
     var count: Int { signatures.count + requests.count }
 
+    var ids: [String] { signatures.compactMap(\.id) + requests.map(\.id) }
+
     mutating func append(_ other: LogExtract) {
         signatures += other.signatures
         requests += other.requests

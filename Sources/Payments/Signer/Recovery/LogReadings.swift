@@ -11,18 +11,9 @@ import TextFormats
 
 /// Where engines and calls ask for readings of the audit log. The ``LogFollower`` serves them one at a time.
 final class LogReadings: Sendable {
-    /// What a person vouches for.
-    enum Acceptance: Equatable, Sendable {
-        case nothing
-        /// The missing parts that this error has named. Without one, only that the gateway keeps no log.
-        case named(String?)
-        /// The tool has read complete logs by itself, such as from an archive.
-        case everything
-    }
-
     /// One piece of work for the follower.
     enum Request: Sendable {
-        case read(after: ContinuousClock.Instant, Acceptance)
+        case read(after: ContinuousClock.Instant, LogAcceptance)
         /// Entries that the tool has read.
         case add(LogExtract)
         case tick
@@ -41,6 +32,26 @@ final class LogReadings: Sendable {
         var conflicts: Set<String> = []
         /// When it last imported a payment of another journal that is alive.
         var lastForeignPayment: Moment?
+
+        mutating func beginTerm() { self = Status(lastForeignPayment: lastForeignPayment) }
+
+        mutating func take(_ verdict: LogVerdict, in term: Term) {
+            self.term = term
+            report = verdict.result
+            accounts = Set(verdict.covered)
+        }
+
+        /// nil if the engine must wait for a new reading.
+        func report(meeting demand: LogDemand, of account: AccountName, in term: Term?) -> LogReport? {
+            demand == .known && self.term == term && accounts.contains(account) ? report : nil
+        }
+
+        /// A new reading has failed for an account that it hasn't covered.
+        func report(_ new: LogReport, for account: AccountName) -> LogReport {
+            var report = new
+            if report.failure == nil, !accounts.contains(account) { report.failure = "No node has told its chain yet." }
+            return report
+        }
     }
 
     typealias Waiter = CheckedContinuation<LogReport, Never>
@@ -67,15 +78,9 @@ final class LogReadings: Sendable {
     // MARK: Readings
 
     func report(_ demand: LogDemand, for account: AccountName, in term: Term?) async -> LogReport {
-        let known = status
-        if demand == .known, known.term == term, known.accounts.contains(account), let report = known.report {
-            return report
-        }
-        var report = await ask(.read(after: .now, .nothing))
-        if report.failure == nil, !status.accounts.contains(account) {
-            report.failure = "No node has told its chain yet."
-        }
-        return report
+        if let report = status.report(meeting: demand, of: account, in: term) { return report }
+        let report = await ask(.read(after: .now, .nothing))
+        return status.report(report, for: account)
     }
 
     /// The journal has the audit log's IDs once this returns, as far as that can be read.
@@ -116,6 +121,10 @@ final class LogReadings: Sendable {
 struct AccountName: Hashable, Sendable {
     let chain: ChainName
     let address: Address
+}
+
+extension AccountName {
+    init(_ row: AccountRow) { self.init(chain: row.chain, address: row.sender) }
 }
 
 extension LogReport {

@@ -7,6 +7,7 @@ import ChainNaming
 import Contract
 package import GatewayAccess
 import Intent
+import LogGaps
 import Protocol
 import Quorum
 import Session
@@ -45,7 +46,8 @@ package struct PaymentLog: Sendable {
         do {
             head = try await gateway.auditHead()
         } catch let failure as CommandFailure {
-            reading.record(failure, as: "The enclave didn't report its latest audit log entry. ")
+            let words = "The enclave didn't report its latest audit log entry. \(failure.sentence)"
+            reading.record(failure, saying: words, as: LogOutage.headRefused)
         }
         if files.isEmpty {
             try await readFleet(after: position, upTo: head, for: log, into: &reading) { entries in
@@ -82,20 +84,18 @@ package struct PaymentLog: Sendable {
             if position == nil { try await tail.passArchivedPeriods(at: client, unless: log.namesAccount) }
             try await tail.read(from: client, take)
         } catch let failure as CommandFailure {
-            return reading.record(failure)
+            return reading.record(failure, saying: failure.sentence, as: LogOutage.logsRefused)
         }
         reading.hasNoLog = tail.hasNoLog
         reading.gaps = tail.gaps
-        reading.outages += tail.missing
+        reading.outages += tail.outages
         guard let head else { return }
-        guard tail.reaches(head) else {
-            return reading.outages.append("The logs end before the enclave's latest entry.")
-        }
+        guard tail.reaches(head) else { return reading.outages.append(.logsEndEarly) }
         reading.position = tail.position.json
     }
 
     /// - Returns: why the files may lack signatures.
-    private func readFiles(upTo head: Receipt?, into log: inout LoggedPayments) async throws -> [String] {
+    private func readFiles(upTo head: Receipt?, into log: inout LoggedPayments) async throws -> [LogOutage] {
         let attestation = try await attestation()
         var reader = AuditLogReader(attestation, expecting: head.map { [$0] } ?? [])
         for path in files {
@@ -104,17 +104,10 @@ package struct PaymentLog: Sendable {
                 if let entry = line.entry { log.add(entry) }
             }
         }
-        var gaps: [String] = []
-        if head != nil, try await gateway.runs(of: attestation.quorumKey).count > 1 {
-            gaps.append(
-                "Copied files can't prove that a fleet's logs are complete. Run this command without files, and pass "
-                    + "their directory to --archive.")
-        }
-        if !reader.check.missing.isEmpty {
-            let end = log.period.map { "end at \(Moment(milliseconds: $0.upperBound).text)" } ?? "are empty"
-            gaps.append("The logs \(end), but the enclave has later entries.")
-        }
-        return gaps
+        var outages: [LogOutage] = []
+        if head != nil, try await gateway.runs(of: attestation.quorumKey).count > 1 { outages.append(.filesOfFleet) }
+        if !reader.check.missing.isEmpty { outages.append(.filesEndEarly(lastTime: log.period?.upperBound)) }
+        return outages
     }
 }
 
@@ -122,22 +115,25 @@ package struct PaymentLog: Sendable {
 struct LogReading: Sendable {
     /// Where the next reading continues; nil unless this one has reached the enclave's latest entry.
     var position: JSONValue?
-    /// Where entries are missing for good, or may be. Each is a sentence.
-    var gaps: [String] = []
-    /// The logs that can't be read until someone repairs something.
-    var outages: [String] = []
+    var gaps: [LogGap] = []
+    var outages: [LogOutage] = []
     /// Why the gateway hasn't responded as it should. That can pass by itself.
     var failure: String?
     var hasNoLog = false
     /// The times of the first and the last new entry.
     var period: ClosedRange<Int64>?
 
-    fileprivate mutating func record(_ error: CommandFailure, as start: String = "") {
+    /// Whether it has read all that the logs still have.
+    var isWhole: Bool { outages.isEmpty && position != nil }
+
+    fileprivate mutating func record(
+        _ error: CommandFailure, saying words: String, as outage: (_ reason: String, _ words: String) -> LogOutage
+    ) {
         let lasting: [Reason] = [.tokenRequired, .badToken, .wrongRole, .notFound]
-        if lasting.contains(where: { error.cause == .gatewayRefusal($0) }) {
-            outages.append(start + error.sentence)
+        if let reason = lasting.first(where: { error.cause == .gatewayRefusal($0) }) {
+            outages.append(outage(reason.rawValue, words))
         } else {
-            failure = failure ?? start + error.sentence
+            failure = failure ?? words
         }
     }
 }

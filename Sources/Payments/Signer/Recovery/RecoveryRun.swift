@@ -3,6 +3,7 @@
 
 import ChainNaming
 import Contract
+import LogGaps
 import PaymentJournal
 import QuotedText
 import Session
@@ -50,7 +51,7 @@ package struct RecoveryRun: Sendable {
         for page in (extract.rejections + extract.waits(at: .now)).pages(of: RecoveryStep.pageSize) {
             _ = try await call(RecoveryStep { $0.requests = page })
         }
-        let outages = [reading.failure].compactMap(\.self) + reading.outages
+        let outages = [reading.failure].compactMap(\.self) + reading.outages.map(\.sentence)
         let provesAbsence = accounts.contains { $0.chain.evmID == nil }
         var conflicts: Set<String> = []
         for page in extract.signaturePages(of: RecoveryStep.pageSize) + [[]] {
@@ -62,7 +63,7 @@ package struct RecoveryRun: Sendable {
         known.advance(over: reading)
         return Outcome(
             addresses: start.accounts.map(\.address), signatureCount: count, conflicts: conflicts.sorted(),
-            obstacles: outages + reading.gaps + conflicts.sorted().map(Self.sentence(ofConflict:)),
+            obstacles: outages + reading.gaps.map(\.sentence) + conflicts.sorted().map(Self.sentence(ofConflict:)),
             period: known.period, term: start.term)
     }
 

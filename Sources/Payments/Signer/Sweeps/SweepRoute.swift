@@ -5,6 +5,7 @@ import ChainNaming
 import Contract
 import GatewayAccess
 import Intent
+import LogGaps
 import Networks
 import NodeAccess
 import NodeCache
@@ -110,8 +111,9 @@ struct SweepRoute: Sendable {
             _ = try await chain.confirm(deposit, lacking: nil)
         } catch let error as SignerError where error.circumstance == .restoredJournal {
             guard chain.context.isExempt(deposit) else { throw error }
-            try await payments.followed(through: chain.context.readings(for: deposit))
-                .confirmLog(accepting: error.sentence)
+            let readings = chain.context.readings(for: deposit)
+            let missing = readings.status.report?.missingIDs ?? []
+            try await payments.followed(through: readings).confirmLog(accepting: Set(missing))
             _ = try await chain.confirm(deposit, lacking: nil)
         }
     }

@@ -17,7 +17,7 @@ package struct ConfirmationOrder: APIObject {
             "What to do with transactions that the node doesn't have."),
         Member(
             \.accept, "accept", Text().optional,
-            "The error that named the missing parts of the audit log, to accept them."),
+            "The error that named the missing parts of the audit log, or its gap IDs, to accept them."),
     ]
 
     package init() {}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import LogGaps
 import NodeCache
 import SignerAPI
 import Testing
@@ -29,6 +30,7 @@ private final class Slips<World: SimulatedWorld> {
         try first.beginChain()
         // With one clock, both would build the same bytes.
         second.now = second.now.adding(.milliseconds(700))
+        gateway.clockSkew = .seconds([0, -20, 20][Int(seed % 3)])
     }
 
     func run() async throws {
@@ -86,7 +88,7 @@ struct JournalSlipTests {
     func obstacles() {
         func reason(isRestored: Bool = false, _ change: (inout LogReport) -> Void) -> String? {
             var report = LogReport()
-            report.missing = ["A log is lost."]
+            report.gaps = [.end(run: "ab", lastTime: 0)]
             change(&report)
             return report.obstacle(isRestored: isRestored)?.reason
         }
@@ -94,7 +96,7 @@ struct JournalSlipTests {
         #expect(reason { $0.isNew = true } == "needs_confirmation")
         #expect(reason { $0.hasGoneBack = true } == "needs_confirmation")
         #expect(reason(isRestored: true) { $0.failure = "It is down." } == "journal_unavailable")
-        #expect(reason(isRestored: true) { $0.missing = [] } == nil)
+        #expect(reason(isRestored: true) { $0.gaps = [] } == nil)
         #expect(reason(isRestored: true) { $0.isAccepted = true } == nil)
         #expect(reason { ($0.isNew, $0.hasNoLog) = (true, true) } == nil)
         #expect(reason(isRestored: true) { $0.hasNoLog = true } == "needs_confirmation")

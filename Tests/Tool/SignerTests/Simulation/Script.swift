@@ -124,13 +124,13 @@ final class Script<World: SimulatedWorld> {
     /// The signer imports the audit log, but a gap keeps it from resuming.
     func beginRecovery() async throws {
         gateway.logState = .partial
-        _ = try simulation.readLog()
+        try simulation.readLog()
         try await ask(.survey)
     }
 
     func finishRecovery() async throws {
         gateway.logState = .complete
-        _ = try simulation.readLog()
+        try simulation.readLog()
         try await reach("the recovery is complete", within: 0) { signer.engine?.isRestored == false }
     }
 }

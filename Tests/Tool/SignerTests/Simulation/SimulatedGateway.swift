@@ -30,7 +30,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
     /// What a reading of its audit log gets.
     enum LogState {
         case complete
-        /// Every entry that matters, but also a gap.
+        /// Every entry that matters, but a peer is silent.
         case partial
         /// A refusal that lasts.
         case hidden
@@ -38,6 +38,10 @@ final class SimulatedGateway<World: SimulatedWorld> {
     }
 
     var logState = LogState.complete
+    /// The places in ``log`` that no reading gets any more.
+    var lostEntries = 0..<0
+    /// How far the enclave's clock is ahead of the signers'.
+    var clockSkew = Duration.zero
     var checksPositions = true
     private var floors = LogFloors(gateway: "0")
     private var startCount = 0
@@ -128,7 +132,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
             let condition = passingCondition(of: order)
             switch people.judge(
                 id, note: order.note, list: order.list, requiresApprovals: order.requiresApprovals,
-                isPassing: condition != nil, isDryRun: isDryRun)
+                isPassing: condition != nil, isDryRun: isDryRun, at: now.adding(clockSkew))
             {
             case .sign: return nil
             case .waits(let request):
@@ -192,7 +196,8 @@ final class SimulatedGateway<World: SimulatedWorld> {
         let order = isCancellation ? nil : request.id.flatMap { orders[$0] }
         log.append(
             LoggedSignature(
-                id: request.id, note: nil, time: now, slot: Family.transactionsExpire ? nil : transaction.nonce,
+                id: request.id, note: nil, time: now.adding(clockSkew),
+                slot: Family.transactionsExpire ? nil : transaction.nonce,
                 transaction: id, isCancellation: isCancellation, effect: order?.effect, transfer: order?.transfer,
                 summary: PaymentSummary()))
         // It can also send what it has passed on, long after the signer's node has dropped that.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import NodeCache
 import TextFormats
 
 @testable import PaymentEngine
@@ -12,6 +13,13 @@ final class SimulatedPeople {
         case sign
         case waits(request: String)
         case rejected(listTime: Moment?)
+    }
+
+    enum Logged: Equatable {
+        case wait(since: Moment)
+        /// For a high fee or a missing grant.
+        case passingWait
+        case rejection
     }
 
     private enum State {
@@ -36,13 +44,15 @@ final class SimulatedPeople {
     var rulesVersion = 1
     var isInboxFull = false
     /// The audit log's waits and rejections.
-    private(set) var log: [(id: String, note: String?, isRejection: Bool, isPassing: Bool)] = []
+    private(set) var log: [(id: String, note: String?, event: Logged)] = []
     /// The IDs that a person has rejected, and nobody has approved since.
     private(set) var barred: Set<String> = []
     /// The IDs that were approved after a rejection.
     private(set) var reconsidered: Set<String> = []
     /// The IDs that have asked people for a cause of their own.
     var asked: Set<String> = []
+    /// Those of them that a lost journal knew about, until its successor has read the audit log.
+    var askedOnlyInLog: Set<String> = []
     /// Those of them that a budget has paid all the same.
     private(set) var escaped: Set<String> = []
     /// The IDs that were barred only with their list, and have no request in the inbox.
@@ -81,7 +91,8 @@ final class SimulatedPeople {
 
     /// - Returns: nil for a dry run whose request would open an entry, and if the inbox is full.
     func judge(
-        _ id: String, note: String?, list: String?, requiresApprovals: Bool, isPassing: Bool, isDryRun: Bool
+        _ id: String, note: String?, list: String?, requiresApprovals: Bool, isPassing: Bool, isDryRun: Bool,
+        at now: Moment
     ) -> Verdict? {
         var entries = inbox[id, default: []]
         defer { if !isDryRun { inbox[id] = entries } }
@@ -103,14 +114,14 @@ final class SimulatedPeople {
         entries.append(
             Entry(request: request, note: note, rulesVersion: rulesVersion, isPassing: isPassing, list: list))
         if !isPassing || requiresApprovals { asked.insert(id) } else { passingCount += 1 }
-        log.append((id, note, false, isPassing && !requiresApprovals))
+        log.append((id, note, isPassing && !requiresApprovals ? .passingWait : .wait(since: now)))
         return .waits(request: Hex.encode(request))
     }
 
     /// Decides an ID's newest request, if that is open. Nobody approves the very request that was rejected.
     func decide(_ id: String, rejects: Bool) {
         guard let entry = inbox[id]?.last, entry.state == .open else { return }
-        let wasRejected = log.contains { $0.isRejection && $0.id == id && $0.note == entry.note }
+        let wasRejected = log.contains { $0.event == .rejection && $0.id == id && $0.note == entry.note }
         inbox[id]?.removeLast()
         var decided = entry
         decided.state = rejects || wasRejected ? .rejected : .approved
@@ -118,7 +129,7 @@ final class SimulatedPeople {
         if decided.state == .rejected {
             barred.insert(id)
             barredUnseen.remove(id)
-            log.append((id, entry.note, true, false))
+            log.append((id, entry.note, .rejection))
         } else if barred.remove(id) != nil {
             reconsidered.insert(id)
         }
@@ -136,7 +147,7 @@ final class SimulatedPeople {
             for place in entries.indices where isOpen(entries[place]) {
                 inbox[id]?[place].state = .rejected
                 inbox[id]?[place].listTime = now
-                log.append((id, entries[place].note, true, false))
+                log.append((id, entries[place].note, .rejection))
             }
             // A row that was singled out has a decision of its own.
             guard entries.allSatisfy({ $0.list != nil }) else { continue }
@@ -149,6 +160,15 @@ final class SimulatedPeople {
 
     /// For a rejection that neither the gateway nor the journal has any more.
     func forgetUnseenRows() { barred.subtract(exchange(&barredUnseen, with: [])) }
+
+    /// A journal doesn't import a request that has expired, so nothing holds its payment any more.
+    func forgetExpiredRequests(at now: Moment) {
+        let open = log.filter { entry in
+            guard case .wait(let since) = entry.event else { return false }
+            return !now.hasReached(since.adding(.seconds(3 * 24 * 3600)))
+        }
+        asked.subtract(askedOnlyInLog.subtracting(open.map(\.id)))
+    }
 
     func withdraw(_ id: String) {
         for (place, entry) in inbox[id, default: []].enumerated() where [.open, .approved].contains(entry.state) {

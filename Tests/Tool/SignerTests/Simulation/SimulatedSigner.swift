@@ -98,11 +98,10 @@ final class SimulatedSigner<World: SimulatedWorld> {
         return .pay(order, earlier: try payment(withID: id), .init())
     }
 
-    func recoveryRequest(for log: [LoggedSignature<Family>]) throws -> EngineRequest<Family> {
-        let plan = try records.plan(recovering: log, into: account, finalCount: engine?.family.stored.finalCount ?? 0) {
+    func plan(recovering log: [LoggedSignature<Family>]) throws -> RecoveryPlan<Family> {
+        try records.plan(recovering: log, into: account, finalCount: engine?.family.stored.finalCount ?? 0) {
             World.sign($1).id == $0
         }
-        return .recover(plan.payments, loggedSlots: Set(log.compactMap(\.slot)))
     }
 
     /// Takes the journal of a primary as it is now.

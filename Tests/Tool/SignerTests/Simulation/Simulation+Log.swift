@@ -9,47 +9,120 @@ import TextFormats
 @testable import PaymentJournal
 @testable import Signer
 
-// The I/O of `LogFollower`, on the simulated log. The engine and the journal decide, as they do in a signer.
+/// What one process of the signer remembers between its readings of the audit log.
+final class SimulatedFollower {
+    let accounts: [AccountName]
+    var schedule: ReadingSchedule
+    var status = LogReadings.Status()
+    /// Only distances from it matter.
+    private let origin = ContinuousClock.now
 
-extension Simulation {
-    /// - Returns: what an engine that has asked for the reading gets.
-    func readLog() throws -> LogReport {
-        let (generation, records) = (signer.generation, signer.records)
-        var (report, bookmark) = (LogReport(), try records.bookmark(0) ?? Bookmark())
-        report.isNew = try records.bookmark(0) == nil && !records.hasPayments(of: records.accounts())
-        switch gateway.logState {
-        case .complete: break
-        case .partial, .hidden: report.missing = ["A log is lost."]
-        case .unreachable: report.failure = "The gateway is down."
-        }
-        if [.complete, .partial].contains(gateway.logState) {
-            try importEntries(after: Int(bookmark.signatureCount))
-            bookmark.signatureCount = Int64(gateway.log.count)
-        }
-        report.hasGoneBack = try records.stopsNewAccounts()
-        guard generation == signer.generation, let isRestored = signer.engine?.isRestored else { return report }
-        if report.hasGoneBack || isRestored { try deliver(.request(0, .take(report))) }
-        guard generation == signer.generation, report.obstacle(isRestored: isRestored) == nil else { return report }
-        if report.hasGoneBack { seen["recovery", default: 0] += 1 }
-        try records.save(bookmark, as: 0)
-        if report.hasGoneBack { try records.admitNewAccounts() }
-        (report.hasGoneBack, report.isNew) = (false, false)
-        return report
+    init(for rows: [AccountRow], term: Term, at now: Moment) {
+        accounts = rows.map(AccountName.init)
+        schedule = ReadingSchedule(term: term, startingAt: now)
     }
 
-    private func importEntries(after count: Int) throws {
-        let (entries, requests) = (gateway.log.dropFirst(count), gateway.people?.log ?? [])
-        let known = try KnownPayments(
-            ids: entries.compactMap(\.id) + requests.map(\.id), transactions: [], in: signer.records)
-        for entry in requests where entry.isRejection || !entry.isPassing && !known.wasInInbox(entry.id) {
-            let review = entry.isRejection ? Review(rejections: [Rejection(note: entry.note)]) : Review(exposure: .held)
-            try signer.records.addRecovered(review, of: PaymentID(entry.id), caller: "")
+    func instant(at now: Moment) -> ContinuousClock.Instant { origin + .milliseconds(now.milliseconds) }
+}
+
+// Stands in for the I/O of `LogFollower` and `LogImporter`. `ReadingSchedule`, `LogComparison` and `ImportPlan` decide,
+// as they do in a signer. The process can crash before each write.
+
+extension Simulation {
+    private struct Crash: Error {}
+
+    private static var key: Int64 { 0 }
+
+    /// Events would make long runs too slow, and each comes with a commit.
+    private var lastEvent: Int64 { Int64(signer.commitCount) }
+
+    var bookmark: Bookmark? { get throws { try signer.records.bookmark(Self.key) } }
+
+    func tickFollower() throws {
+        guard signer.engine != nil, let follower else { return }
+        let hasTrouble = follower.status.trouble != nil
+        switch follower.schedule.tick(key: Self.key, hasTrouble: hasTrouble, at: follower.instant(at: now)) {
+        case .none, .readingAfter(event: lastEvent): break
+        case .reading, .readingAfter: try readLog()
         }
-        let unknown = entries.filter { !known.matches($0.transaction, for: $0.id, nonce: $0.slot) }
-        let lacking = unknown.filter { $0.id.map(known.hasAttempt) == false }
-        if !lacking.isEmpty, firstReading == nil { try signer.records.markAsGoneBack() }
-        if !lacking.isEmpty, firstReading != nil { seen["other journal", default: 0] += 1 }
-        firstReading = firstReading ?? now
-        if !unknown.isEmpty { try deliver(.request(0, signer.recoveryRequest(for: unknown))) }
+    }
+
+    /// What the engine gets when it asks; nil after a crash.
+    func report(for demand: LogDemand) throws -> LogReport? {
+        guard let follower, let account = follower.accounts.first else { return nil }
+        if let known = follower.status.report(meeting: demand, of: account, in: follower.schedule.term) { return known }
+        return try readLog().map { follower.status.report($0, for: account) }
+    }
+
+    /// - Parameter isAddressInUse: whether another process holds the address, so that its engine can't be reached.
+    /// - Returns: nil after a crash.
+    @discardableResult
+    func readLog(accepting acceptance: LogAcceptance = .nothing, isAddressInUse: Bool = false) throws -> LogReport? {
+        guard signer.engine != nil, let follower, let account = follower.accounts.first else { return nil }
+        let (records, event) = (signer.records, lastEvent)
+        var comparison = try LogComparison(of: follower.accounts, rows: records.accounts(), key: Self.key, in: records)
+        let (page, reading) = gateway.readLog(after: comparison.bookmark.position, of: account)
+        comparison.add(unknown: try records.unknown(in: page, caller: "", isSigning: { _ in false }, at: now), of: page)
+        do {
+            let outcome = try add(comparison.unknown, by: follower, isAddressInUse: isAddressInUse)
+            let verdict = comparison.verdict(on: reading, after: outcome, accepting: acceptance)
+            if !isAddressInUse { try tell(verdict.report, to: verdict.covered) }
+            if let settlement = verdict.settlement { try write { try $0.store(settlement, as: Self.key, at: now) } }
+            if verdict.endsRecovery { seen["recovery", default: 0] += 1 }
+            let instant = follower.instant(at: now)
+            follower.schedule.record(verdict, key: Self.key, event: event, from: instant, to: instant)
+            follower.status.take(verdict, in: follower.schedule.term)
+            follower.status.trouble = verdict.trouble
+            return verdict.result
+        } catch is Crash {
+            return nil
+        }
+    }
+
+    private func add(
+        _ extract: LogExtract, by follower: SimulatedFollower, isAddressInUse: Bool
+    ) throws -> ImportOutcome {
+        let finding = try signer.records.finding(in: extract.signatures, intactSince: follower.schedule.intactSince)
+        let plan = ImportPlan(for: extract, showing: finding, accounts: follower.accounts, checksAll: false)
+        var outcome = plan.outcome
+        for step in plan.steps {
+            switch step {
+            case .markLoss:
+                follower.status.report = nil
+                try write { try $0.markAsGoneBack() }
+            case .tellEngines(let report): if !isAddressInUse { try tell(report, to: follower.accounts) }
+            case .reportOtherJournal: seen["other journal", default: 0] += 1
+            case .addRequests(let page): try write { try $0.add(page.map(ImportedRequest.init)) }
+            case .addSignatures(_, let account, _) where isAddressInUse:
+                seen["address in use", default: 0] += 1
+                outcome.skipped.insert(account)
+            case .addSignatures(let pages, _, let lastOld):
+                for page in pages { try recover(page.map { invoices.signature(in: $0, oldUntil: lastOld) }) }
+            }
+        }
+        return outcome
+    }
+
+    private func recover(_ signatures: [LoggedSignature<Family>]) throws {
+        let plan = try signer.plan(recovering: signatures)
+        try ask(.recover(plan.payments, loggedSlots: Set(signatures.compactMap(\.slot))))
+        if !plan.conflicts.isEmpty { try write { try $0.bar(plan.conflicts) } }
+    }
+
+    private func tell(_ report: LogReport, to accounts: [AccountName]) throws {
+        for _ in report.recipients(among: accounts, withRows: try signer.records.accounts()) { try ask(.take(report)) }
+    }
+
+    private func ask(_ request: EngineRequest<Family>) throws {
+        try deliver(.request(0, request))
+        if signer.engine == nil { throw Crash() }
+    }
+
+    private func write(_ change: (Records) throws -> Void) throws {
+        guard !dice.chance(crashes) else {
+            crash()
+            throw Crash()
+        }
+        try change(signer.records)
     }
 }

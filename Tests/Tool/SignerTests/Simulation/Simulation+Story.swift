@@ -56,6 +56,7 @@ extension Simulation {
         try beginChain()
         try startSigner()
         node.beforeCall = { [unowned self] in if World.pace == nil, dice.chance(1) { try? mine() } }
+        lateClaims = 20
         var requested = 0
         for tick in 0..<dice.number(120...400) {
             if tick % 20 == 0 { changeFaults() }
@@ -129,7 +130,7 @@ extension Simulation {
             if tick % 16 == 0 { chain.finalize(chain.head.number - (isCalm ? 2 : 18)) }
         }
         try checkChain()
-        if tick % 20 == 10, signer.engine != nil { _ = try readLog() }
+        try tickFollower()
         try requestPayments(count, repeats: repeatsList && tick % 20 == 0)
         try await advance()
     }
@@ -276,6 +277,7 @@ extension Simulation {
         gateway.isFrozen = false
         frozenSince = nil
         crashes = 0
+        lateClaims = 0
         isHalted = false
         chain.baseFee = 10
     }

@@ -76,8 +76,10 @@ final class Simulation<World: SimulatedWorld> {
     var screening: SimulatedScreening?
     /// Set once the disk was lost, because a recovery then repeats the past.
     var hasLostJournal = false
-    /// When this process has first read the audit log.
-    var firstReading: Moment?
+    /// What this process knows about the audit log; nil before its first start.
+    var follower: SimulatedFollower?
+    /// The percentage of starts at which the last process still holds the address during the first reading.
+    var lateClaims = 0.0
     /// How many invoices the client has requested so far.
     var requestedCount = 0
     /// The ids that the client no longer wants paid.
@@ -109,9 +111,9 @@ final class Simulation<World: SimulatedWorld> {
 
     func startSigner() throws {
         try signer.start(at: now)
-        firstReading = nil
+        follower = try SimulatedFollower(for: signer.records.accounts(), term: Int64(signer.generation), at: now)
         try deliver(.started)
-        if signer.engine != nil { _ = try readLog() }
+        try readLog(isAddressInUse: lateClaims > 0 && dice.chance(lateClaims))
     }
 
     func crash() {
@@ -203,7 +205,7 @@ final class Simulation<World: SimulatedWorld> {
         case .rebroadcast(let broadcast):
             return .rebroadcastEnded(await World.send(broadcast, to: node))
         case .survey(let request): return .surveyed(await World.survey(request, at: node))
-        case .readLog: return isCurrent ? .logRead(try readLog()) : nil
+        case .readLog(let demand): return isCurrent ? try report(for: demand).map(Event.logRead) : nil
         case .checkFreeze: return .freezeChecked(isFrozen: gateway.isFrozen)
         case .checkInbox(let requests): return .inboxChecked(gateway.hints(about: requests))
         case .withdraw(let ids): return .withdrawalEnded(ids: gateway.withdraw(ids))

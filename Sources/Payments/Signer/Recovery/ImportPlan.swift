@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ChainNaming
+import Intent
+import PaymentEngine
+import PaymentJournal
+import SignerAPI
+import TextFormats
+
+/// What entries of the audit log show about the journal. An ID without any attempt was signed for another journal, or
+/// for a later state of this one. The later cases are graver.
+enum ImportFinding: Comparable, Sendable {
+    case nothing
+    case otherJournal
+    case loss
+}
+
+/// What an import has found.
+struct ImportOutcome {
+    /// Whether the journal lacked an ID at its start. It then has its mark.
+    var hasFoundLoss = false
+    /// The accounts that another process sends for, from the same journal.
+    var skipped: Set<AccountName> = []
+}
+
+/// How the entries that a journal lacks get into it. It does no I/O: the ``LogImporter`` takes its steps.
+struct ImportPlan {
+    enum Step {
+        /// Withdraws the last report, and gives the journal its mark.
+        case markLoss
+        case tellEngines(LogReport)
+        case reportOtherJournal
+        case addRequests([RecoveredRequest])
+        /// Through the account's engine. Signatures up to that time are looked up only when someone asks.
+        case addSignatures(pages: [[RecoveredSignature]], to: AccountName, oldUntil: Moment?)
+    }
+
+    /// So many of an account's last signatures are looked up at once.
+    private static let mostChecked = 1000
+
+    private(set) var steps: [Step]
+    /// If no account is skipped.
+    let outcome: ImportOutcome
+
+    /// - Parameter checksAll: whether old signatures are looked up too.
+    init(for extract: LogExtract, showing finding: ImportFinding, accounts: [AccountName], checksAll: Bool) {
+        outcome = ImportOutcome(hasFoundLoss: finding == .loss)
+        // The mark comes first, because nothing shows the loss once its entries are imported.
+        steps = Self.steps(for: finding)
+        steps += extract.requests.pages(of: RecoveryStep.pageSize).map(Step.addRequests)
+        let byAccount = Dictionary(grouping: extract.signatures) { [$0.chainID, $0.from] }
+        for account in accounts {
+            guard let own = byAccount[[account.chain.id, account.address.description]] else { continue }
+            let oldTimes = checksAll ? [] : own.map(\.time).sorted().dropLast(Self.mostChecked)
+            steps.append(
+                .addSignatures(
+                    pages: LogExtract(signatures: own).signaturePages(of: RecoveryStep.pageSize), to: account,
+                    oldUntil: oldTimes.last.map { Moment(milliseconds: $0) }))
+        }
+    }
+
+    private static func steps(for finding: ImportFinding) -> [Step] {
+        switch finding {
+        case .nothing: return []
+        case .otherJournal: return [.reportOtherJournal]
+        case .loss:
+            // An engine that is running would otherwise overwrite its mark.
+            var report = LogReport(failure: "It is importing them.")
+            report.hasGoneBack = true
+            return [.markLoss, .tellEngines(report)]
+        }
+    }
+}
+
+// MARK: Comparing entries with the journal
+
+extension Records {
+    /// Leaves out what the journal has. A signature of the `sign` call only explains its nonce.
+    ///
+    /// - Parameter isSigning: whether a `sign` call with this ID is under way.
+    func unknown(
+        in page: LogExtract, caller: String, isSigning: (PaymentID) -> Bool, at now: Moment
+    ) throws -> LogExtract {
+        let known = try KnownPayments(of: page, in: self)
+        var rest = LogExtract()
+        for var signature in page.signatures where !known.matches(signature) {
+            if let id = signature.id.map({ PaymentID($0) }), try isSigning(id) || hasSigned(id) {
+                guard signature.nonce != nil else { continue }
+                signature.id = nil
+            }
+            rest.signatures.append(signature)
+        }
+        let waits = page.waits(at: now).filter {
+            $0.caller ?? caller == caller && !known.wasInInbox($0.id) && !known.isPaid($0.id)
+        }
+        rest.requests = page.rejections + waits
+        return rest
+    }
+
+    /// - Parameter intactSince: since when the journal is known to have lost nothing, by the signer's clock. The
+    ///   signatures have the enclave's.
+    func finding(in signatures: [RecoveredSignature], intactSince: Moment?) throws -> ImportFinding {
+        let known = try KnownPayments(of: LogExtract(signatures: signatures), in: self)
+        let foreign = signatures.filter { $0.id.map(known.hasAttempt) == false }
+        guard !foreign.isEmpty else { return .nothing }
+        guard let intactSince else { return .loss }
+        return foreign.contains { $0.time < intactSince.milliseconds } ? .loss : .otherJournal
+    }
+
+    func add(_ requests: [ImportedRequest]) throws {
+        for each in requests { try addRecovered(each.review, of: each.id, caller: each.caller) }
+    }
+
+    /// The log and the journal give these IDs to different payments, so they are never signed again.
+    func bar(_ conflicts: [String]) throws {
+        for id in conflicts { try recordSignature(of: PaymentID(id), claim: [0]) }
+    }
+}
+
+extension KnownPayments {
+    fileprivate init(of extract: LogExtract, in records: Records) throws {
+        try self.init(
+            ids: extract.ids,
+            transactions: extract.signatures.filter { $0.id == nil }.compactMap {
+                ChainName.transactionID(in: $0.transaction)
+            }, in: records)
+    }
+
+    fileprivate func matches(_ signature: RecoveredSignature) -> Bool {
+        ChainName.transactionID(in: signature.transaction).map { matches($0, for: signature.id, nonce: signature.slot) }
+            ?? false
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import PaymentJournal
+import TextFormats
+
+/// When the ``LogFollower`` reads the audit log within one term. It does no I/O, and reads no clock.
+struct ReadingSchedule {
+    /// Whether a tick begins a reading.
+    enum Need: Equatable {
+        case none
+        case reading
+        /// Only if the journal's last event is no longer this one.
+        case readingAfter(event: Int64)
+    }
+
+    private static let pauseAtObstacle = Duration.seconds(1)
+    private static let busyPause = Duration.seconds(5)
+    private static let idlePause = Duration.seconds(120)
+
+    let term: Term
+    private let start: Moment
+    private var hasRead = false
+    private var last: (began: ContinuousClock.Instant, key: Int64, event: Int64)?
+    /// nil if the next tick looks.
+    private var nextLook: ContinuousClock.Instant?
+
+    init(term: Term, startingAt start: Moment) {
+        self.term = term
+        self.start = start
+    }
+
+    /// Since when the journal is known to have lost nothing; nil until it has been compared with the log. Only a
+    /// signer whose journal has stayed open knows that.
+    var intactSince: Moment? { hasRead ? start : nil }
+
+    /// Whether the last reading also answers a request from that time.
+    ///
+    /// - Parameter key: of the bookmark, which changes with the signer's addresses.
+    func hasAnswered(requestAt time: ContinuousClock.Instant, accepting acceptance: LogAcceptance, key: Int64) -> Bool {
+        guard acceptance == .nothing, let last else { return false }
+        return last.began > time && last.key == key
+    }
+
+    mutating func tick(key: Int64, hasTrouble: Bool, at now: ContinuousClock.Instant) -> Need {
+        if let last, last.key != key { return .reading }
+        if let nextLook, now < nextLook { return .none }
+        nextLook = now + Self.busyPause
+        guard let last, !hasTrouble, now < last.began + Self.idlePause else { return .reading }
+        return .readingAfter(event: last.event)
+    }
+
+    /// - Parameter event: the journal's last one when the reading began.
+    mutating func record(
+        _ verdict: LogVerdict, key: Int64, event: Int64, from began: ContinuousClock.Instant,
+        to now: ContinuousClock.Instant
+    ) {
+        if verdict.hasCompared { hasRead = true }
+        last = (began, key, event)
+        // During an outage, each reading starts at the same place, and takes longer than the last.
+        let pause = verdict.obstacle == nil ? Self.busyPause : Self.pauseAtObstacle
+        nextLook = now + max(pause, began.duration(to: now) * 10)
+    }
+}
