@@ -21,6 +21,9 @@ FLAGS = ["--headless", "--no-sandbox", "--disable-background-networking", "--dis
          "--disable-sync", "--disable-quic", "--no-pings", "--no-proxy-server", "--disable-breakpad",
          "--disable-domain-reliability", "--host-resolver-rules=MAP localhost 127.0.0.1, MAP * ~NOTFOUND",
          "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1280,900"]
+# Without these, it starts a process for each page that it loads, and draws menus that no one opens.
+FLAGS += ["--disable-site-isolation-trials", "--disable-features=BackForwardCache,SpareRendererForSitePerProcess,"
+          "RenderDocument,InitialWebUI,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup"]
 # The page's timers run only in `poll`.
 HOLD_TIMERS = "const heldTimers = []; setInterval = (run) => void heldTimers.push(run);"
 
@@ -60,7 +63,7 @@ class Browser:
 
     def open(self, url):
         """Load the page again, also if only the fragment differs."""
-        self.driver.get("about:blank")
+        self.script("if (location.host) history.replaceState(null, '', '?left')")
         self.driver.get(url)
         self.settle()
 
