@@ -24,6 +24,10 @@ MODELS = ROOT / "Models"
 IS_LONG = "RENCLAVE_LONG" in os.environ
 # What the checker prints if it has left states out. It still reports "errors: 0" then.
 LIMIT_REACHED = re.compile(r"max search depth too small|reached -DMEMLIM bound|out of memory|VECTORSZ.* too small")
+# Packing the states takes a sixth of the time, and only the long searches need the memory that it saves.
+PACKING = [] if IS_LONG else ["-DNOCOMP"]
+# A search mostly waits for memory. This makes glibc ask for huge pages.
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -56,10 +60,11 @@ def search(model: str | pathlib.Path, *, megabytes: int = 3000, depth: int = 2_0
     path = model if isinstance(model, pathlib.Path) else MODELS / f"{model}.pml"
     with tempfile.TemporaryDirectory() as folder:
         run(folder, "spin", *(f"-D{name}={int(value)}" for name, value in defines.items()), "-a", path)
-        run(folder, "gcc", f"-O{optimization}", "-w", "-DSAFETY", "-DNOFAIR", f"-DMEMLIM={megabytes}", "-o", "pan",
-            "pan.c")
+        run(folder, "gcc", f"-O{optimization}", "-w", "-DSAFETY", "-DNOFAIR", *PACKING, f"-DMEMLIM={megabytes}",
+            "-o", "pan", "pan.c")
         # The checker's exit code does not tell a violation from a limit, so only its report counts.
-        report = subprocess.run(["./pan", "-n", f"-m{depth}", "-w22"], cwd=folder, capture_output=True, text=True)
+        report = subprocess.run(["./pan", "-n", f"-m{depth}", "-w24" if optimization else "-w22"], cwd=folder,
+                                env=HUGE_PAGES, capture_output=True, text=True)
     return read_report(report.stdout + report.stderr)
 
 

@@ -73,7 +73,7 @@ def test_a_small_search_covers_the_bounds_that_catch_a_fault(fault, chain):
 
 @pytest.mark.parametrize("bounds", [{"ADDRESSES": 1}, {"HOLDS": 0}, {"LOSS": 1}], ids=str)
 def test_no_slip_with_a_journal_pays_an_id_twice(bounds):
-    result = check("journals", **bounds)
+    result = check("journals", optimization=2, **bounds)
     print(f"{bounds}: {result.states} states")
     assert result.violation is None
 
