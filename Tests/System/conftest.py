@@ -30,12 +30,24 @@ from server_company import MACHINES, ServerCompany
 from servers import can_run
 
 SLOWEST = ("test_simulation.py", "test_members.py", "test_uploads.py", "test_hostile_uploads.py", "test_machines.py",
-           "test_server_fleet.py", "test_server_freeze.py", "test_kills.py", "test_freezes.py")
+           "test_server_fleet.py", "test_server_freeze.py", "test_kills.py", "test_freezes.py", "test_wallets.py",
+           "test_key_files.py")
 
 
 def pytest_configure():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # the fixtures must still stop their processes
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job would pass on that it ignores Ctrl-C
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection():
+    """The chains' libraries stay to the end, so no collection of garbage needs to walk through them."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
 
 
 def pytest_generate_tests(metafunc):
@@ -47,7 +59,6 @@ def pytest_generate_tests(metafunc):
 def pytest_collection_modifyitems(items):
     """The slowest files begin, so that no worker is left alone with one at the end."""
     items.sort(key=lambda item: item.path.name not in SLOWEST)
-    gc.freeze()  # or each collection of garbage would walk through all the chains' libraries
 
 
 @contextlib.contextmanager

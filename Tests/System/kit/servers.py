@@ -11,7 +11,7 @@ import shutil
 import stat
 import subprocess
 
-from instances import ENVIRONMENT, Failure, Instance, another_build
+from instances import ENVIRONMENT, MEMBER_ENVIRONMENT, Failure, Instance, another_build
 
 EXECUTABLE = "renclave-enclave-server"
 FIRST_UID = 30000  # plus the gateway's port
@@ -23,8 +23,8 @@ def can_run() -> bool:
 
 def make_identity(name: str, folder: pathlib.Path, bin_dir: pathlib.Path) -> tuple[pathlib.Path, pathlib.Path]:
     """Write NAME.identity and NAME.machine, and return their paths."""
-    subprocess.run([bin_dir / "renclave", "server", "init", name, "--no-tpm", "--directory", folder], env=ENVIRONMENT,
-                   stdin=subprocess.DEVNULL, capture_output=True, check=True)
+    subprocess.run([bin_dir / "renclave", "server", "init", name, "--no-tpm", "--directory", folder],
+                   env=MEMBER_ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, check=True)
     return folder / f"{name}.identity", folder / f"{name}.machine"
 
 
