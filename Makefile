@@ -118,7 +118,8 @@ test: ## Run the first tier of tests: decisions, released fixtures, and journeys
 test-rest: setup-debian ## Run the second tier of tests, and compile the fuzz targets
 	@scripts/test.sh --second-tier
 
-test-all: test test-rest ## Run both tiers
+test-all: setup-debian ## Run both tiers (LINT=1: also lint, during the build)
+	@scripts/test.sh --both-tiers $(if $(LINT),--lint)
 
 check: $(if $(AREA),setup-debian) ## Lint the changed files, and run both tiers of AREA=NAME (without one: list them)
 ifneq ($(AREA),)

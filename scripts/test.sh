@@ -6,31 +6,35 @@
 # tests, Swift's end-to-end tests, the Python tests and the scripts. It prints one line per suite, file and script, and
 # the details only of failures. A failure ends no lane. All output is saved in .build/test/RUN.
 #
-#   scripts/test.sh [RUN]
+#   scripts/test.sh [RUN [--lint]]
 #
 #   --first-tier    the default, for `make test`
 #   --second-tier   all other tests, for `make test-rest`. It also compiles the fuzz targets
+#   --both-tiers    all tests, for `make test-all`. One run builds, collects tests and holds each ceremony only once
 #   AREA            both tiers of one area, after linting the changed files, for `make check`
 #   --snapshots     the tests with expected texts, which rewrite them, for `make snapshots`
 #   --long          the random tests with more cases, for `make test-long`. The simulation of a fleet gets most of the
 #                   time: RENCLAVE_SIMULATION_SEEDS runs of RENCLAVE_SIMULATION_STEPS steps, and
 #                   RENCLAVE_SIMULATION_SERVER_SEEDS more on servers
+#   --lint          also lints every file, during the build
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
 unset BASE_URL # each test starts its own processes
 unset RENCLAVE_WRITE_SNAPSHOTS
+unset PYTHONDONTWRITEBYTECODE # or each worker and each example would compile the chains' libraries again
 
 run=${1:---first-tier}
-declare -a swift_targets swift_options end_to_end_options python_options checks
+declare -a swift_targets swift_options slow_swift_options end_to_end_options python_options checks
 plan=$(scripts/test/areas.py plan "$run") || exit 2
 eval "$plan"
 
-setup=(scripts/setup.sh)
+setup=(scripts/setup.sh) lint=()
 build_settings=("RENCLAVE_TEST_TARGETS=${swift_targets[*]}")
 case $run in
     --first-tier) target='make test' setup+=(--first-tier) ;;
     --second-tier) target='make test-rest' build_settings+=(RENCLAVE_FUZZ=check) ;;
+    --both-tiers) target='make test-all' build_settings+=(RENCLAVE_FUZZ=check) ;;
     --snapshots)
         target='make snapshots'
         export RENCLAVE_WRITE_SNAPSHOTS=1
@@ -42,8 +46,9 @@ case $run in
         export RENCLAVE_SIMULATION_SERVER_SEEDS=${RENCLAVE_SIMULATION_SERVER_SEEDS:-12}
         export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-30}
         ;;
-    *) target="make check AREA=$run" ;;
+    *) target="make check AREA=$run" lint=(scripts/check/lint.sh --changed) ;;
 esac
+[[ ${2:-} != --lint ]] || lint=(scripts/check/lint.sh)
 
 output=.build/test/${run#--}
 rm -rf "$output"
@@ -97,7 +102,7 @@ summarise_tests() {
 
 prepare() {
     step setup.log "${setup[@]}" || return
-    [[ $run == --* ]] || step lint.log scripts/check/lint.sh --changed
+    [[ ${#lint[@]} -eq 0 ]] || step lint.log "${lint[@]}"
 }
 
 # Prints the compiler's current step, at most four times a minute.
@@ -118,6 +123,13 @@ swift_tests() {
     [[ $# -gt 1 ]] || return 0
     NO_COLOR=1 "$RENCLAVE_BIN_DIR/renclavePackageTests.xctest" --testing-library swift-testing \
         "${@:2}" 2>&1 | tee "$output/$1" | summarise_tests
+}
+
+swift_tests_in_process() {
+    local code=0
+    swift_tests tests.log "${swift_options[@]}" || code=1
+    swift_tests slow-tests.log "${slow_swift_options[@]}" || code=1
+    return "$code"
 }
 
 # Tests of faults wait much of their time, so pytest gets more workers than there are cores.
@@ -171,7 +183,7 @@ export RENCLAVE_BIN_DIR # where the end-to-end tests find the executables
 
 begin 'the scripts' scripts "${checks[@]}"
 begin 'the Python tests' python_tests
-begin 'the Swift tests' swift_tests tests.log "${swift_options[@]}"
+begin 'the Swift tests' swift_tests_in_process
 begin 'the end-to-end tests' swift_tests end-to-end.log "${end_to_end_options[@]}"
 finish 'the Swift tests' 'the end-to-end tests' 'the Python tests' 'the scripts'
 printf '\n%s: the tests and %d scripts passed in %d s\n' "$target" "${#checks[@]}" "$SECONDS"

@@ -43,6 +43,8 @@ class Plan:
     end_to_end_options: list[str]
     python_options: list[str]
     checks: list[str]
+    # These follow `swift_options` in another process, where they can't hold up the threads of tests that wait.
+    slow_swift_options: list[str] = dataclasses.field(default_factory=list)
 
 
 def read_areas() -> dict[str, Area]:
@@ -117,6 +119,12 @@ def plan(run: str, areas: dict[str, Area]) -> Plan:
     if run == "--second-tier":
         return Plan(swift_targets(whole.swift), *swift_lanes(whole.slow_swift), ["--without-journeys"],
                     whole.slow_scripts)
+    if run == "--both-tiers":
+        targets = swift_targets(whole.swift)
+        quick, _ = swift_lanes(targets, whole.slow_swift)
+        slow, _ = swift_lanes(whole.slow_swift)
+        _, end_to_end = swift_lanes(targets)
+        return Plan(targets, quick, end_to_end, ["--require-journeys"], whole.scripts + whole.slow_scripts, slow)
     if run == "--long":
         randomized = files_with("RunLength", SWIFT, "*Tests.swift")
         return Plan(swift_targets(whole.swift), *swift_lanes(randomized),

@@ -3,6 +3,7 @@
 """Every test has an area and one tier, and every guarantee has a test in the first."""
 
 import dataclasses
+import itertools
 import re
 import subprocess
 
@@ -44,6 +45,21 @@ def test_a_guarantee_that_leaves_the_first_tier_is_reported(tests, change):
     whole, page = areas.combined(areas.read_areas()), f"| a guarantee | {tests} |"
     assert promises.outside_first_tier(page, whole) == []
     assert promises.outside_first_tier(page, dataclasses.replace(whole, **change)) == ["a guarantee"]
+
+
+def test_one_run_of_both_tiers_has_every_script_and_runs_each_swift_test_once():
+    def count_runs(test, *lanes):
+        def matches(lane, option):
+            return any(re.search(word, test) for name, word in itertools.pairwise(lane) if name == option)
+
+        return sum(matches(lane, "--filter") and not matches(lane, "--skip") for lane in lanes)
+
+    runs = "--first-tier", "--second-tier", "--both-tiers"
+    first, second, both = (areas.plan(run, areas.read_areas()) for run in runs)
+    assert both.checks == first.checks + second.checks and both.swift_targets == second.swift_targets
+    for file in areas.files_with("@Test", areas.SWIFT, "*.swift"):
+        test = f"{areas.swift_target(file)}.Suite/weakened(_:)/{file.rpartition('/')[2]}:1:1"
+        assert count_runs(test, both.swift_options, both.slow_swift_options, both.end_to_end_options) == 1, test
 
 
 def test_make_check_without_a_name_lists_the_areas():
