@@ -234,12 +234,13 @@ let payments: [Target] = [
             "ChainNaming", "Decimals", "Intent", "Networks", "Primitives", "Protocol", "QuotedText", "RuleAnalysis",
             "Session", "SignerAPI", "Tables", "TextFormats",
         ]),
+    .module("Payments/Timing", ["TextFormats"], optimized: .keepingActorHops),
     .module("Payments/NodeCache", ["SignerAPI", "TextFormats"], optimized: .keepingActorHops),
     .module(
         "Payments/NodeAccess",
         [
             "CMalloc", "ChainNaming", "Chains", "Contract", "GatewayAccess", "HTTPClient", "Intent", "Networks",
-            "NodeCache", "Protocol", "Session", "SignerAPI", "TextFormats", "URLText", .nioHTTP1,
+            "NodeCache", "Protocol", "Session", "SignerAPI", "TextFormats", "Timing", "URLText", .nioHTTP1,
         ], optimized: .keepingActorHops),
     .system("Payments/CMalloc"),
     .module(
@@ -258,7 +259,7 @@ let payments: [Target] = [
         "Payments/PaymentJournal",
         [
             "CPostgres", "CSQLite", "ChainNaming", "Chains", "Contract", "Intent", "Networks", "PaymentEngine",
-            "QuotedText", "Session", "SignerAPI", "TextFormats", .logging, .nioPosix,
+            "QuotedText", "Session", "SignerAPI", "TextFormats", "Timing", .logging, .nioPosix,
         ], optimized: .keepingActorHops),
     .module("Payments/CPostgres"),
     .system("Payments/CSQLite"),
@@ -269,7 +270,7 @@ let payments: [Target] = [
             "HTTPClient", "Intent", "LocalServer", "LogGaps", "Networks", "NodeAccess", "NodeCache", "PaymentEngine",
             "PaymentJournal", "PaymentLists", "Primitives", "Prometheus", "Protocol", "Quorum", "QuotedText",
             "RuleAnalysis", "Rules", "SecretMemory", "ServerCredentials", "Session", "SignedOperations", "SignerAPI",
-            "SignerClient", "Tables", "TextFormats", "URLText", "VerifiedLog", "Wallets", "WebhookSigning",
+            "SignerClient", "Tables", "TextFormats", "Timing", "URLText", "VerifiedLog", "Wallets", "WebhookSigning",
             .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioSSL, .serviceLifecycle, .unixSignals,
         ], optimized: .keepingActorHops),
 ]
@@ -324,10 +325,11 @@ let tool: [Target] = [
         "Tool/Commands/PaymentCommands",
         [
             "AuditLog", "ChainNaming", "Chains", "CommandKit", "Contract", "Decimals", "GatewayAPI", "GatewayAccess",
-            "InboxLists", "Intent", "KeyImport", "Members", "Networks", "NodeAccess", "Operations", "PaymentEngine",
-            "PaymentJournal", "PaymentLists", "Primitives", "Protocol", "Quorum", "QuotedText", "RuleAnalysis", "Rules",
-            "SecretMemory", "SeedWords", "Session", "Settings", "Signer", "SignerAPI", "SignerClient", "StructuredLog",
-            "Tables", "TextFormats", "VerifiedLog", "Wallets", .argumentParser, .logging,
+            "HTTPClient", "InboxLists", "Intent", "KeyImport", "LocalServer", "Members", "Networks", "NodeAccess",
+            "Operations", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives", "Protocol", "Quorum",
+            "QuotedText", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "Session", "Settings", "Signer",
+            "SignerAPI", "SignerClient", "StructuredLog", "Tables", "TextFormats", "Timing", "VerifiedLog", "Wallets",
+            .argumentParser, .logging, .nioCore, .nioHTTP1,
         ], optimized: .never),
     .module(
         "Tool/Commands/ApproverCommands",
@@ -505,7 +507,8 @@ let tests: [Target] = [
         [
             "ChainNaming", "Chains", "Contract", "GatewayAccess", "Intent", "LogGaps", "ModelKit", "Networks",
             "NodeAccess", "NodeCache", "PaymentEngine", "PaymentJournal", "PaymentLists", "Primitives",
-            "ServerCredentials", "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "VectorKit", .nioHTTP1,
+            "ServerCredentials", "Session", "Signer", "SignerAPI", "Tables", "TextFormats", "Timing", "VectorKit",
+            .nioHTTP1,
         ]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),

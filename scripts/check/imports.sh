@@ -156,6 +156,9 @@ check_machine() {
     done
 }
 
+# Tests step the signer's time in a debug build. A release must have no such control.
+clock_traces() { grep -oam 1 -E 'RENCLAVE_TEST_CLOCK|SteppedClock' "$bin_dir/renclave"; }
+
 check_loading() {
     local name row
     check_sqlite
@@ -187,6 +190,7 @@ root_traces() {
 
 check_symbols() {
     local name
+    [[ -n $(clock_traces) ]] || refuse "the check of the stepped clock finds nothing in" renclave
     for name in renclave-host "${enclaves[@]}"; do
         nm "$bin_dir/$name" | awk '{ print $NF }' >"$work/$name"
         [[ $(wc -l <"$work/$name") -gt 1000 ]] || refuse "there are no readable symbols in" "$name"
@@ -270,7 +274,7 @@ HostGateway Foundation\nHostGateway Quorum' "$(foreign_imports "$work/planted")"
 case ${1:-} in
     --self-check) self_check ;;
     --sources) check_sources ;;
-    --release) find_executables -c release && check_loading ;;
+    --release) find_executables -c release && { check_loading; refuse "the tool can step time" "$(clock_traces)"; } ;;
     '')
         check_sources
         find_executables && { check_loading; check_symbols; check_dependencies; }

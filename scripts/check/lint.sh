@@ -42,6 +42,7 @@ scripts/check/format.sh
 scripts/check/docs.sh
 scripts/check/promises.py
 scripts/check/sentences.py
+scripts/check/clock.py
 scripts/test/areas.py check
 if includes '^docs/|\.md$'; then scripts/docs/build.sh >/dev/null; fi
 if includes '^Sources/|^Package\.swift$'; then scripts/check/imports.sh --sources; fi

@@ -10,6 +10,7 @@ import NIOHTTP1
 package import NodeCache
 package import SignerAPI
 package import TextFormats
+package import Timing
 
 /// Calls one node, through its ``NodeGate``.
 package struct Node: Sendable {
@@ -19,8 +20,7 @@ package struct Node: Sendable {
     private static let pauses: [Duration] = [.milliseconds(20), .milliseconds(200)]
     private typealias Response = (reply: HTTPReply, isLimited: Bool)
 
-    package let address: NodeAddress
-    package var shared: SharedView { address.view }
+    private let link: NodeLink
     private let timeLimit: Duration
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: mostAnswerBytes)
     private let budget: AnswerBudget
@@ -29,11 +29,15 @@ package struct Node: Sendable {
     private let identity = UInt64.random(in: 0...UInt64.max)
 
     /// - Parameter budget: all nodes share one.
-    package init(_ address: NodeAddress, timeLimit: Duration, budget: AnswerBudget) {
+    package init(_ link: NodeLink, timeLimit: Duration, budget: AnswerBudget) {
         self.budget = budget
-        self.address = address
+        self.link = link
         self.timeLimit = timeLimit
     }
+
+    package var address: NodeAddress { link.address }
+    package var shared: SharedView { link.view }
+    package var clock: any SignerClock { link.clock }
 
     /// Its scheme, host and port, which hold no key.
     package var origin: String { address.server.text }
@@ -128,7 +132,7 @@ package struct Node: Sendable {
             } catch {
                 guard error.circumstance == .interruptedCall else { throw error }
             }
-            guard (try? await Task.sleep(for: pause)) != nil else { break }
+            guard (try? await clock.pause(for: pause)) != nil else { break }
         }
         return try await sendOnce(request, for: method, as: purpose, claim)
     }
@@ -136,7 +140,7 @@ package struct Node: Sendable {
     private func sendOnce(
         _ request: JSONRequest, for method: String, as purpose: NodeQueue.Purpose, _ claim: AnswerBudget.Claim
     ) async throws(SignerError) -> Response {
-        let outcome = try await address.gate.send(method, as: purpose, address.waiting) { () throws(SignerError) in
+        let outcome = try await link.gate.send(method, as: purpose) { () throws(SignerError) in
             try await send(request, claim)
         }
         switch outcome {

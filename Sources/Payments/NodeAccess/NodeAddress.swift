@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import ChainNaming
 package import GatewayAccess
 package import HTTPClient
 import NIOHTTP1
-import NodeCache
 import Protocol
 package import Session
 import SignerAPI
@@ -27,10 +25,6 @@ package struct NodeAddress: Sendable {
     package let server: GatewayAddress
     /// Whether the URL has a user name or a password.
     package let hasPassword: Bool
-    package var waiting = NodeWaiting()
-    /// All copies of this value share these two.
-    private(set) var gate: NodeGate
-    let view = SharedView()
     /// The parts of the URL and the headers that may be secret.
     private var keys: [String] = []
     private let target: String
@@ -42,7 +36,6 @@ package struct NodeAddress: Sendable {
             return nil
         }
         self.server = server
-        gate = NodeGate(of: server.text)
         target = url.target
         hasPassword = url.credentials != nil
         keys = Self.keys(in: target)
@@ -60,9 +53,6 @@ package struct NodeAddress: Sendable {
 
     /// Hides the API keys of this URL in a text, such as a node's error.
     package func withoutKeys(_ text: String) -> String { keys.reduce(text) { $0.replacing($1, with: "***") } }
-
-    /// States the provider's limit, before the first call.
-    package mutating func limit(callsPerSecond rate: Double) { gate = NodeGate(of: server.text, rate: rate) }
 
     /// Adds a header for each line `Name: value`. It replaces an earlier one of that name.
     package mutating func addHeaders(_ text: String) throws(CommandFailure) {
@@ -102,18 +92,5 @@ package struct NodeAddress: Sendable {
             !value.isEmpty, value.utf8.allSatisfy({ (0x20...0x7E).contains($0) })
         else { return nil }
         return (String(name), String(value))
-    }
-}
-
-/// The nodes of one chain.
-package struct ChainNodes: Sendable {
-    /// nil for an EVM chain that only its nodes name.
-    package let chain: ChainName?
-    /// The first is used until it fails.
-    package var nodes: [NodeAddress]
-
-    package init(_ chain: ChainName?, nodes: [NodeAddress]) {
-        self.chain = chain
-        self.nodes = nodes
     }
 }

@@ -6,6 +6,7 @@ import NIOHTTP1
 import SignerAPI
 import Synchronization
 import TextFormats
+import Timing
 
 /// How long a call waits while its node refuses calls.
 package struct NodeWaiting: Sendable {
@@ -33,32 +34,34 @@ final class NodeGate: Sendable {
     private let origin: String
     private let queue: Mutex<NodeQueue>
     private let nextNotice = Mutex(Duration.zero)
-    private let epoch = ContinuousClock.now
+    private let waiting: NodeWaiting
+    private let clock: any SignerClock
+    private let epoch: Instant
 
-    init(of origin: String, rate: Double? = nil) {
+    init(of origin: String, rate: Double?, waiting: NodeWaiting, clock: any SignerClock) {
         self.origin = origin
+        self.waiting = waiting
+        self.clock = clock
         queue = Mutex(NodeQueue(rate: rate))
+        epoch = clock.instant
     }
 
-    /// The limit that the operator or the node has stated, in calls a second.
-    var statedRate: Double? { queue.withLock { $0.statedRate } }
-
-    private var now: Duration { .now - epoch }
+    private var now: Duration { clock.instant - epoch }
 
     func send(
-        _ method: String, as purpose: NodeQueue.Purpose, _ waiting: NodeWaiting,
-        _ call: () async throws(SignerError) -> HTTPReply
+        _ method: String, as purpose: NodeQueue.Purpose, _ call: () async throws(SignerError) -> HTTPReply
     ) async throws(SignerError) -> Outcome {
         let ticket = queue.withLock { $0.ticket(for: method, as: purpose) }
         defer { queue.withLock { $0.leave(ticket) } }
         var patience = waiting.patience
         var refusal: Outcome?
         while true {
-            if let rest = await wait(for: ticket, &patience, waiting) { return refusal ?? .withheld(rest) }
+            if let rest = await wait(for: ticket, &patience) { return refusal ?? .withheld(rest) }
             let start = now
             let reply = try await call()
             let limit = RateLimit(
-                status: reply.status, retryAfter: reply.headers.first(name: "Retry-After"), body: reply.body, at: .now)
+                status: reply.status, retryAfter: reply.headers.first(name: "Retry-After"), body: reply.body,
+                at: clock.now)
             if purpose != .client { queue.withLock { $0.record(limit, for: ticket, startedAt: start, at: now) } }
             guard limit != nil, purpose == .read else { return .response(reply, isLimited: limit != nil) }
             refusal = .response(reply, isLimited: true)
@@ -67,9 +70,7 @@ final class NodeGate: Sendable {
     }
 
     /// - Returns: nil if the call may start, and otherwise how much longer it would have to wait.
-    private func wait(
-        for ticket: NodeQueue.Ticket, _ patience: inout Duration, _ waiting: NodeWaiting
-    ) async -> Duration? {
+    private func wait(for ticket: NodeQueue.Ticket, _ patience: inout Duration) async -> Duration? {
         while true {
             let rest: Duration
             switch queue.withLock({ $0.turn(of: ticket, at: now) }) {
@@ -82,13 +83,13 @@ final class NodeGate: Sendable {
                 rest = end - now
                 guard rest <= patience else { return rest }
                 patience -= rest
-                notify(waiting)
+                notify()
             }
-            guard (try? await Task.sleep(for: rest)) != nil else { return rest }
+            guard (try? await clock.pause(for: rest)) != nil else { return rest }
         }
     }
 
-    private func notify(_ waiting: NodeWaiting) {
+    private func notify() {
         let isDue = nextNotice.withLock { next in
             guard now >= next else { return false }
             next = now + Self.timeBetweenNotices

@@ -4,6 +4,7 @@
 import NIOHTTP1
 import SignerAPI
 import Synchronization
+package import Timing
 
 /// An error that a node's rate limit can cause.
 package protocol NodeDelay: Error {
@@ -20,7 +21,7 @@ package final class NodePatience: Sendable {
     package enum Limit: Sendable {
         /// The sum of all waits.
         case total(Duration)
-        case deadline(ContinuousClock.Instant)
+        case deadline(Instant)
         /// For a command without a timeout: five minutes in which no call succeeds.
         case standstill
     }
@@ -28,31 +29,36 @@ package final class NodePatience: Sendable {
     private struct State {
         var spent = Duration.zero
         /// Calls that wait at the same time count once.
-        var countedUntil = ContinuousClock.now
-        var nextNotice = ContinuousClock.now
+        var countedUntil: Instant
+        var nextNotice: Instant
     }
 
     private static let longestStandstill = Duration.seconds(300)
     private static let timeBetweenNotices = Duration.seconds(30)
 
+    package let clock: any SignerClock
     private let limit: Limit
     private let notify: @Sendable (String) -> Void
-    private let state = Mutex(State())
+    private let state: Mutex<State>
 
     /// - Parameter notify: gets a sentence for the user, at most twice a minute.
-    package init(_ limit: Limit, notify: @escaping @Sendable (String) -> Void) {
+    package init(_ limit: Limit, clock: any SignerClock, notify: @escaping @Sendable (String) -> Void) {
         self.limit = limit
+        self.clock = clock
         self.notify = notify
+        state = Mutex(State(countedUntil: clock.instant, nextNotice: clock.instant))
     }
 
     /// For a running signer, whose clients decide how long they wait.
-    package static var never: NodePatience { NodePatience(.total(.zero)) { _ in } }
+    package static func never(on clock: any SignerClock) -> NodePatience {
+        NodePatience(.total(.zero), clock: clock) { _ in }
+    }
 
     /// How much longer the command may wait.
     package var timeLeft: Duration {
         switch limit {
         case .total(let total): total - state.withLock { $0.spent }
-        case .deadline(let deadline): deadline - .now
+        case .deadline(let deadline): deadline - clock.instant
         case .standstill: Self.longestStandstill - state.withLock { $0.spent }
         }
     }
@@ -66,17 +72,17 @@ package final class NodePatience: Sendable {
     }
 
     /// Counts a wait that has just ended.
-    package func recordWait(since start: ContinuousClock.Instant) {
+    package func recordWait(since start: Instant) {
         state.withLock { state in
-            state.spent += .now - max(start, state.countedUntil)
-            state.countedUntil = .now
+            state.spent += clock.instant - max(start, state.countedUntil)
+            state.countedUntil = clock.instant
         }
     }
 
     /// Repeats the work while it fails because of a rate limit whose pause ends in time.
     package func retrying<Value, Failure>(_ work: () async throws(Failure) -> Value) async throws(Failure) -> Value {
         while true {
-            let start = ContinuousClock.now
+            let start = clock.instant
             do {
                 let value = try await work()
                 if case .standstill = limit { state.withLock { $0.spent = .zero } }
@@ -90,20 +96,18 @@ package final class NodePatience: Sendable {
     }
 
     /// - Returns: false, without waiting, if the pause doesn't end in time.
-    private func wait(
-        _ pause: Duration, because cause: String, afterCallAt start: ContinuousClock.Instant
-    ) async -> Bool {
+    private func wait(_ pause: Duration, because cause: String, afterCallAt start: Instant) async -> Bool {
         recordWait(since: start)
         guard pause <= timeLeft else { return false }
         tell("\(cause) Waiting for the node.")
         defer { recordWait(since: start) }
-        return (try? await Task.sleep(for: pause)) != nil
+        return (try? await clock.pause(for: pause)) != nil
     }
 
     private func tell(_ sentence: String) {
         let isDue = state.withLock { state in
-            guard .now >= state.nextNotice else { return false }
-            state.nextNotice = .now + Self.timeBetweenNotices
+            guard clock.instant >= state.nextNotice else { return false }
+            state.nextNotice = clock.instant + Self.timeBetweenNotices
             return true
         }
         if isDue { notify(sentence) }

@@ -8,6 +8,7 @@ import Intent
 package import Networks
 package import SignerAPI
 import Synchronization
+import Timing
 
 /// The signer's nodes for one chain, for failover. All calls go to one of them until that fails or falls behind.
 package final class Nodes: Sendable {
@@ -18,7 +19,7 @@ package final class Nodes: Sendable {
         var genesis: [UInt8]?
         var verified: Set<Int> = []
         /// The newest block that the preferred node has shown, and since when.
-        var head: (number: Int64, since: ContinuousClock.Instant)?
+        var head: (number: Int64, since: Instant)?
     }
 
     /// A node that shows no new block for this long gives way to the next one.
@@ -117,10 +118,10 @@ package final class Nodes: Sendable {
     package func note(head: Int64, of node: Node) {
         let isStanding = state.withLock { state in
             guard let last = state.head, last.number == head else {
-                state.head = (head, .now)
+                state.head = (head, node.clock.instant)
                 return false
             }
-            return last.since + Self.longestStandstill < .now
+            return last.since + Self.longestStandstill < node.clock.instant
         }
         if isStanding { passOver(node) }
     }

@@ -109,7 +109,7 @@ package final class SharedView: Sendable {
     private let view = Mutex(NodeView())
     private let clock: @Sendable () -> Moment
 
-    package init(clock: @escaping @Sendable () -> Moment = { .now }) { self.clock = clock }
+    package init(clock: @escaping @Sendable () -> Moment) { self.clock = clock }
 
     package var now: Moment { clock() }
 

@@ -6,6 +6,7 @@ import LocalServer
 import Logging
 import ServiceLifecycle
 import SignerAPI
+import Timing
 
 /// Repeats a call that lacks approvals until people have decided, for as long as `--wait` says.
 struct ApprovalWaiter: Sendable {
@@ -13,6 +14,7 @@ struct ApprovalWaiter: Sendable {
     private static let glance = Duration.milliseconds(100)
 
     let limit: Duration
+    let clock: any SignerClock
     let logger: Logger
 
     /// - Parameters:
@@ -21,10 +23,10 @@ struct ApprovalWaiter: Sendable {
     ///   - ask: holds nothing, such as a nonce, once it has thrown.
     /// - Throws: the last `approval_required`, if the time is over, the client leaves or the signer stops.
     func outcome<Value>(
-        for client: SignerRequest.Client, asked: ContinuousClock.Instant? = nil, of ask: () async throws -> Value
+        for client: SignerRequest.Client, asked: Instant? = nil, of ask: () async throws -> Value
     ) async throws -> Value {
         guard limit > .zero else { return try await ask() }
-        var wait = ApprovalWait(limit: limit, asked: asked)
+        var wait = ApprovalWait(limit: limit, at: clock.instant, asked: asked)
         var lack: SignerError?
         while true {
             do {
@@ -36,7 +38,9 @@ struct ApprovalWaiter: Sendable {
                     lack = error
                 }
                 guard let lack, error.mayPass else { throw error }
-                guard let next = wait.nextAsking(), await pause(until: next, for: client) else { throw lack }
+                guard let next = wait.nextAsking(at: clock.instant), await pause(until: next, for: client) else {
+                    throw lack
+                }
             }
         }
     }
@@ -53,10 +57,10 @@ struct ApprovalWaiter: Sendable {
     }
 
     /// - Returns: whether to ask again.
-    func pause(until end: ContinuousClock.Instant, for client: SignerRequest.Client) async -> Bool {
+    func pause(until end: Instant, for client: SignerRequest.Client) async -> Bool {
         while client.isWaiting(), !Task.isShuttingDownGracefully, !Task.isCancelled {
-            guard ContinuousClock.now < end else { return true }
-            try? await Task.sleep(until: min(end, .now + Self.glance))
+            guard clock.instant < end else { return true }
+            try? await clock.pause(until: min(end, clock.instant + Self.glance))
         }
         return false
     }

@@ -9,6 +9,7 @@ import NodeAccess
 import PaymentJournal
 import Session
 import SignerAPI
+import Timing
 
 /// Sets up the payments of each chain that the signer has a node for.
 struct ServedChains: Sendable {
@@ -22,9 +23,10 @@ struct ServedChains: Sendable {
 
     init(_ options: SignerOptions, accounts: Accounts, monitor: Monitor) async throws {
         let (client, state, logger) = (accounts.client, options.sending.state, monitor.logger)
+        let clock = options.clock
         guard !options.chains.isEmpty else {
-            (payments, firstEVM, rules) = (nil, nil, VerifiedRules(client: client, directory: nil))
-            journal = LateJournal(at: state, logger: logger).opened
+            (payments, firstEVM, rules) = (nil, nil, VerifiedRules(client: client, directory: nil, clock: clock))
+            journal = LateJournal(at: state, clock: clock, logger: logger).opened
             return
         }
         var payers: [[Payer]] = []
@@ -33,11 +35,12 @@ struct ServedChains: Sendable {
         }
         let journal =
             if let open = options.sending.openJournal { open } else {
-                await Journal(at: state, for: payers.joined().map(\.address), logger: logger)
+                await Journal(at: state, for: payers.joined().map(\.address), clock: clock, logger: logger)
             }
         do { try journal.requireOwnDatabase() } catch { throw CommandFailure.failed(error.sentence, hint: error.hint) }
-        let readings = LogReadings()
-        let rules = VerifiedRules(client: client, directory: Self.rulesDirectory(options.sending, journal))
+        let readings = LogReadings(clock: clock)
+        let rules = VerifiedRules(
+            client: client, directory: Self.rulesDirectory(options.sending, journal), clock: clock)
         let (budget, paymentMonitor, caller) = (AnswerBudget(), PaymentMonitor(logger: logger), options.caller ?? "")
         let chains = zip(options.chains, payers).map { each, payers -> any PayingChain in
             let nodes = Nodes(
@@ -45,8 +48,7 @@ struct ServedChains: Sendable {
                 on: each.chain ?? options.chainID.map(ChainName.init))
             let context = ChainContext(
                 nodes: nodes, payers: payers, client: client, journal: journal, readings: readings, rules: rules,
-                monitor: paymentMonitor,
-                options: options.sending, caller: caller)
+                monitor: paymentMonitor, options: options.sending, caller: caller, clock: clock)
             return switch nodes.network.family {
             case .solana: ChainPayments(SolanaService(context: context))
             case .tron: ChainPayments(TronService(context: context))
@@ -54,7 +56,7 @@ struct ServedChains: Sendable {
             }
         }
         payments = Payments(
-            chains: chains, journal: journal, readings: readings, monitor: paymentMonitor, caller: caller)
+            chains: chains, journal: journal, readings: readings, monitor: paymentMonitor, caller: caller, clock: clock)
         firstEVM = chains.lazy.compactMap { $0 as? ChainPayments<EVMService> }.first
         self.rules = rules
         self.journal = { journal }
@@ -86,11 +88,13 @@ struct ServedChains: Sendable {
 /// A journal that is opened only if it is needed.
 private actor LateJournal {
     private let location: JournalLocation?
+    private let clock: any SignerClock
     private let logger: Logger
     private var opening: Task<Journal, Never>?
 
-    init(at location: JournalLocation?, logger: Logger) {
+    init(at location: JournalLocation?, clock: any SignerClock, logger: Logger) {
         self.location = location
+        self.clock = clock
         self.logger = logger
     }
 
@@ -98,7 +102,8 @@ private actor LateJournal {
     @Sendable nonisolated func opened() async -> Journal { await task().value }
 
     private func task() -> Task<Journal, Never> {
-        let task = opening ?? Task { [location, logger] in await Journal(at: location, logger: logger) }
+        let task =
+            opening ?? Task { [location, clock, logger] in await Journal(at: location, clock: clock, logger: logger) }
         opening = task
         return task
     }

@@ -17,6 +17,7 @@ import ServiceLifecycle
 import Session
 package import SignerAPI
 import TextFormats
+import Timing
 import UnixSignals
 import Wallets
 
@@ -24,6 +25,7 @@ import Wallets
 /// (`docs/guides/tools.md`). It decides nothing: the enclave's rules do.
 package struct Signer: Sendable {
     let credentials: SignerCredentials
+    private let clock: any SignerClock
     private let gateway: GatewayClient
     private let monitor: Monitor
     private let rpc: RPCEndpoint
@@ -43,11 +45,12 @@ package struct Signer: Sendable {
     private init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
         let accounts = try await Accounts(options, client: client, logger: logger)
         credentials = options.credentials
+        clock = options.clock
         gateway = client.gateway
         lowBalances = options.lowBalances
         screens = options.sending.screening != nil
-        waiter = ApprovalWaiter(limit: options.wait, logger: logger)
-        monitor = Monitor(logger: logger)
+        waiter = ApprovalWaiter(limit: options.wait, clock: clock, logger: logger)
+        monitor = Monitor(logger: logger, clock: clock)
         let served = try await ServedChains(options, accounts: accounts, monitor: monitor)
         try await Self.proveKeysOfOtherChains(options.wallets, client: client, logger: logger)
         let rules = served.rules
@@ -56,7 +59,7 @@ package struct Signer: Sendable {
         }
         followers = served.payments.map { LogFollower.all(for: $0, client: client, options: options.sending) } ?? []
         if let target = options.webhook, let journal = served.payments?.journal {
-            webhook = await EventWebhook(target, journal: journal, logger: logger)
+            webhook = await EventWebhook(target, journal: journal, clock: clock, logger: logger)
         } else {
             webhook = nil
         }
@@ -117,12 +120,14 @@ package struct Signer: Sendable {
             facts["wallet"] = payer.wallet.name.map { "\($0.text)" }
             logger.info("account", metadata: facts)
         }
+        let watching = reloader.timers(logger: logger)
         // The group handles signals before it starts a service.
         let service = ClosureService {
             let reporter = signer.paymentCalls.map {
                 Reporter(terms: $0.terms, gateway: client.gateway, health: signer.health, logger: logger)
             }
-            try await signer.lookingAfterPayments(with: reporter) {
+            let timers = await signer.timersOfService(with: reporter) + watching
+            try await signer.lookingAfterPayments(alsoRunning: timers) {
                 await signer.paymentCalls?.payments.awaitFirstReading(atMost: .seconds(3))
                 logger.info("listening", metadata: ["url": "\(url)"])
                 try announce(url)
@@ -176,16 +181,25 @@ package struct Signer: Sendable {
         }
     }
 
+    /// Those that a signer inside a command doesn't have.
+    private func timersOfService(with reporter: Reporter?) async -> [SignerTimer] {
+        guard let calls = paymentCalls else { return [] }
+        var timers = [TimerName.auditLog.timer { _ = await calls.payments.readings.ask(.tick) }]
+        timers += BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).timers
+        if let webhook { timers.append(webhook.timer) }
+        if let reporter { timers += reporter.timers() }
+        if let health { timers += await health.startTimers() }
+        return timers
+    }
+
     private func lookingAfterPayments<Value>(
-        with reporter: Reporter? = nil, while serve: () async throws -> Value
+        alsoRunning timers: [SignerTimer] = [], while serve: () async throws -> Value
     ) async throws -> Value {
-        guard let calls = paymentCalls else { return try await serve() }
+        let payments = paymentCalls?.payments
         return try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { await calls.payments.run() }
-            group.addTask { await BalanceWatch(limits: lowBalances, terms: calls.terms, monitor: monitor).run() }
+            group.addTask { await payments?.run() }
             for follower in followers { group.addTask { await follower.run() } }
-            group.addTask { await webhook?.run() }
-            group.addTask { await reporter?.run() }
+            group.addTask { await clock.run((payments?.timers ?? []) + timers) }
             defer { group.cancelAll() }
             return try await serve()
         }

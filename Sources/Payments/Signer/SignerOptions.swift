@@ -7,6 +7,7 @@ import NIOCore
 package import NodeAccess
 package import PaymentEngine
 package import PaymentLists
+package import Timing
 package import Wallets
 
 /// How the signer is set up.
@@ -22,6 +23,7 @@ package struct SignerOptions: Sendable {
     /// The default of a wallet call is the first that has keys for its chain.
     package var wallets: [WalletSource]
     package var credentials: SignerCredentials
+    package let clock: any SignerClock
     /// Of the first address of each wallet.
     package var path: DerivationPath?
     /// The addresses of each wallet.
@@ -42,8 +44,9 @@ package struct SignerOptions: Sendable {
     package var lowBalances: [TypedAmount] = []
     package var webhook: WebhookTarget?
 
-    package init(wallets: [WalletSource], token: String? = nil) {
+    package init(wallets: [WalletSource], token: String? = nil, clock: any SignerClock) {
         self.wallets = wallets
+        self.clock = clock
         credentials = SignerCredentials(urlToken: token)
     }
 

@@ -8,7 +8,7 @@ import NodeCache
 package import PaymentLists
 package import Session
 package import SignerAPI
-import TextFormats
+package import TextFormats
 
 /// What holds for all rows that a command sends.
 package struct ListTerms: Equatable, Sendable {
@@ -230,11 +230,11 @@ extension SignerRefusal: NodeDelay {
     package var nodePause: Duration? { slowDown?.pause }
 
     /// What to do next, for a person who does not see its fields.
-    package var hint: String? {
+    package func hint(at now: Moment) -> String? {
         guard let wait = fields.retryAfter else { return fields.hint }
-        return "run this again after \(Moment.now.adding(.milliseconds(min(wait, 1 << 40))).text)"
+        return "run this again after \(now.adding(.milliseconds(min(wait, 1 << 40))).text)"
     }
 
     /// For the terminal.
-    package var failure: CommandFailure { .failed(sentence, hint: hint) }
+    package func failure(at now: Moment) -> CommandFailure { .failed(sentence, hint: hint(at: now)) }
 }

@@ -20,8 +20,8 @@ package struct ApprovalWait: Sendable {
     private var pausedSince: ContinuousClock.Instant?
 
     /// - Parameter asked: the time of the first asking, if it is past, as for the later calls of a batch.
-    package init(limit: Duration, asked: ContinuousClock.Instant? = nil) {
-        deadline = .now + limit
+    package init(limit: Duration, at now: ContinuousClock.Instant, asked: ContinuousClock.Instant? = nil) {
+        deadline = now + limit
         pausedSince = asked
     }
 
@@ -53,8 +53,7 @@ package struct ApprovalWait: Sendable {
     }
 
     /// When to ask again; nil if the time is over. The last asking is at the limit.
-    package mutating func nextAsking() -> ContinuousClock.Instant? {
-        let now = ContinuousClock.now
+    package mutating func nextAsking(at now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
         guard now < deadline else { return nil }
         defer { pause = min(pause * 3 / 2, Self.longestPause) }
         return min((pausedSince.take() ?? now) + pause, deadline)

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Logging
+import Timing
 
 /// A journal in PostgreSQL, which several signers can share. Only the one with the advisory lock writes.
 ///
@@ -13,7 +14,7 @@ final class PostgresStore: JournalStore {
 
     private enum Role {
         case disconnected(JournalFault)
-        case standby(JournalLocks, until: ContinuousClock.Instant)
+        case standby(JournalLocks, until: Instant)
         case sender(JournalLocks, JournalHistory.Mark)
     }
 
@@ -21,15 +22,17 @@ final class PostgresStore: JournalStore {
     private let url: PostgresURL
     /// Of the signer's addresses.
     private let keys: [Int64]
+    private let clock: any SignerClock
     private let logger: Logger
     private var role = Role.disconnected(.disconnected("there is no connection yet"))
     /// The newest commit that this process has made or seen.
     private var witnessed: JournalHistory.Mark?
     private var wasStandby = false
 
-    init(_ url: PostgresURL, for addresses: [[UInt8]] = [], logger: Logger) {
+    init(_ url: PostgresURL, for addresses: [[UInt8]] = [], clock: any SignerClock, logger: Logger) {
         self.url = url
         keys = addresses.map(JournalLocks.key)
+        self.clock = clock
         self.logger = logger
     }
 
@@ -68,12 +71,13 @@ final class PostgresStore: JournalStore {
             if case .disconnected = role {
                 let database = try PostgresDatabase.open(url, writes: true)
                 try PostgresSchema.createIfMissing(in: database)
-                role = .standby(JournalLocks(database), until: .now + (wasStandby ? Self.headStartOfSender : .zero))
+                let delay = wasStandby ? Self.headStartOfSender : .zero
+                role = .standby(JournalLocks(database), until: clock.instant + delay)
             }
             switch role {
             case .disconnected(let fault): return fault
             case .standby(let locks, let end):
-                return try standBy(with: locks, mayTakeOver: end <= .now, afterFault: afterFault)
+                return try standBy(with: locks, mayTakeOver: end <= clock.instant, afterFault: afterFault)
             case .sender(let locks, let mark):
                 try continueTerm(with: locks, at: mark)
                 return nil
@@ -97,7 +101,7 @@ final class PostgresStore: JournalStore {
         guard !reachesGateway, try yields(to: locks.peers()) else { return }
         try locks.announce(keys, isCandidate: false)
         try locks.releaseSenderLock()
-        role = .standby(locks, until: .now)
+        role = .standby(locks, until: clock.instant)
         logger.warning("this signer cannot reach its gateway, so it has left the journal lock to a standby that can")
     }
 

@@ -7,6 +7,7 @@ package import Logging
 import NIOPosix
 package import SignerAPI
 import Synchronization
+package import Timing
 
 /// What the signer has asked for, signed and sent. It holds no key.
 package final class Journal: Sendable {
@@ -47,12 +48,14 @@ package final class Journal: Sendable {
     /// - Parameters:
     ///   - location: nil if there is no place for it.
     ///   - addresses: the signer's, by which signers that share a database recognize each other.
-    package init(at location: JournalLocation?, for addresses: [Address] = [], logger: Logger) async {
+    package init(
+        at location: JournalLocation?, for addresses: [Address] = [], clock: any SignerClock, logger: Logger
+    ) async {
         self.logger = logger
         switch location {
         case .postgres(let url):
             (folder, name, isDurable) = (nil, "\(url)", true)
-            store = Mutex(PostgresStore(url, for: addresses.map(\.bytes), logger: logger))
+            store = Mutex(PostgresStore(url, for: addresses.map(\.bytes), clock: clock, logger: logger))
         case .folder(let path):
             let folder = Self.usableFolder(at: path, logger: logger)
             (self.folder, name, isDurable) = (folder, folder?.file ?? "in memory", folder != nil)

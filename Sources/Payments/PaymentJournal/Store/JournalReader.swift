@@ -6,6 +6,7 @@ import Logging
 import QuotedText
 package import Session
 package import SignerAPI
+package import Timing
 
 /// Reads or copies a journal without a signer and without a node.
 package struct JournalReader: Sendable {
@@ -133,7 +134,7 @@ package struct JournalReader: Sendable {
     /// releases don't know the marker, so the file is also marked as a backup.
     ///
     /// - Returns: how many payments it has.
-    package func move(to url: PostgresURL) throws(CommandFailure) -> Int64 {
+    package func move(to url: PostgresURL, clock: any SignerClock) throws(CommandFailure) -> Int64 {
         guard case .folder(let path) = location else {
             throw .misuse("--state must be a journal directory, and --to must be the database URL.")
         }
@@ -143,7 +144,7 @@ package struct JournalReader: Sendable {
             try JournalSchema.prepareToSend(file)
             return file
         }
-        let store = PostgresStore(url, logger: Logger(label: "move") { _ in SwiftLogNoOpLogHandler() })
+        let store = PostgresStore(url, clock: clock, logger: Logger(label: "move") { _ in SwiftLogNoOpLogHandler() })
         let count = try explainingFaults(of: "\(url)") {
             try store.check(afterFault: false)
             guard store.term != nil else { throw Self.inUse("the database") }

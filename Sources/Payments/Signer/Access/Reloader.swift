@@ -5,6 +5,7 @@ import Glibc
 import Logging
 package import Session
 import Synchronization
+import Timing
 import UnixSignals
 
 /// A value that a ``Reloader`` can replace while it is in use.
@@ -27,8 +28,6 @@ package struct Reloader: Sendable {
         let first: [[Int]?]
         let reload: @Sendable () throws -> Void
     }
-
-    private static let timeBetweenLooks = Duration.seconds(2)
 
     let session: any ToolSession
     private let signals: UnixSignalsSequence
@@ -54,29 +53,28 @@ package struct Reloader: Sendable {
         return value
     }
 
-    /// Runs until its task is cancelled.
+    /// Handles the signals until its task is cancelled.
     func run(logger: Logger) async {
-        await withDiscardingTaskGroup { group in
-            for step in steps where !step.watched.isEmpty { group.addTask { await watch(step, logger) } }
-            for await _ in signals {
-                let failures = steps.count { !reload($0, logger) }
-                logger.info("reload finished", metadata: ["failures": "\(failures)"])
-            }
+        for await _ in signals {
+            let failures = steps.count { !reload($0, logger) }
+            logger.info("reload finished", metadata: ["failures": "\(failures)"])
         }
     }
 
-    private func watch(_ step: Step, _ logger: Logger) async {
-        var known = step.first
-        while (try? await Task.sleep(for: Self.timeBetweenLooks)) != nil {
-            guard case let present = Self.versions(of: step.watched), present != known else { continue }
-            known = present
-            // Its files may be replaced one after the other.
-            guard let cause = Self.failure(of: step) else {
-                logger.info("reloaded the \(step.name)")
-                continue
-            }
-            logger.warning("the changed \(step.name) isn't usable yet", metadata: ["error": "\(cause)"])
+    /// They watch the files.
+    func timers(logger: Logger) -> [SignerTimer] {
+        steps.filter { !$0.watched.isEmpty }.map { step in
+            let known = Reloadable(step.first)
+            return TimerName.credentials.timer { Self.reload(step, ifChangedFrom: known, logger) }
         }
+    }
+
+    private static func reload(_ step: Step, ifChangedFrom known: Reloadable<[[Int]?]>, _ logger: Logger) {
+        guard case let present = versions(of: step.watched), present != known.current else { return }
+        known.replace(with: present)
+        // Its files may be replaced one after the other.
+        guard let cause = failure(of: step) else { return logger.info("reloaded the \(step.name)") }
+        logger.warning("the changed \(step.name) isn't usable yet", metadata: ["error": "\(cause)"])
     }
 
     /// Equal as long as the files are unchanged. It keeps no key in memory.

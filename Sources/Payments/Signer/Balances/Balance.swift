@@ -86,7 +86,7 @@ extension Nodes {
 
     func balances(
         of address: Address, named wallet: String?, _ names: ChainNames, inFlight: AmountsInFlight?,
-        patience: NodePatience = .never, where isWanted: (Currency) -> Bool = { _ in true }
+        patience: NodePatience, where isWanted: (Currency) -> Bool = { _ in true }
     ) async -> [Balance] {
         var balances: [Balance] = []
         for asset in names.heldAssets where isWanted(asset) {

@@ -11,6 +11,7 @@ import PaymentLists
 package import Rules
 import Session
 import SignerAPI
+import Timing
 
 extension Payer {
     func walletName(in rules: SigningRules) -> String? {
@@ -30,7 +31,7 @@ extension PaymentTerms {
             let wallet = payer.walletName(in: rules)
             balances += await nodes.balances(
                 of: payer.address, named: wallet, self.rules.names(on: name, in: rules), inFlight: inFlight,
-                where: isWanted)
+                patience: .never(on: payments.clock), where: isWanted)
         }
         return balances
     }
@@ -98,9 +99,8 @@ extension ChainReader {
     }
 }
 
-/// Keeps the metric of `--low-balance` up to date. It has its own loop, so that a slow node delays no scrape.
+/// Keeps the metric of `--low-balance` up to date. It has its own timer, so that a slow node delays no scrape.
 struct BalanceWatch: Sendable {
-    private static let interval = Duration.seconds(30)
     private static let metric = "renclave_signer_balance_low"
     private static let help = "1 while an address has less than --low-balance, or its balance cannot be read."
 
@@ -108,12 +108,8 @@ struct BalanceWatch: Sendable {
     let terms: PaymentTerms
     let monitor: Monitor
 
-    /// Runs until its task is cancelled.
-    func run() async {
-        while !limits.isEmpty, !Task.isCancelled {
-            for limit in limits { await measure(limit) }
-            try? await Task.sleep(for: Self.interval)
-        }
+    var timers: [SignerTimer] {
+        limits.isEmpty ? [] : [TimerName.lowBalances.timer { for limit in limits { await measure(limit) } }]
     }
 
     private func measure(_ limit: TypedAmount) async {

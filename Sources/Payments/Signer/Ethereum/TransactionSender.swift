@@ -10,6 +10,7 @@ import PaymentEngine
 import PaymentJournal
 import SignerAPI
 import TextFormats
+import Timing
 
 /// An `eth_sendTransaction`, with the account that pays.
 struct TransactionOrder: Sendable {
@@ -56,13 +57,15 @@ struct TransactionSender: Sendable {
     ///
     /// - Returns: the transaction's hash.
     func send(_ order: TransactionOrder, for client: SignerRequest.Client) async throws -> [UInt8] {
-        let start = ContinuousClock.now
+        let clock = waiter.clock
+        let start = clock.instant
         var lack: SignerError?
         return try await waiter.outcome(for: client) {
-            let roundStart = ContinuousClock.now
+            let roundStart = clock.instant
             while true {
                 do throws(SignerError) {
-                    let retry = EngineRequest<EVMFamily>.Retry(age: .now - start, awaitsApprovals: lack != nil)
+                    let retry = EngineRequest<EVMFamily>.Retry(
+                        age: clock.instant - start, awaitsApprovals: lack != nil)
                     if case .transaction(let hash) = try await request(order, retry, for: client) { return hash }
                     throw lack ?? SignerError(.failed, .internal, "The payment has no transaction.")
                 } catch {
@@ -70,8 +73,8 @@ struct TransactionSender: Sendable {
                     let limit =
                         error.isOf(.noncePending)
                         ? patience : error.isOf(.needsConfirmation) && error.isTemporary ? Self.timeToCatchUp : .zero
-                    guard .now < roundStart + limit,
-                        await waiter.pause(until: .now + Payments.tickInterval, for: client)
+                    guard clock.instant < roundStart + limit,
+                        await waiter.pause(until: clock.instant + TimerName.engines.schedule.pause, for: client)
                     else { throw error }
                 }
             }

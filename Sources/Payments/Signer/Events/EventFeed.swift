@@ -5,17 +5,19 @@ import Contract
 import LocalServer
 import PaymentJournal
 import SignerAPI
+import Timing
 
 /// Answers `GET events`.
 struct EventFeed: Sendable {
     /// A standby, or a signer that shares a file, sees new events only by reading the journal.
-    static let pollInterval = Duration.milliseconds(200)
+    private static let pollInterval = Duration.milliseconds(200)
 
     let journal: Journal
     let waiter: ApprovalWaiter
 
     func answer(_ selection: EventSelection, for client: SignerRequest.Client) async throws -> ListedEvents {
-        let end = ContinuousClock.now + selection.wait
+        let clock = waiter.clock
+        let end = clock.instant + selection.wait
         let last = try await journal.read { records in try selection.cursor.map(records.number(ofEvent:)) ?? 0 }
         var (events, mark) = ([PaymentEvent](), JournalMark?.none)
         repeat {
@@ -23,8 +25,8 @@ struct EventFeed: Sendable {
                 mark = journal.mark
                 events = try await journal.read { try $0.events(after: last, limit: selection.limit) }
             }
-            guard events.isEmpty, .now < end else { break }
-        } while await waiter.pause(until: min(end, .now + Self.pollInterval), for: client)
+            guard events.isEmpty, clock.instant < end else { break }
+        } while await waiter.pause(until: min(end, clock.instant + Self.pollInterval), for: client)
         return ListedEvents {
             $0.events = events.map(\.reported)
             $0.cursor = events.last?.id ?? selection.cursor

@@ -10,6 +10,7 @@ import PaymentJournal
 import Primitives
 import SignerAPI
 import TextFormats
+import Timing
 import WebhookSigning
 
 /// Where the signer posts its events, or the payments to screen.
@@ -29,8 +30,8 @@ package struct WebhookTarget: Sendable {
     }
 
     /// Signed by Standard Webhooks.
-    func request(posting body: [UInt8], id: String) -> JSONRequest {
-        let time = "\(Moment.now.milliseconds / 1000)"
+    func request(posting body: [UInt8], id: String, at now: Moment) -> JSONRequest {
+        let time = "\(now.milliseconds / 1000)"
         let signature = secret.current.signature(of: body, id: id, timestamp: time)
         var request = address.request(posting: body)
         request.headers.add(contentsOf: [
@@ -47,7 +48,7 @@ package struct WebhookTarget: Sendable {
 
 /// Delivers each event at least once, and in order. An event that is not acknowledged holds up the later ones for as
 /// long as it takes, because a backend must learn every outcome.
-struct EventWebhook: Sendable {
+actor EventWebhook {
     private static let timeLimit = Duration.seconds(15)
     private static let pauses = Duration.milliseconds(250)...Duration.seconds(60)
     /// The position is stored after so many events. A crash repeats them.
@@ -55,56 +56,60 @@ struct EventWebhook: Sendable {
 
     private let target: WebhookTarget
     private let journal: Journal
+    private let clock: any SignerClock
     private let logger: Logger
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 1 << 20)
+    private var term: Term?
+    /// The last event that was delivered; nil until it was read in this term.
+    private var position: Int64?
+    private var caughtUp: JournalMark?
+    private var pauseAfterFailure: Duration?
+    private var loggedCause: String?
 
     /// Fixes where the deliveries begin, before the signer accepts a payment.
-    init(_ target: WebhookTarget, journal: Journal, logger: Logger) async {
+    init(_ target: WebhookTarget, journal: Journal, clock: any SignerClock, logger: Logger) async {
         self.target = target
         self.journal = journal
+        self.clock = clock
         self.logger = logger
         _ = try? await journal.write { try $0.lastDelivered(to: target.digest) }
     }
 
-    /// Runs until its task is cancelled.
-    func run() async {
-        var (position, term): (Int64?, Term?) = (nil, nil)
-        var pauseAfterFailure: Duration?
-        var loggedCause: String?
-        var caughtUp: JournalMark?
-        while !Task.isCancelled {
-            var pause = EventFeed.pollInterval
-            // Another signer may have delivered events meanwhile, or the journal may be restored.
-            if exchange(&term, with: journal.term) != term { (position, caughtUp) = (nil, nil) }
-            do {
-                if journal.mayHaveChanged(since: caughtUp) {
-                    let mark = journal.mark
-                    if try await deliverPage(after: &position, in: term) { pause = .zero } else { caughtUp = mark }
-                }
-                if pauseAfterFailure.take() != nil { logger.info("the webhook is accepting events again") }
-                loggedCause = nil
-            } catch {
-                let cause = (error as? Undelivered)?.cause ?? SignerError(error).sentence
-                if cause != loggedCause, !Task.isCancelled {
-                    loggedCause = cause
-                    logger.warning(
-                        "event delivery failed and will be retried",
-                        metadata: ["webhook": "\(target.address.server.text)", "cause": "\(cause)"])
-                }
-                pause = pauseAfterFailure.map { min($0 * 2, Self.pauses.upperBound) } ?? Self.pauses.lowerBound
-                pauseAfterFailure = pause
+    nonisolated var timer: SignerTimer { TimerName.webhook.pacedTimer { await self.deliver() } }
+
+    /// - Returns: nil for the usual pause.
+    private func deliver() async -> Duration? {
+        // Another signer may have delivered events meanwhile, or the journal may be restored.
+        if exchange(&term, with: journal.term) != term { (position, caughtUp) = (nil, nil) }
+        do {
+            var pause: Duration?
+            if journal.mayHaveChanged(since: caughtUp) {
+                let mark = journal.mark
+                if try await deliverPage() { pause = .zero } else { caughtUp = mark }
             }
-            try? await Task.sleep(for: pause)
+            if pauseAfterFailure.take() != nil { logger.info("the webhook is accepting events again") }
+            loggedCause = nil
+            return pause
+        } catch {
+            let cause = (error as? Undelivered)?.cause ?? SignerError(error).sentence
+            if cause != loggedCause, !Task.isCancelled {
+                loggedCause = cause
+                logger.warning(
+                    "event delivery failed and will be retried",
+                    metadata: ["webhook": "\(target.address.server.text)", "cause": "\(cause)"])
+            }
+            pauseAfterFailure = pauseAfterFailure.map { min($0 * 2, Self.pauses.upperBound) } ?? Self.pauses.lowerBound
+            return pauseAfterFailure
         }
     }
 
     /// - Returns: whether more events may be waiting.
-    private func deliverPage(after position: inout Int64?, in term: Term?) async throws -> Bool {
+    private func deliverPage() async throws -> Bool {
         // Signers that share a journal and a URL would mix up the order.
         guard let term, try journal.lock("webhook-\(Hex.encode(target.digest).prefix(16))") else { return false }
         let first =
             if let position { position } else {
-                try await journal.write { try $0.lastDelivered(to: target.digest) }
+                try await journal.write { [target] in try $0.lastDelivered(to: target.digest) }
             }
         position = first
         let events = try await journal.read { try $0.events(after: first, limit: Self.pageSize) }
@@ -114,14 +119,14 @@ struct EventWebhook: Sendable {
             if failure == nil { position = event.number }
         }
         if let last = position, last > first {
-            try await journal.write(in: term) { try $0.noteDelivery(of: last, to: target.digest) }
+            try await journal.write(in: term) { [target] in try $0.noteDelivery(of: last, to: target.digest) }
         }
         if let failure { throw failure }
         return events.count == Self.pageSize
     }
 
     private func post(_ event: PaymentEvent) async -> Undelivered? {
-        var request = target.request(posting: event.reported.written.bytes, id: event.id)
+        var request = target.request(posting: event.reported.written.bytes, id: event.id, at: clock.now)
         request.needsOnlyHead = true
         do {
             let status = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit).status

@@ -14,13 +14,15 @@ import Protocol
 import Session
 import SignerAPI
 import TextFormats
+import Timing
 
-/// Collects the facts for ``SignerHealth``. Probes have their own loops, so a scrape calls no node or gateway.
+/// Collects the facts for ``SignerHealth``. Probes have their own timers, so a scrape calls no node or gateway.
 actor HealthWatch {
     private let payments: Payments
     private let webhook: [UInt8]?
     private let certificateExpiry: @Sendable () -> Moment?
     private var gateway = GatewayPulse()
+    private var gatewayProbes = 0
     private var nodes: [NodePulse]
     /// If the journal can't be read, its last figures stay.
     private var figures: JournalFigures?
@@ -38,7 +40,7 @@ actor HealthWatch {
     }
 
     /// Those that have lasted long enough to need a person.
-    var problems: [HealthProblem] { lasting.all(at: .now) }
+    var problems: [HealthProblem] { lasting.all(at: payments.clock.now) }
 
     /// The gauges, in Prometheus's format.
     func exposition() async -> String {
@@ -46,13 +48,20 @@ actor HealthWatch {
         return HealthGauges(health, figures, of: payments).exposition
     }
 
-    /// Runs until its task is cancelled.
-    nonisolated func run() async {
-        await withDiscardingTaskGroup { group in
-            for place in payments.chains.indices { group.addTask { try? await self.watchNodes(at: place) } }
-            group.addTask { try? await self.watchGateway() }
-            while (try? await Task.sleep(for: .seconds(30))) != nil { _ = await measure() }
+    /// Call this once, after the signer's start has asked each node for its chain.
+    func startTimers() -> [SignerTimer] {
+        var timers = [
+            TimerName.health.timer { _ = await self.measure() },
+            TimerName.gatewayProbe.pacedTimer { await self.probeGateway() },
+        ]
+        for (place, chain) in payments.chains.enumerated() {
+            if !chain.context.nodes.hasResponded { nodes[place].record(head: nil) }
+            timers.append(
+                TimerName.nodeProbe.pacedTimer(firstPause: nodes[place].shorterPause) {
+                    await self.probeNodes(at: place)
+                })
         }
+        return timers
     }
 
     // MARK: Measuring
@@ -66,9 +75,9 @@ actor HealthWatch {
             })
         {
             figures = read
-            waits.record(read.waiting, at: .now)
+            waits.record(read.waiting, at: payments.clock.now)
         }
-        let now = Moment.now
+        let now = payments.clock.now
         var health = SignerHealth(
             role: payments.role, gateway: gateway.trouble, chains: chains.indices.map { chain(at: $0, now) })
         if let since = figures?.undelivered?.since {
@@ -99,39 +108,33 @@ actor HealthWatch {
     // MARK: Probing
 
     /// A standby and a freeze cost no calls while the nodes were last seen working.
-    private func watchNodes(at place: Int) async throws {
-        let chain = payments.chains[place]
-        if !chain.context.nodes.hasResponded { nodes[place].record(head: nil) }
-        while true {
-            try await Task.sleep(for: nodes[place].pause)
-            let before = nodes[place].trouble
-            guard before != nil || payments.journal.term != nil && gateway.trouble != .frozen else { continue }
+    private func probeNodes(at place: Int) async -> Duration? {
+        let (chain, before) = (payments.chains[place], nodes[place].trouble)
+        if before != nil || payments.journal.term != nil && gateway.trouble != .frozen {
             let head = try? await chain.probeHead()
-            try Task.checkCancellation()
+            guard !Task.isCancelled else { return nil }
             nodes[place].record(head: head)
             log(nodes[place].trouble, after: before, on: chain.label)
         }
+        return nodes[place].shorterPause
     }
 
-    private func watchGateway() async throws {
-        let context = payments.chains[0].context
-        for round in 0... {
-            try await Task.sleep(for: gateway.pause)
-            let before = gateway.trouble
-            let found: Trouble?
-            do {
-                // Rules can be large, and seldom change.
-                found = try await withTimeLimit(.seconds(15)) {
-                    try await context.probeGateway(withRules: before != nil || round % 6 == 0)
-                }
-            } catch {
-                try Task.checkCancellation()
-                found = .gatewayUnreachable
-            }
-            gateway.record(found)
-            payments.journal.record(reachesGateway: gateway.isFitToSend)
-            log(found, after: before, on: "")
+    private func probeGateway() async -> Duration? {
+        let (context, before) = (payments.chains[0].context, gateway.trouble)
+        // Rules can be large, and seldom change.
+        let readsRules = before != nil || gatewayProbes.isMultiple(of: 6)
+        gatewayProbes += 1
+        let found: Trouble?
+        do {
+            found = try await withTimeLimit(.seconds(15)) { try await context.probeGateway(withRules: readsRules) }
+        } catch {
+            guard !Task.isCancelled else { return nil }
+            found = .gatewayUnreachable
         }
+        gateway.record(found)
+        payments.journal.record(reachesGateway: gateway.isFitToSend)
+        log(found, after: before, on: "")
+        return gateway.shorterPause
     }
 
     private func log(_ trouble: Trouble?, after before: Trouble?, on chain: String) {

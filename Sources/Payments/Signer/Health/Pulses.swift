@@ -11,7 +11,8 @@ struct GatewayPulse: Sendable {
     private(set) var isFitToSend = true
     private var contraryProbes = 0
 
-    var pause: Duration { .seconds(contraryProbes == 0 ? 10 : 3) }
+    /// nil for the usual pause between two probes.
+    var shorterPause: Duration? { contraryProbes == 0 ? nil : .seconds(3) }
 
     mutating func record(_ found: Trouble?) {
         trouble = found
@@ -26,9 +27,6 @@ struct GatewayPulse: Sendable {
 
 /// Judges the nodes of a chain by the number of their newest block.
 struct NodePulse: Sendable {
-    /// Providers bill by the call.
-    static let interval = Duration.seconds(120)
-
     private let expectsBlocks: Bool
     /// Several, because nodes that have stopped at different blocks take turns.
     private var heads: [Int64] = []
@@ -44,9 +42,10 @@ struct NodePulse: Sendable {
         return repeats > 1 ? .nodeStalled : nil
     }
 
-    var pause: Duration {
-        if failures > 0 { return min(.seconds(1 << min(failures, 7)), Self.interval) }
-        return repeats == 1 ? Self.interval / 4 : Self.interval
+    /// nil for the usual pause between two probes.
+    var shorterPause: Duration? {
+        if failures > 0 { return failures <= 6 ? .seconds(1 << failures) : nil }
+        return repeats == 1 ? .seconds(30) : nil
     }
 
     /// - Parameter head: nil if no node has given one.

@@ -11,6 +11,7 @@ import PaymentJournal
 import SignerAPI
 import Synchronization
 import TextFormats
+import Timing
 
 /// The shell around the engine of one account. It feeds the engine one event at a time, commits each step to the
 /// journal, and only then starts its actions. The events that arrive during one commit share the next.
@@ -58,7 +59,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
         var generation = 0
         var calls: [CallID: Call] = [:]
         var lastCall = 0
-        var clock = EngineClock()
+        var clock: EngineClock
     }
 
     private static var stopping: SignerError {
@@ -67,12 +68,13 @@ final class AccountRunner<Service: ChainService>: Sendable {
 
     private let payer: Payer
     private let service: Service
-    private let inputs = Mailbox<Input>()
+    private let inputs: Mailbox<Input>
     private let wantsTick = Atomic(false)
 
     init(_ payer: Payer, service: Service) {
         self.payer = payer
         self.service = service
+        inputs = Mailbox(clock: service.context.clock)
     }
 
     private var context: ChainContext { service.context }
@@ -99,7 +101,7 @@ final class AccountRunner<Service: ChainService>: Sendable {
 
     /// Runs until its task is cancelled.
     func run() async {
-        var state = State()
+        var state = State(clock: EngineClock(context.clock))
         await withDiscardingTaskGroup { group in
             await inputs.receive { arrived in
                 for input in arrived { await handle(input, &state) }
@@ -107,7 +109,9 @@ final class AccountRunner<Service: ChainService>: Sendable {
                 for case .event(_, _, let done) in arrived { done?.resume() }
                 let (generation, chain) = (state.generation, state.chain)
                 for action in exchange(&state.actions, with: []) {
+                    context.clock.beginWork()
                     group.addTask { [self] in
+                        defer { context.clock.endWork(count: 1) }
                         guard let chain, let event = await service.perform(action, for: payer, on: chain) else {
                             return
                         }
@@ -325,12 +329,19 @@ extension SignerError {
 
 /// The wall clock, except that it keeps running if that is set back.
 private struct EngineClock {
-    private var base = (wall: Moment.now, instant: ContinuousClock.now)
+    private let clock: any SignerClock
+    private var base: (wall: Moment, instant: Instant)
+
+    init(_ clock: any SignerClock) {
+        self.clock = clock
+        base = (clock.now, clock.instant)
+    }
 
     mutating func now() -> Moment {
-        let (wall, running) = (Moment.now, base.wall.adding(.now - base.instant))
+        let (wall, instant) = (clock.now, clock.instant)
+        let running = base.wall.adding(instant - base.instant)
         guard wall.hasReached(running) else { return running }
-        base = (wall, .now)
+        base = (wall, instant)
         return wall
     }
 }

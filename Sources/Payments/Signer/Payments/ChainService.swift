@@ -13,6 +13,7 @@ import PaymentJournal
 import Rules
 import SignerAPI
 import TextFormats
+import Timing
 
 /// All that the payments of one chain use.
 struct ChainContext: Sendable {
@@ -27,6 +28,7 @@ struct ChainContext: Sendable {
     let options: SendingOptions
     /// The name under which the signer calls the enclave; empty without a caller.
     let caller: String
+    let clock: any SignerClock
     let tokens = TokenDecimals()
 }
 
@@ -158,7 +160,8 @@ extension ChainService {
             }
             return .quoted(job: job, quote)
         case .screen(let job, let order):
-            let verdict = await context.options.screening?.verdict(on: order, from: payer, on: chain)
+            let verdict = await context.options.screening?.verdict(
+                on: order, from: payer, on: chain, at: context.clock.now)
             return .screened(job: job, verdict ?? .later(failure: nil))
         case .dryRun(let order):
             let run = await result {

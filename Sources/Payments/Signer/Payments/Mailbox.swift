@@ -2,24 +2,37 @@
 // Copyright (c) the renclave authors
 
 import Synchronization
+import Timing
 
 /// A queue with one receiver, which gets all that has arrived at once.
 final class Mailbox<Message: Sendable>: Sendable {
     /// nil once the receiver has stopped.
     private let messages = Mutex<[Message]?>([])
     private let bell = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    private let clock: any SignerClock
+
+    /// - Parameter clock: counts each message as work until it has been handled.
+    init(clock: any SignerClock) { self.clock = clock }
 
     /// - Returns: false if the receiver will never get it.
     @discardableResult
     func send(_ message: Message) -> Bool {
-        guard messages.withLock({ $0?.append(message) != nil }) else { return false }
+        clock.beginWork()
+        guard messages.withLock({ $0?.append(message) != nil }) else {
+            clock.endWork(count: 1)
+            return false
+        }
         bell.continuation.yield()
         return true
     }
 
     /// Runs until its task is cancelled, and then handles the last messages.
     nonisolated(nonsending) func receive(_ handle: ([Message]) async -> Void) async {
-        for await _ in bell.stream { await handle(messages.withLock { exchange(&$0, with: []) } ?? []) }
+        for await _ in bell.stream {
+            let arrived = messages.withLock { exchange(&$0, with: []) } ?? []
+            await handle(arrived)
+            clock.endWork(count: arrived.count)
+        }
         await handle(messages.withLock { $0.take() } ?? [])
     }
 }

@@ -10,14 +10,10 @@ import PaymentJournal
 import Primitives
 import SignerAPI
 import TextFormats
+import Timing
 
 /// The payments of all of the signer's chains. They share one journal, so an id names one payment among them all.
 struct Payments: Sendable {
-    static let tickInterval = Duration.milliseconds(250)
-
-    /// The signer before this one may still be stopping. Later, only a payment takes an address, so that an idle signer
-    /// never takes one from a signer that restarts.
-    private static let timeToTakeOver = Duration.seconds(60)
     private static let paymentsKeptInMemory: Int64 = 10_000
 
     /// In the order of the command line.
@@ -27,6 +23,7 @@ struct Payments: Sendable {
     let monitor: PaymentMonitor
     /// The name under which the signer calls the enclave; empty without a caller.
     let caller: String
+    let clock: any SignerClock
 
     /// Each address on each chain.
     var accounts: [(chain: any PayingChain, payer: Payer)] {
@@ -82,56 +79,30 @@ struct Payments: Sendable {
 
     // MARK: In the background
 
-    /// Runs until its task is cancelled.
+    /// Runs the engines until its task is cancelled.
     func run() async {
         await withDiscardingTaskGroup { group in
-            for chain in chains {
-                group.addTask { await chain.run() }
-                group.addTask { await maintain(chain) }
-            }
-            group.addTask { await maintainJournal() }
-            while !Task.isCancelled {
-                for chain in chains { chain.tick() }
-                try? await Task.sleep(for: Self.tickInterval)
-            }
+            for chain in chains { group.addTask { await chain.run() } }
         }
     }
 
-    private func maintainJournal() async {
-        for round in 0... {
-            await journal.recheck()
-            if !journal.isDurable, round % 1000 == 0 {
-                try? await journal.write { try $0.forgetEnded(keeping: Self.paymentsKeptInMemory) }
-            }
-            guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
+    /// Each chain has its own where it calls a node, so a node that hangs holds up no other chain.
+    var timers: [SignerTimer] {
+        var timers = [
+            TimerName.engines.timer { for chain in chains { chain.tick() } },
+            TimerName.journal.timer { await journal.recheck() },
+        ]
+        if !journal.isDurable { timers.append(TimerName.oldPayments.timer { await forgetOldPayments() }) }
+        for chain in chains {
+            let takeover = Takeover(of: chain)
+            timers.append(TimerName.takeover.timer { await takeover.tryIfDue() })
+            timers.append(TimerName.shortPayers.timer { await chain.recheckShortPayers() })
         }
+        return timers
     }
 
-    /// Each chain has its own loop, so a node that hangs holds up no other chain.
-    private func maintain(_ chain: any PayingChain) async {
-        var takeOverEnd: ContinuousClock.Instant?
-        var term: Term?
-        for round in 0... {
-            if exchange(&term, with: journal.term) != term { takeOverEnd = nil }
-            if term != nil, takeOverEnd.map({ .now < $0 }) ?? true, await takeOver(chain), takeOverEnd == nil {
-                // With a database server, the lock covers every address.
-                takeOverEnd = journal.mark == nil ? .now + Self.timeToTakeOver : .now
-            }
-            if round % 4 == 0 { await chain.recheckShortPayers() }
-            guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
-        }
-    }
-
-    /// Continues the open payments of the chain's addresses, also while its node is down, so that they are still
-    /// reported as stuck.
-    ///
-    /// - Returns: whether it could read the journal, and knew the chain or did not need it.
-    private func takeOver(_ chain: any PayingChain) async -> Bool {
-        guard let busy = try? await journal.read({ try $0.accountsWithOpenPayments() }) else { return false }
-        guard !busy.isEmpty else { return true }
-        let isKnown = (try? await chain.context.nodes.name()) != nil
-        for row in busy where chain.owns(row) { chain.takeOver(row) }
-        return isKnown
+    private func forgetOldPayments() async {
+        try? await journal.write { try $0.forgetEnded(keeping: Self.paymentsKeptInMemory) }
     }
 }
 

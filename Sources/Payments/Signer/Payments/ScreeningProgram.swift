@@ -20,7 +20,9 @@ package struct ScreeningProgram: Sendable {
 
     package init(at target: WebhookTarget) { self.target = target }
 
-    func verdict(on order: Order<some ChainTypes>, from payer: Payer, on chain: ChainName) async -> ScreeningVerdict {
+    func verdict(
+        on order: Order<some ChainTypes>, from payer: Payer, on chain: ChainName, at now: Moment
+    ) async -> ScreeningVerdict {
         guard let id = order.id, let recipient = order.summary.recipient, let amount = order.summary.amount else {
             return .later(failure: "the journal doesn't have the payment's recipient and amount")
         }
@@ -33,7 +35,7 @@ package struct ScreeningProgram: Sendable {
         }
         // Receivers of webhooks skip an ID that they have seen, but each question needs a new decision.
         let tag = Hex.encode((0..<16).map { _ in UInt8.random(in: 0...255) })
-        let request = target.request(posting: question.written.bytes, id: "screening-\(tag)")
+        let request = target.request(posting: question.written.bytes, id: "screening-\(tag)", at: now)
         do {
             let reply = try await http.send(request, to: target.address.server.origin, within: Self.timeLimit)
             return ScreeningVerdict(status: reply.status, body: reply.body)

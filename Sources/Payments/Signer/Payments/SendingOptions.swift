@@ -27,8 +27,6 @@ package struct SendingOptions: Sendable {
     package var screening: ScreeningProgram?
     /// Opens the audit log at the signer's gateway.
     package var log: (@Sendable (GatewayClient) -> PaymentLog)?
-    /// Whether the signer also reads that log while nothing requires it.
-    package var followsLog = false
     /// Set in the signer of a sweep.
     var sweep: SweepScope?
     /// The journal of ``state``, if an earlier signer of this process has opened it, and so holds its locks.

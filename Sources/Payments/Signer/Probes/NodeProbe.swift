@@ -9,6 +9,7 @@ import NodeAccess
 import PaymentEngine
 import SignerAPI
 import TextFormats
+import Timing
 
 /// Tries the signer's own reads on one node. It never broadcasts.
 final class NodeProbe {
@@ -68,7 +69,7 @@ final class NodeProbe {
     }
 
     func age(of time: Moment?) throws(ChainReader.Failure) -> Duration {
-        .milliseconds(Moment.now.milliseconds - (try required(time).milliseconds))
+        .milliseconds(node.clock.now.milliseconds - (try required(time).milliseconds))
     }
 
     /// Asks for the transfers of a token that doesn't exist, so that the response is short.

@@ -11,6 +11,7 @@ import PaymentEngine
 import PaymentJournal
 import SignerAPI
 import TextFormats
+import Timing
 
 /// Answers the calls about payments, for clients and for a command in this process.
 struct PaymentCalls: PaymentService {
@@ -78,14 +79,14 @@ extension Payments {
     func confirmLog(accepting accepted: Set<GapID>) async throws -> String? {
         _ = try journal.requireTerm()
         for chain in chains { _ = try await chain.context.nodes.name() }
-        let before = await readings.ask(.read(after: .now, .nothing))
+        let before = await readings.ask(.read(after: readings.clock.instant, .nothing))
         let isRestored = try await journal.read { try followedRows(in: $0).contains(where: \.isRestored) }
         // Even an intact journal can't tell whether the log explains a nonce.
         guard let doubt = before.obstacle(isRestored: isRestored || before.failure != nil) else {
             return try await acceptPassedGaps()
         }
         guard before.failure == nil else { throw doubt }
-        let after = await readings.ask(.read(after: .now, .named(accepted)))
+        let after = await readings.ask(.read(after: readings.clock.instant, .named(accepted)))
         if let obstacle = after.obstacle(isRestored: isRestored) { throw obstacle }
         monitor.logConfirmation(lacking: nil, ending: doubt.sentence)
         return doubt.sentence
@@ -96,7 +97,9 @@ extension Payments {
         let gaps = try await journal.read { [key = bookmarkKey] in try $0.bookmark(key)?.gaps ?? [] }
         guard !gaps.isEmpty else { return nil }
         let doubt = gaps.map(\.sentence).joined(separator: " ")
-        guard await readings.ask(.read(after: .now, .named(Set(gaps.map(\.id))))).isAccepted else { return nil }
+        guard await readings.ask(.read(after: readings.clock.instant, .named(Set(gaps.map(\.id))))).isAccepted else {
+            return nil
+        }
         monitor.logConfirmation(lacking: nil, ending: doubt)
         return doubt
     }

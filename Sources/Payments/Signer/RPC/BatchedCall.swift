@@ -5,13 +5,14 @@ import Contract
 import GatewayAccess
 import LocalServer
 import SignerAPI
+import Timing
 
 /// A signing call of a JSON-RPC batch, after the gateway was asked for all of them together.
 struct BatchedCall: Sendable {
     fileprivate typealias Answer = Result<WalletClient.Exchange, SignerError>
 
     /// When the work on the batch began.
-    let start: ContinuousClock.Instant
+    let start: Instant
     fileprivate let request: Result<SignatureRequest<WrittenJSON>, SignerError>
     /// nil if the gateway has not judged it.
     fileprivate let answer: Answer?
@@ -28,7 +29,7 @@ extension EthereumMethods {
             calls[place].method.flatMap(SigningMethod.init).map { (place: place, method: $0) }
         }
         guard signing.count > 1, !screens else { return [:] }
-        let start = ContinuousClock.now
+        let start = waiter.clock.instant
         var requests: [Result<SignatureRequest<WrittenJSON>, SignerError>] = []
         for (place, method) in signing {
             do {

@@ -7,55 +7,42 @@ import PaymentEngine
 import PaymentJournal
 import SignerAPI
 import TextFormats
+import Timing
 
 /// Reads the audit log from the journal's ``Bookmark``, imports what the journal lacks, and tells the engines. It does
 /// so at each start and takeover, whenever an engine asks, and in between to keep those readings short.
 ///
 /// It only does the I/O. ``ReadingSchedule``, ``LogComparison`` and ``ImportPlan`` decide, also in the simulation.
 struct LogFollower {
-    private static let tick = Duration.milliseconds(250)
-
     /// The wall clock dates what is stored, and the other one spaces the readings.
-    private typealias Time = (moment: Moment, instant: ContinuousClock.Instant)
+    private typealias Time = (moment: Moment, instant: Instant)
 
     private let payments: Payments
     /// nil if nothing is verified, or the journal takes no IDs.
     private let log: PaymentLog?
-    private let options: SendingOptions
     /// nil before the first term.
     private var schedule: ReadingSchedule?
 
-    private init(_ payments: Payments, log: PaymentLog?, options: SendingOptions) {
+    private init(_ payments: Payments, log: PaymentLog?) {
         self.payments = payments
         self.log = log
-        self.options = options
     }
 
     /// The signer's follower, and in a sweep that of the deposits.
     static func all(for payments: Payments, client: WalletClient, options: SendingOptions) -> [LogFollower] {
         let log = payments.journal.isDurable && client.trust != nil ? options.log?(client.gateway) : nil
         let readings = [payments.readings, options.sweep?.depositReadings].compactMap(\.self)
-        return readings.map { LogFollower(payments.followed(through: $0), log: log, options: options) }
+        return readings.map { LogFollower(payments.followed(through: $0), log: log) }
     }
 
     private var readings: LogReadings { payments.readings }
 
-    private var now: Time { (.now, .now) }
+    private var now: Time { (payments.clock.now, payments.clock.instant) }
 
     /// Runs until its task is cancelled.
     consuming func run() async {
-        let (requests, follows) = (readings.requests, options.followsLog)
-        var follower = self
-        await withDiscardingTaskGroup { group in
-            group.addTask {
-                while follows, (try? await Task.sleep(for: Self.tick)) != nil {
-                    requests.continuation.yield((.tick, nil))
-                }
-            }
-            for await (request, waiter) in requests.stream {
-                let report = Task.isCancelled ? .stopping : await follower.serve(request)
-                waiter?.resume(returning: report)
-            }
+        for await (request, waiter) in readings.requests.stream {
+            waiter.resume(returning: Task.isCancelled ? .stopping : await serve(request))
         }
     }
 

@@ -8,12 +8,13 @@ import PaymentJournal
 import SignerAPI
 import Synchronization
 import TextFormats
+import Timing
 
 /// Where engines and calls ask for readings of the audit log. The ``LogFollower`` serves them one at a time.
 final class LogReadings: Sendable {
     /// One piece of work for the follower.
     enum Request: Sendable {
-        case read(after: ContinuousClock.Instant, LogAcceptance)
+        case read(after: Instant, LogAcceptance)
         /// Entries that the tool has read.
         case add(LogExtract)
         case tick
@@ -56,10 +57,13 @@ final class LogReadings: Sendable {
 
     typealias Waiter = CheckedContinuation<LogReport, Never>
 
-    let requests = AsyncStream.makeStream(of: (Request, Waiter?).self)
+    let clock: any SignerClock
+    let requests = AsyncStream.makeStream(of: (Request, Waiter).self)
     private let state = Mutex(Status())
     private let isUnfenced = Atomic(false)
     private let ownIDs = Mutex<[String: Int]>([:])
+
+    init(clock: any SignerClock) { self.clock = clock }
 
     var status: Status { state.withLock { $0 } }
 
@@ -79,7 +83,7 @@ final class LogReadings: Sendable {
 
     func report(_ demand: LogDemand, for account: AccountName, in term: Term?) async -> LogReport {
         if let report = status.report(meeting: demand, of: account, in: term) { return report }
-        let report = await ask(.read(after: .now, .nothing))
+        let report = await ask(.read(after: clock.instant, .nothing))
         return status.report(report, for: account)
     }
 
@@ -87,7 +91,7 @@ final class LogReadings: Sendable {
     func firstReport(in term: Term?) async -> LogReport {
         let known = status
         if known.term == term, let report = known.report { return report }
-        return await ask(.read(after: .now - .seconds(3600), .nothing))
+        return await ask(.read(after: clock.instant - .seconds(3600), .nothing))
     }
 
     func ask(_ request: Request) async -> LogReport {
@@ -160,7 +164,7 @@ extension ChainContext {
 extension Payments {
     /// The same payments for another follower, which reads for the addresses that have these readings.
     func followed(through other: LogReadings) -> Payments {
-        Payments(chains: chains, journal: journal, readings: other, monitor: monitor, caller: caller)
+        Payments(chains: chains, journal: journal, readings: other, monitor: monitor, caller: caller, clock: clock)
     }
 
     /// The addresses that ``readings`` are for.
@@ -187,10 +191,9 @@ extension Payments {
 
     /// A new journal can take minutes, and probes must get their responses meanwhile.
     func awaitFirstReading(atMost limit: Duration) async {
-        let end = ContinuousClock.now + limit
-        readings.requests.continuation.yield((.tick, nil))
-        while role == .comparing, readings.status.term == nil, .now < end {
-            guard (try? await Task.sleep(for: .milliseconds(2))) != nil else { return }
+        let end = clock.instant + limit
+        while role == .comparing, readings.status.term == nil, clock.instant < end {
+            guard (try? await clock.pause(for: .milliseconds(2))) != nil else { return }
         }
     }
 }

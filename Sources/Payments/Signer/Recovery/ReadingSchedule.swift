@@ -3,6 +3,7 @@
 
 import PaymentJournal
 import TextFormats
+import Timing
 
 /// When the ``LogFollower`` reads the audit log within one term. It does no I/O, and reads no clock.
 struct ReadingSchedule {
@@ -21,9 +22,9 @@ struct ReadingSchedule {
     let term: Term
     private let start: Moment
     private var hasRead = false
-    private var last: (began: ContinuousClock.Instant, key: Int64, event: Int64)?
+    private var last: (began: Instant, key: Int64, event: Int64)?
     /// nil if the next tick looks.
-    private var nextLook: ContinuousClock.Instant?
+    private var nextLook: Instant?
 
     init(term: Term, startingAt start: Moment) {
         self.term = term
@@ -37,12 +38,12 @@ struct ReadingSchedule {
     /// Whether the last reading also answers a request from that time.
     ///
     /// - Parameter key: of the bookmark, which changes with the signer's addresses.
-    func hasAnswered(requestAt time: ContinuousClock.Instant, accepting acceptance: LogAcceptance, key: Int64) -> Bool {
+    func hasAnswered(requestAt time: Instant, accepting acceptance: LogAcceptance, key: Int64) -> Bool {
         guard acceptance == .nothing, let last else { return false }
         return last.began > time && last.key == key
     }
 
-    mutating func tick(key: Int64, hasTrouble: Bool, at now: ContinuousClock.Instant) -> Need {
+    mutating func tick(key: Int64, hasTrouble: Bool, at now: Instant) -> Need {
         if let last, last.key != key { return .reading }
         if let nextLook, now < nextLook { return .none }
         nextLook = now + Self.busyPause
@@ -52,8 +53,8 @@ struct ReadingSchedule {
 
     /// - Parameter event: the journal's last one when the reading began.
     mutating func record(
-        _ verdict: LogVerdict, key: Int64, event: Int64, from began: ContinuousClock.Instant,
-        to now: ContinuousClock.Instant
+        _ verdict: LogVerdict, key: Int64, event: Int64, from began: Instant,
+        to now: Instant
     ) {
         if verdict.hasCompared { hasRead = true }
         last = (began, key, event)

@@ -9,6 +9,7 @@ import PaymentEngine
 import PaymentJournal
 import SignerAPI
 import TextFormats
+import Timing
 
 /// A signature from the audit log, with its chain and addresses parsed.
 struct ImportedSignature: Sendable {
@@ -109,7 +110,9 @@ struct Recovery: Sendable {
             }
         }
         // An unexplained nonce shows that the tool's logs are incomplete, also for the chains without nonces.
-        if step.isComplete, obstacles.isEmpty { _ = await payments.readings.ask(.read(after: .now, .everything)) }
+        if step.isComplete, obstacles.isEmpty {
+            _ = await payments.readings.ask(.read(after: payments.clock.instant, .everything))
+        }
         let key = payments.bookmarkKey
         let bookmark = try await payments.journal.read { try $0.bookmark(key) ?? Bookmark() }
         return RecoveryProgress { progress in

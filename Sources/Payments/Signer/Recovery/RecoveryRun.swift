@@ -9,6 +9,7 @@ import QuotedText
 import Session
 package import SignerAPI
 import TextFormats
+package import Timing
 
 /// The steps of `renclave payments recover`, as calls of `POST payments/recover`.
 package struct RecoveryRun: Sendable {
@@ -31,13 +32,15 @@ package struct RecoveryRun: Sendable {
     private static let quickSurveys = 10
 
     private let call: @Sendable (RecoveryStep) async throws -> RecoveryProgress
+    private let clock: any SignerClock
     private let remark: @Sendable (String) -> Void
 
     package init(
-        call: @escaping @Sendable (RecoveryStep) async throws -> RecoveryProgress,
+        call: @escaping @Sendable (RecoveryStep) async throws -> RecoveryProgress, clock: any SignerClock,
         remark: @escaping @Sendable (String) -> Void
     ) {
         self.call = call
+        self.clock = clock
         self.remark = remark
     }
 
@@ -48,7 +51,7 @@ package struct RecoveryRun: Sendable {
         var known = Bookmark(start.bookmark).flatMap { fromBookmark && $0.gaps.isEmpty ? $0 : nil } ?? Bookmark()
         var extract = known.unmatched
         let reading = try await log.read(after: known.position, of: accounts) { extract.append($0) }
-        for page in (extract.rejections + extract.waits(at: .now)).pages(of: RecoveryStep.pageSize) {
+        for page in (extract.rejections + extract.waits(at: clock.now)).pages(of: RecoveryStep.pageSize) {
             _ = try await call(RecoveryStep { $0.requests = page })
         }
         let outages = [reading.failure].compactMap(\.self) + reading.outages.map(\.sentence)
@@ -95,9 +98,9 @@ package struct RecoveryRun: Sendable {
             if count == Self.quickSurveys {
                 remark("Waiting for the node, while the signer finds out which transactions were mined.")
             }
-            let next = ContinuousClock.now + .milliseconds(250)
+            let next = clock.instant + .milliseconds(250)
             answer = try await call(RecoveryStep())
-            if provesAbsence, count >= Self.quickSurveys { try await Task.sleep(until: next) }
+            if provesAbsence, count >= Self.quickSurveys { try await clock.pause(until: next) }
         }
     }
 }

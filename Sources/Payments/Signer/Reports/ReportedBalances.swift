@@ -10,6 +10,7 @@ import NodeAccess
 import Rules
 import SignerAPI
 import TextFormats
+import Timing
 
 extension PaymentTerms {
     /// The field `balances` of a report. Each chain's first address comes before any second one.
@@ -28,7 +29,7 @@ extension PaymentTerms {
             {
                 var amount: Amount?
                 if !unavailable.contains(chain) {
-                    try await Task.sleep(for: spacing)
+                    try await payments.clock.pause(for: spacing)
                     do throws(SignerError) {
                         amount = try await nodes.balance(of: asset, heldBy: payer.address)
                     } catch {

@@ -11,6 +11,7 @@ import Networks
 import PaymentJournal
 import SignerAPI
 import TextFormats
+import Timing
 
 /// Tells the gateway the signer's balances and the states of its recent payments. No payment waits for it, and none of
 /// its failures reaches a client.
@@ -25,7 +26,7 @@ actor Reporter {
     /// nil inside a command.
     private let health: HealthWatch?
     private let logger: Logger
-    private let start = ContinuousClock.now
+    private let start: Instant
     private var schedule = ReportSchedule()
     private var recent = RecentPayments()
     /// How far ``recent`` has followed the journal.
@@ -41,24 +42,21 @@ actor Reporter {
         self.terms = terms
         self.gateway = gateway
         self.logger = logger
+        start = terms.payments.clock.instant
     }
 
-    private var now: Duration { .now - start }
+    private nonisolated var clock: any SignerClock { terms.payments.clock }
+    private var now: Duration { clock.instant - start }
     private var journal: Journal { terms.payments.journal }
 
-    /// Runs until its task is cancelled. Balances have their own loop, so that a node that hangs delays no report.
+    /// Balances have their own timer, so that a node that hangs delays no report.
     ///
     /// - Parameter gate: of a signer inside a command.
-    nonisolated func run(after gate: SendingGate? = nil) async {
-        await withDiscardingTaskGroup { group in
-            group.addTask { await self.health?.run() }
-            group.addTask {
-                while (try? await Task.sleep(for: .seconds(1))) != nil { await self.readBalancesIfDue() }
-            }
-            while (try? await Task.sleep(for: .seconds(1))) != nil {
-                if gate?.isOpen ?? true { await reportIfDue() }
-            }
-        }
+    nonisolated func timers(after gate: SendingGate? = nil) -> [SignerTimer] {
+        [
+            TimerName.report.timer { if gate?.isOpen ?? true { await self.reportIfDue() } },
+            TimerName.reportedBalances.timer { await self.readBalancesIfDue() },
+        ]
     }
 
     /// Reports during a command's work, and once more at its end, unless it has only read the journal.
@@ -67,7 +65,7 @@ actor Reporter {
     ) async throws -> Value {
         let before = await lastEvent()
         let result: Result<Value, any Error> = await withTaskGroup(of: Void.self) { group in
-            group.addTask { await self.run(after: gate) }
+            group.addTask { await self.clock.run(self.timers(after: gate)) }
             defer { group.cancelAll() }
             do { return .success(try await work()) } catch { return .failure(error) }
         }

@@ -8,6 +8,7 @@ import Prometheus
 import QuotedText
 import Session
 import SignerAPI
+import Timing
 
 /// Counts calls, and logs those that fail. Neither gets a path or a body.
 struct Monitor: Sendable {
@@ -15,10 +16,12 @@ struct Monitor: Sendable {
     private static let duration = "renclave_signer_call_duration_seconds"
 
     let logger: Logger
+    private let clock: any SignerClock
     private let registry = PrometheusRegistry()
 
-    init(logger: Logger) {
+    init(logger: Logger, clock: any SignerClock) {
         self.logger = logger
+        self.clock = clock
         registry.describe(Self.calls, help: "The number of calls to the signer, by outcome.")
         registry.describe(Self.duration, help: "The time that the signer takes to respond to a call.")
     }
@@ -27,11 +30,12 @@ struct Monitor: Sendable {
 
     /// - Parameter call: one of a fixed list of names.
     func watch<Value>(
-        _ call: String, since start: ContinuousClock.Instant = .now, _ work: () async throws -> Value
+        _ call: String, since start: Instant? = nil, _ work: () async throws -> Value
     ) async -> Result<Value, SignerError> {
+        let start = start ?? clock.instant
         defer {
             registry.makeTimer(label: Self.duration, dimensions: [("call", call)])
-                .recordNanoseconds(Int64((ContinuousClock.now - start) / .nanoseconds(1)))
+                .recordNanoseconds(Int64((clock.instant - start) / .nanoseconds(1)))
         }
         do {
             let value = try await work()

@@ -14,6 +14,7 @@ import Session
 import SignerAPI
 import SignerClient
 import TextFormats
+import Timing
 
 /// Carries out the ``SweepPlan`` of one deposit.
 ///
@@ -142,7 +143,8 @@ struct DepositSweep: Sendable {
             phase = .over
             result.problem = delay.sentence
         case let refusal as SignerRefusal:
-            let hint = advice.hint(for: refusal, topUp: plan.hasRequestedMove ? nil : topUpID(topUpCount))
+            let hint = advice.hint(
+                for: refusal, topUp: plan.hasRequestedMove ? nil : topUpID(topUpCount), at: route.clock.now)
             fail(refusal.sentence, hint: hint, needsConfirmation: refusal.needsConfirmation)
         case let failure as CommandFailure: fail(failure.sentence, hint: nil, needsConfirmation: false)
         default:
@@ -188,7 +190,7 @@ struct DepositSweep: Sendable {
 
     /// The signer retries a move by itself, so that may have just been mined.
     private mutating func readJournalAfterSurvey() async throws {
-        try await Task.sleep(for: .sameSurvey) // or the survey could reuse a head from before that block
+        try await route.clock.pause(for: .sameSurvey) // or the survey could reuse a head from before that block
         var failure: (any Error)?
         do { _ = try await route.chain.lookUpMore(for: payer) } catch { failure = error }
         try await readJournal() // a survey that fails keeps what it has found
@@ -245,11 +247,11 @@ struct DepositSweep: Sendable {
         let steps = [plan.move, plan.topUp]
         var length = Self.balanceWaits.lowerBound
         if let last = balanceWait, last.steps == steps {
-            guard .now >= last.start + last.length else { return .wait }
+            guard route.clock.instant >= last.start + last.length else { return .wait }
             length = min(last.length * 2, Self.balanceWaits.upperBound)
         }
         guard let step = try await readWallet()?.step else { return plan.stepWithoutBalances ?? .stop(.nothingToSweep) }
-        balanceWait = step == .wait ? BalanceWait(steps: steps, length: length) : nil
+        balanceWait = step == .wait ? BalanceWait(steps: steps, length: length, start: route.clock.instant) : nil
         return step
     }
 

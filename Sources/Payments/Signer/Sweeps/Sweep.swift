@@ -150,7 +150,8 @@ package struct SweepRun {
     ) async throws -> [DepositSweep] {
         var own = options
         own.wallets = deposits.map { WalletSource(seedType: order.seedType, seedData: $0, strength: nil) } + own.wallets
-        own.sending.sweep = SweepScope(symbol: order.symbol, namedWallets: order.namedWallets)
+        own.sending.sweep = SweepScope(
+            symbol: order.symbol, namedWallets: order.namedWallets, depositReadings: LogReadings(clock: own.clock))
         // A signer that stops at once must not start on the journal's open payments.
         if onlySurveying { own.sending.gate = SendingGate() }
         let (route, sweeps) = try await Signer.withSigner(own, client: client, logger: logger) { signer in

@@ -9,6 +9,7 @@ import QuotedText
 import Session
 import SignerAPI
 import SignerClient
+import TextFormats
 
 /// The ways out of one deposit's sweep, in words.
 struct SweepAdvice {
@@ -27,7 +28,7 @@ struct SweepAdvice {
     /// The signer advises to change the note or to pay in parts, which a sweep can't do.
     ///
     /// - Parameter topUp: the ID of the top-up that was refused; nil if the move was.
-    func hint(for refusal: SignerRefusal, topUp: String?) -> String? {
+    func hint(for refusal: SignerRefusal, topUp: String?, at now: Moment) -> String? {
         if refusal.reason == Reason.rejected.rawValue {
             let step = topUp.map { "cancel \($0.quoted) from the wallet of --gas-from" } ?? cancelCommand
             return "ask the approvers first, because the next sweep is a new payment that a budget can permit; "
@@ -36,6 +37,6 @@ struct SweepAdvice {
         let neverFits = refusal.reason == Reason.overBudget.rawValue && refusal.fields.retryAfter == nil
         return neverFits
             ? "a deposit is always swept in full, so the members must raise the limit with renclave rules budget"
-            : refusal.hint
+            : refusal.hint(at: now)
     }
 }

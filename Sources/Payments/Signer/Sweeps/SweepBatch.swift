@@ -3,6 +3,7 @@
 
 import NodeAccess
 import SignerClient
+import Timing
 
 /// The sweeps of one signer. It admits them a few at a time, so that each top-up follows fresh prices and budgets.
 struct SweepBatch {
@@ -38,7 +39,7 @@ struct SweepBatch {
             await update(sweeps.indices.filter { sweeps[$0].phase == .admitted }) { await $0.advance() }
             if !isLast, queue.isEmpty, claims.allSatisfy(\.awaitsApproval) { return }
             guard sweeps.contains(where: { $0.phase != .over }), route.mover.patience.timeLeft > .zero else { return }
-            try await Task.sleep(for: pause)
+            try await route.clock.pause(for: pause)
             pause = min(pause * 2, Self.pauses.upperBound)
         }
     }

@@ -18,6 +18,7 @@ import Session
 import SignerAPI
 import SignerClient
 import TextFormats
+import Timing
 import Wallets
 
 /// A top-up or a move, as the rules would see it.
@@ -93,6 +94,8 @@ struct SweepRoute: Sendable {
         _ = await payments.readings.firstReport(in: payments.journal.term)
     }
 
+    var clock: any SignerClock { chain.context.clock }
+
     /// Whether only the audit log has this top-up, and it can't change a balance any more. Then only its ID matters,
     /// and a node may not even know its outcome.
     func isFromEarlierJournal(_ topUp: ReportedPayment) async throws -> Bool {
@@ -101,7 +104,7 @@ struct SweepRoute: Sendable {
         else { return false }
         // A transaction with a nonce never expires, so it counts while the signer waits for its outcome.
         if names.chain.evmID != nil, topUp.state == .waiting { return false }
-        return topUp.isFinal || Moment.now.hasReached(payment.created.adding(Self.lifetimeOfTopUp))
+        return topUp.isFinal || clock.now.hasReached(payment.created.adding(Self.lifetimeOfTopUp))
     }
 
     /// For `--confirm`. It reads the audit log only if the deposit can't send without that, and never vouches for a
@@ -156,7 +159,7 @@ struct SweepRoute: Sendable {
                 of: .derived(type: order.seedType, data: deposit.wallet.seedData ?? ""), from: source, on: names.chain)
         } catch let refusal as SignerRefusal where refusal.needsConfirmation {
             // `--confirm` is no way out, because it covers only the deposits.
-            let hint = refusal.hint.map { " Hint: For the wallet of --gas-from, \($0)" } ?? ""
+            let hint = refusal.hint(at: clock.now).map { " Hint: For the wallet of --gas-from, \($0)" } ?? ""
             throw CommandFailure.failed(refusal.sentence + hint)
         }
     }
@@ -214,7 +217,7 @@ struct SweepRoute: Sendable {
 
     private func use(_ content: WrittenJSON, from sender: Party, to recipient: Party) throws -> WalletUse {
         var use = try sender.payer.use(signing: content, walletID: sender.walletID)
-        use.judgedAt = .now
+        use.judgedAt = clock.now
         guard let intent = use.intent,
             let own = OwnRecipient(
                 origin: recipient.payer.wallet.origin, walletID: recipient.walletID ?? [],

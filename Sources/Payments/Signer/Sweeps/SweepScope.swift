@@ -16,7 +16,7 @@ struct SweepScope: Sendable {
     /// The derived wallets that have a name in the rules. One of them can be among the deposits.
     let namedWallets: [WalletOrigin]
     /// Exempt addresses have their own follower, so they share no bookmark and no confirmation with named wallets.
-    let depositReadings = LogReadings()
+    let depositReadings: LogReadings
 
     /// How the IDs of a deposit's moves and top-ups begin.
     static func idPrefix(for deposit: Address, of symbol: String, on chain: ChainName) -> String {

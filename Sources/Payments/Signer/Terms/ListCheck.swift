@@ -14,6 +14,7 @@ import Rules
 import Session
 import SignerAPI
 import TextFormats
+import Timing
 
 /// Compares a list of payments with the journal, the rules, the balances and the budgets. A node is asked for fees
 /// and balances once for each asset, however long the list is, and about each row only on request.
@@ -196,11 +197,12 @@ struct ListCheck: Sendable {
             written.review, of: written.id, inList: written.list, caller: payments.caller)
         let order = Order<UnreadChain>(
             note: written.note, transfer: [], effect: [], summary: PaymentSummary(), continues: true, review: terms)
+        let now = payments.clock.now
         var payment =
             report?.payment
             ?? Payment(
-                key: 0, id: nil, effect: [], created: .now, summary: order.summary,
-                phase: .waiting(nil, continues: false), since: .now)
+                key: 0, id: nil, effect: [], created: now, summary: order.summary,
+                phase: .waiting(nil, continues: false), since: now)
         if let recovered = terms.recovered { payment.review.merge(recovered: recovered) }
         let rejection =
             isList ? payment.review.rejectionOfRow(sendsAgain: terms.sendsAgain) : payment.rejection(repeatedBy: order)

@@ -13,6 +13,7 @@ import Session
 import SignerAPI
 import Synchronization
 import TextFormats
+import Timing
 
 /// The rules in force, verified against the signer's quorum file. They say what a name and a symbol mean, so a gateway
 /// that could choose them could choose the receiver.
@@ -21,7 +22,7 @@ final class VerifiedRules: Sendable {
         let rules: SigningRules
         /// The gateway's answer. The same bytes need no second verification.
         let answer: [UInt8]
-        let time: ContinuousClock.Instant
+        let time: Instant
     }
 
     /// Payments that follow each other within this time share one call to the gateway.
@@ -30,18 +31,22 @@ final class VerifiedRules: Sendable {
     private let client: WalletClient
     /// Keeps the highest version across restarts; nil if the signer has no place for its journal.
     private let directory: String?
+    private let clock: any SignerClock
     private let last = Mutex<Sight?>(nil)
     private let lastNames = Mutex<[ChainName: (mark: RulesMark, names: ChainNames)]>([:])
 
-    init(client: WalletClient, directory: String?) {
+    init(client: WalletClient, directory: String?, clock: any SignerClock) {
         self.client = client
         self.directory = directory
+        self.clock = clock
     }
 
     /// The rules that the gateway had at most a second ago.
     func recent() async throws -> SigningRules {
-        guard let sight = last.withLock({ $0 }), .now < sight.time + Self.longestReuse else { return try await fresh() }
-        try sight.rules.requireValid(at: Moment.now.milliseconds)
+        guard let sight = last.withLock({ $0 }), clock.instant < sight.time + Self.longestReuse else {
+            return try await fresh()
+        }
+        try sight.rules.requireValid(at: clock.now.milliseconds)
         return sight.rules
     }
 
@@ -52,7 +57,7 @@ final class VerifiedRules: Sendable {
             return try await recent()
         } catch {
             guard SignerError(error).setback == .outage, let known = last.withLock({ $0?.rules }) else { throw error }
-            try known.requireValid(at: Moment.now.milliseconds)
+            try known.requireValid(at: clock.now.milliseconds)
             return known
         }
     }
@@ -82,7 +87,7 @@ final class VerifiedRules: Sendable {
 
     /// The rules that the gateway has now.
     func fresh() async throws -> SigningRules {
-        let (trust, time) = (try trust(), ContinuousClock.now)
+        let (trust, time) = (try trust(), clock.instant)
         let answer = try await client.gateway.call(RulesCalls.held)
         guard answer.status == 200 else { throw SignerError(refused: answer, by: client.gateway.address) }
         let rules: SigningRules
@@ -91,7 +96,7 @@ final class VerifiedRules: Sendable {
         } else {
             rules = try await verified(answer.body, by: trust)
             // First, because expired rules have a reason of their own.
-            try rules.requireValid(at: Moment.now.milliseconds)
+            try rules.requireValid(at: clock.now.milliseconds)
             // The enclave's own word, so that even a signer without a record gets no replaced version.
             if let objection = RulesActivity(of: rules.mark, runs: try await runs(), seen: 0).objection {
                 throw SignerError(
@@ -100,7 +105,7 @@ final class VerifiedRules: Sendable {
                         "ask a member to run renclave rules load; if other rules are active, do not trust this gateway")
             }
         }
-        try rules.requireValid(at: Moment.now.milliseconds)
+        try rules.requireValid(at: clock.now.milliseconds)
         try last.withLock { last in
             try Self.require(rules, notOlderThan: last?.rules.version ?? 0)
             try record(rules)

@@ -11,6 +11,7 @@ import PaymentEngine
 import Primitives
 import SignerAPI
 import TextFormats
+import Timing
 
 /// Payments on Tron.
 struct TronService: ExpiringService {
@@ -82,7 +83,7 @@ struct TronService: ExpiringService {
 
     func content(of transfer: TronTransfer, like sample: FeeSample, from payer: Payer) -> WrittenJSON {
         let (block, now) = (
-            TronBlock(id: [UInt8](repeating: 1, count: 32), number: 1, time: 0), Moment.now.milliseconds
+            TronBlock(id: [UInt8](repeating: 1, count: 32), number: 1, time: 0), context.clock.now.milliseconds
         )
         let rawData = transfer.rawData(
             from: payer.address.bytes, reference: block, expiration: now, timestamp: now, feeLimit: sample.limit.low)

@@ -51,7 +51,7 @@ final class SimulatedNode {
     let chain: SimulatedChain
     /// nil for a node without a plan.
     var gate: SimulatedGate?
-    private(set) var shared = SharedView()
+    private(set) var shared = SharedView { Moment(milliseconds: 0) }
     private let clock = SimulatedClock()
 
     init(_ chain: SimulatedChain, dice: Dice) {

@@ -83,7 +83,9 @@ struct BalanceCommand: ToolCommand {
                     "Specify nodes or a running signer to read balances from.",
                     hint: "Add --node CHAIN=URL for each chain, or set \(SignerURLOptions.variable).")
             }
-            do { return try await signer.balances() } catch let refusal as SignerRefusal { throw refusal.failure }
+            do { return try await signer.balances() } catch let refusal as SignerRefusal {
+                throw refusal.failure(at: .now)
+            }
         }
         let rules = try await access.rulesInForce(in: session)
         let list = try await depositList(under: rules, on: chains, in: session)

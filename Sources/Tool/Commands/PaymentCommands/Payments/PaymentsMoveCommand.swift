@@ -6,6 +6,7 @@ import CommandKit
 import PaymentJournal
 import Session
 import Signer
+import Timing
 
 /// `renclave payments move`
 struct PaymentsMoveCommand: ToolCommand {
@@ -30,7 +31,7 @@ struct PaymentsMoveCommand: ToolCommand {
         guard let location = try JournalOptions.location(named: state, in: session) else {
             throw CommandFailure.misuse("Specify the journal's directory with --state.")
         }
-        let count = try JournalReader(at: location, allowsUnfinishedMove: true).move(to: url)
+        let count = try JournalReader(at: location, allowsUnfinishedMove: true).move(to: url, clock: SystemClock())
         try session.output.lines(["Moved and verified \(count) \(count == 1 ? "payment" : "payments")."])
         session.output.remark("Now start the signer with the database's URL in RENCLAVE_SIGNER_STATE.")
         return .done

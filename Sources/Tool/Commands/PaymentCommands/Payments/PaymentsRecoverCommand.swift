@@ -13,6 +13,7 @@ import Signer
 import SignerAPI
 import SignerClient
 import TextFormats
+import Timing
 import VerifiedLog
 
 /// `renclave payments recover`
@@ -69,7 +70,7 @@ struct PaymentsRecoverCommand: ToolCommand {
     private func recover(
         _ client: SignerClient, from log: PaymentLog, in session: CommandSession
     ) async throws -> CommandStatus {
-        let run = RecoveryRun(call: client.recover) { session.output.remark($0) }
+        let run = RecoveryRun(call: client.recover, clock: SystemClock()) { session.output.remark($0) }
         let outcome = try await run.importEntries(of: log, fromBookmark: files.isEmpty && !wholeLog)
         let obstacles = try await run.finish(outcome)
         let unsettled = try await unsettled(at: client, among: outcome.addresses)

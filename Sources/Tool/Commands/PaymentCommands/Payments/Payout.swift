@@ -325,7 +325,7 @@ struct Payout {
             case .rejectedEarlier:
                 return RowSummary.Line(row: row, text: rejection(of: item), kind: item.entry.explanation)
             case .refused(let refusal):
-                let text = line(for: refusal, of: item) + (refusal.hint.map { " Hint: \($0)" } ?? "")
+                let text = line(for: refusal, of: item) + (refusal.hint(at: .now).map { " Hint: \($0)" } ?? "")
                 return RowSummary.Line(row: row, text: text, kind: refusal.reason)
             case .recorded(let payment):
                 let arrivedShort = payment.state == .mined && payment.explanation != nil
@@ -350,7 +350,7 @@ struct Payout {
         case .notAsked: return []
         case .rejectedEarlier: return [rejection(of: item)]
         case .refused(let refusal):
-            return [line(for: refusal, of: item)] + (refusal.hint.map { ["  hint: \($0)"] } ?? [])
+            return [line(for: refusal, of: item)] + (refusal.hint(at: .now).map { ["  hint: \($0)"] } ?? [])
         case .recorded(let payment):
             let advice = payment.advice(options: access.repeated)
             return ["\(subject(item)) \(payment.words)"] + (advice.map { ["  \($0)"] } ?? [])

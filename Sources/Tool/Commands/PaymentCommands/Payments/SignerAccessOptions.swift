@@ -13,6 +13,7 @@ import Signer
 import SignerAPI
 import SignerClient
 import TextFormats
+import Timing
 import Wallets
 
 /// Which signer a command pays through: a running one, or one that runs inside the command.
@@ -97,7 +98,7 @@ struct SignerAccessOptions: ParsableArguments {
     }
 
     func failure(_ refusal: SignerRefusal) -> CommandFailure {
-        guard refusal.needsConfirmation, !refusal.isOfMissingLog else { return refusal.failure }
+        guard refusal.needsConfirmation, !refusal.isOfMissingLog else { return refusal.failure(at: .now) }
         return .failed(
             refusal.sentence,
             hint: "If none of them has paid an ID that you might send again, run: renclave payments confirm\(repeated)")
@@ -124,7 +125,8 @@ struct SignerAccessOptions: ParsableArguments {
                 + "--node URL and --wallet FILE.")
         guard namesWallet else { throw missing }
         var options = SignerOptions(
-            wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session))
+            wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session),
+            clock: SystemClock())
         options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, waiting: waiting, in: session)
@@ -183,7 +185,7 @@ struct JournalSourceOptions: ParsableArguments {
             do {
                 return try await fromSigner(client)
             } catch let refusal as SignerRefusal {
-                throw refusal.failure
+                throw refusal.failure(at: .now)
             }
         }
         guard let location = try JournalOptions.location(named: state, in: session) else {

@@ -16,6 +16,7 @@ import Session
 import Signer
 import SignerAPI
 import TextFormats
+import Timing
 
 /// `renclave sweep`
 struct SweepCommand: ToolCommand {
@@ -176,7 +177,7 @@ struct SweepCommand: ToolCommand {
     }
 
     private func options(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> SignerOptions {
-        var options = SignerOptions(wallets: [])
+        var options = SignerOptions(wallets: [], clock: SystemClock())
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, waiting: waiting, in: session)
         if let chain { options.chains.removeAll { $0.chain == nil || $0.chain != ChainName(chain) } }

@@ -11,6 +11,7 @@ import QuotedText
 package import Session
 import Signer
 import TextFormats
+import Timing
 
 /// The nodes of a signer, and their chains.
 package struct NodeOptions: ParsableArguments {
@@ -95,23 +96,24 @@ package struct NodeOptions: ParsableArguments {
     func apply(
         to options: inout SignerOptions, waiting: NodeWaiting = NodeWaiting(), in session: CommandSession
     ) throws(CommandFailure) {
-        options.chains = try checkedChains(waiting: waiting, in: session)
+        options.chains = try checkedChains(waiting: waiting, clock: options.clock, in: session)
         options.nodeTimeLimit = .seconds(nodeTimeout)
         options.chainID = chainId.map { Amount($0) }
     }
 
     /// For commands that only read. Empty if neither the option nor the variable names a node.
     package func readers(in session: CommandSession) throws(CommandFailure) -> [ChainReader] {
-        try checkedChains(waiting: session.patience(.standstill).waiting, in: session).map {
+        try checkedChains(waiting: session.patience(.standstill).waiting, clock: SystemClock(), in: session).map {
             ChainReader(
                 $0, chainID: chainId.map { Amount($0) }, timeLimit: .seconds(nodeTimeout),
                 patience: session.patience(.standstill))
         }
     }
 
-    private func checkedChains(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> [ChainNodes]
-    {
-        let chains = try chains(waiting: waiting, in: session)
+    private func checkedChains(
+        waiting: NodeWaiting, clock: any SignerClock, in session: CommandSession
+    ) throws(CommandFailure) -> [ChainNodes] {
+        let chains = try chains(waiting: waiting, clock: clock, in: session)
         let named = chains.compactMap(\.chain)
         guard nodeRate.isEmpty || !chains.isEmpty else { throw .misuse("--node-rate requires --node.") }
         for case let chain? in rates.keys where !named.contains(chain) {
@@ -138,14 +140,16 @@ package struct NodeOptions: ParsableArguments {
     }
 
     /// No message repeats the URL or a header, because both may hold a key.
-    private func chains(waiting: NodeWaiting, in session: CommandSession) throws(CommandFailure) -> [ChainNodes] {
+    private func chains(
+        waiting: NodeWaiting, clock: any SignerClock, in session: CommandSession
+    ) throws(CommandFailure) -> [ChainNodes] {
         let inVariable = (session.environment(Self.urlVariable) ?? "").split(whereSeparator: \.isWhitespace)
         let given = node.isEmpty ? inVariable.map(String.init) : node
         guard nodeHeaderFile.count <= given.count else { throw .misuse("--node-header-file requires --node.") }
         let headers = try headerTexts(for: given.map { Self.parts(of: $0).name }, in: session)
         var chains: [ChainNodes] = []
         // A node that is given twice has one queue. With other headers it has another key, and so its own limit.
-        var addresses: [[String]: NodeAddress] = [:]
+        var links: [[String]: NodeLink] = [:]
         for (text, headerText) in zip(given, headers) {
             let (name, url) = Self.parts(of: text)
             let chain = name.flatMap { ChainName(String($0)) }
@@ -159,14 +163,14 @@ package struct NodeOptions: ParsableArguments {
                 session.output.remark("Warning: Other users can see the password in --node. Use \(Self.urlVariable).")
             }
             try address.addHeaders(headerText)
-            address.waiting = waiting
-            if let rate = rates[chain] ?? rates[nil] { address.limit(callsPerSecond: rate) }
-            address = addresses[[url, headerText], default: address]
-            addresses[[url, headerText]] = address
+            let link =
+                links[[url, headerText]]
+                ?? NodeLink(to: address, rate: rates[chain] ?? rates[nil], waiting: waiting, clock: clock)
+            links[[url, headerText]] = link
             if let known = chains.firstIndex(where: { $0.chain == chain }) {
-                chains[known].nodes.append(address)
+                chains[known].nodes.append(link)
             } else {
-                chains.append(ChainNodes(chain, nodes: [address]))
+                chains.append(ChainNodes(chain, nodes: [link]))
             }
         }
         return chains
@@ -210,6 +214,6 @@ package struct NodeOptions: ParsableArguments {
 extension CommandSession {
     /// It tells the user when the command waits for a node.
     func patience(_ limit: NodePatience.Limit) -> NodePatience {
-        NodePatience(limit) { [output] in output.remark($0) }
+        NodePatience(limit, clock: SystemClock()) { [output] in output.remark($0) }
     }
 }

@@ -18,6 +18,7 @@ import Settings
 import Signer
 import StructuredLog
 import TextFormats
+import Timing
 import Wallets
 
 /// `renclave signer`
@@ -98,12 +99,17 @@ struct SignerCommand: ToolCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        try await session.withSignerClock { try await serve(on: $0, in: session) }
+        return .done
+    }
+
+    private func serve(on clock: any SignerClock, in session: CommandSession) async throws {
         var reloader = await Reloader(in: session)
         guard let address = ListenAddress(listen) else {
             throw CommandFailure.misuse("--listen \(ListenAddress.rule).")
         }
         try credentials.check(address, in: session)
-        let options = try await options(with: &reloader, in: session)
+        let options = try await options(on: clock, with: &reloader, in: session)
         let tokenFile = credentials.tokenFile
         let logger = try Self.logger(in: session)
         try await access.withClient(in: session) { [reloader] client in
@@ -113,14 +119,15 @@ struct SignerCommand: ToolCommand {
                 if let tokenFile { session.output.remark("Replace TOKEN with the contents of \(tokenFile.quoted).") }
             }
         }
-        return .done
     }
 
-    private func options(with reloader: inout Reloader, in session: CommandSession) async throws -> SignerOptions {
+    private func options(
+        on clock: any SignerClock, with reloader: inout Reloader, in session: CommandSession
+    ) async throws -> SignerOptions {
         let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         var options = SignerOptions(
             wallets: try await wallets.derived.read(after: wallets.words, through: access, in: session),
-            token: try credentials.temporaryToken())
+            token: try credentials.temporaryToken(), clock: clock)
         try credentials.load(into: &options.credentials, with: &reloader, in: session)
         options.path = firstPath
         options.count = count
@@ -136,7 +143,6 @@ struct SignerCommand: ToolCommand {
                 payment uses its nonce.
                 """)
         }
-        options.sending.followsLog = true
         options.sending.requiresID = requireId
         try addWebhookAndScreening(to: &options, with: &reloader, in: session)
         options.lowBalances = try lowBalance.map { try TypedAmount($0, in: "--low-balance") }

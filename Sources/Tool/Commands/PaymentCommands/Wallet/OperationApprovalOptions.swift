@@ -68,7 +68,7 @@ struct OperationApprovalOptions: ParsableArguments {
         after first: WalletClient.Exchange, _ client: WalletClient, advice: String?, to output: CommandOutput
     ) async throws -> WalletClient.Exchange {
         let seconds = timeout ?? Self.usualSeconds
-        var (wait, exchange, told) = (ApprovalWait(limit: .seconds(seconds)), first, "")
+        var (wait, exchange, told) = (ApprovalWait(limit: .seconds(seconds), at: .now), first, "")
         while let refusal = GatewayRefusal(exchange.answer), refusal.lacksApprovals || refusal.isTemporary {
             let isFirst = wait.request == nil
             do {
@@ -85,7 +85,7 @@ struct OperationApprovalOptions: ParsableArguments {
                 if let advice { output.remark(advice) }
                 output.remark("Waiting up to \(seconds) s. Approvers run: renclave inbox approve \(request)")
             }
-            guard let next = wait.nextAsking() else {
+            guard let next = wait.nextAsking(at: .now) else {
                 guard let request = wait.request else { break }
                 throw CommandFailure.waitingForApproval(
                     "No decision after \(seconds) s. The request stays in the inbox.",

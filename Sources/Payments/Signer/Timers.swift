@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Timing
+
+/// All that a signer does by itself, and how often. The engines and the schedules behind these timers decide what is
+/// due in a round, and most rounds find nothing.
+enum TimerName: String {
+    /// Lets each engine with open payments survey its chain, resend, raise prices and retry.
+    case engines
+    /// Ends a fault of the journal that has passed. With PostgreSQL, it keeps the lock, or takes it over.
+    case journal
+    /// Bounds a journal that is only in memory.
+    case oldPayments = "old-payments"
+    /// For each chain: continues the open payments that no other signer has.
+    case takeover
+    /// For each chain: finds out whether addresses without coins for their fees have been funded.
+    case shortPayers = "short-payers"
+    /// Keeps the journal's bookmark close to the end of the audit log.
+    case auditLog = "audit-log"
+    /// Posts new events. It backs off after a failure, and doesn't pause while more are waiting.
+    case webhook
+    /// Measures the metric of `--low-balance`.
+    case lowBalances = "low-balances"
+    /// Tells the gateway about recent payments.
+    case report
+    /// Reads the balances for that report.
+    case reportedBalances = "reported-balances"
+    /// Finds the problems that have lasted long enough to need a person.
+    case health
+    /// Asks the gateway for its state, and sooner while that is changing.
+    case gatewayProbe = "gateway-probe"
+    /// For each chain: asks a node for its newest block, and sooner after a failure. Providers bill by the call.
+    case nodeProbe = "node-probe"
+    /// Reloads a certificate whose files have changed.
+    case credentials
+
+    /// The usual pause between two rounds, and whether the first round comes at once.
+    var schedule: (pause: Duration, startsAtOnce: Bool) {
+        switch self {
+        case .engines: (.milliseconds(250), true)
+        case .journal: (.seconds(1), true)
+        case .oldPayments: (.seconds(1000), false)
+        case .takeover: (.seconds(1), true)
+        case .shortPayers: (.seconds(4), true)
+        case .auditLog: (.milliseconds(250), true)
+        case .webhook: (.milliseconds(200), true)
+        case .lowBalances: (.seconds(30), true)
+        case .report: (.seconds(1), false)
+        case .reportedBalances: (.seconds(1), false)
+        case .health: (.seconds(30), false)
+        case .gatewayProbe: (.seconds(10), false)
+        case .nodeProbe: (.seconds(120), false)
+        case .credentials: (.seconds(2), false)
+        }
+    }
+
+    func timer(_ round: @escaping @Sendable () async -> Void) -> SignerTimer {
+        pacedTimer {
+            await round()
+            return nil
+        }
+    }
+
+    /// - Parameter round: returns another pause than the usual one, or nil.
+    func pacedTimer(firstPause: Duration? = nil, _ round: @escaping @Sendable () async -> Duration?) -> SignerTimer {
+        let (usual, startsAtOnce) = schedule
+        return SignerTimer(rawValue, firstPause: firstPause ?? (startsAtOnce ? .zero : usual)) {
+            await round() ?? usual
+        }
+    }
+}
