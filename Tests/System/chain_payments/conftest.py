@@ -13,9 +13,9 @@ def office(share, ceremony):
 
 
 @pytest.fixture
-def payer(office, folder, stack, database):
+def payer(office, folder, stack, database, request):
     """Its signer is not started yet."""
-    return ChainPayer(office, folder, stack, database)
+    return ChainPayer(office, folder, stack, database, bool(request.node.get_closest_marker("real_timers")))
 
 
 @pytest.fixture(params=["solana", "tron"])

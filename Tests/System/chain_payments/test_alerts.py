@@ -26,7 +26,7 @@ def test_ended_quotas_fire_while_idle_and_payments_after_a_restart_wait_and_are_
         payer.signer = stack.enter_context(running_signer(
             payer.office.trial, payer.gateway.url, "--caller", "payouts.pem", "--type", "hot", "--data",
             payer.wallet["seed_data"], "--state", payer.database or str(payer.state),
-            *(f"--node={name}={node.url}" for name, node in nodes.items())))
+            *(f"--node={name}={node.url}" for name, node in nodes.items()), time=payer.time))
 
     solana, tron = payer.start().solana, payer.tron
     solana.fund()
@@ -45,6 +45,7 @@ def test_ended_quotas_fire_while_idle_and_payments_after_a_restart_wait_and_are_
     assert [payer.order(each, each).get("state") for each in 2 * amounts] == 8 * ["waiting"]
     assert payer.order("no wallet", "1 SOL", str(solana.node.chain.token_account(solana.ann)))["state"] == "waiting"
     assert payer.order("unknown token", "1 PYUSD")["reason"] == "node_unavailable"
+    payer.time.run("health", after=1)
     assert alerts(payer.signer) == {"RenclaveCannotPay", "RenclavePaymentsLate"}
     for node in nodes.values():
         del node.answer

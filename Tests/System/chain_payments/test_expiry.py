@@ -14,6 +14,7 @@ def order(payer, chain, name="invoice", dollars=25, **fields):
     return payer.order(name, f"{dollars} {chain.token}", **fields)
 
 
+@pytest.mark.real_timers
 def test_coins_and_tokens_are_paid_once_and_become_final(payer, chain):
     sent = [order(payer, chain, note="March"), payer.order("coins", f"2.5 {chain.coin}")]
     assert [each.get("state", each) for each in sent] == ["sent", "sent"]
@@ -40,7 +41,7 @@ def test_after_three_expiries_a_payment_is_stuck_until_its_id_is_repeated(payer,
     assert stuck["reason"] == "expired" and "transaction_id" not in stuck and len(payer.gateway.signed) == 3
     payer.restart()
     chain.node.drops = False
-    with chain.mining():
+    with payer.mining(chain.mine_quickly):
         payer.run(f"send 25 {chain.token} --to Ann --id invoice --yes")
     assert chain.dollars(chain.ann) == 25 * DOLLAR
 
@@ -101,7 +102,7 @@ def test_after_a_lost_disk_the_same_list_pays_each_id_once(office, payer, chain)
     payer.lose_disk()
     chain.node.drops = False
     payer.start()
-    with chain.mining(), other.mining():
+    with payer.mining(chain.mine_quickly, other.mine_quickly):
         recovered = payer.run("payments recover --json")
         assert "dropped" in [each["id"] for each in json.loads(recovered.stdout)["unsettled"]]
         assert "4 of 4 mined" in payer.run("send --file list.csv --yes").stdout
@@ -119,7 +120,7 @@ def test_after_a_restore_only_the_imported_ids_wait_for_their_expiry(payer):
     chain.node.drops = False
     shutil.copy(payer.office.folder / "backup.sqlite", payer.journal)
     assert order(payer.start(), chain, "dropped")["state"] == "waiting" and order(payer, chain)["state"] == "sent"
-    with chain.mining():
+    with payer.mining(chain.mine_quickly):
         payer.reaches("dropped", "mined")
     assert len(chain.mined()) == 2
 

@@ -53,7 +53,8 @@ def test_send_waits_out_a_suspension_unless_it_outlasts_the_timeout(payer):
     tron = payer.start().tron
     tron.fund()
     suspend(tron.node, "wallet/getaccount", 6)  # The signer itself waits for up to five seconds.
-    assert "Waiting for the node" in payer.run("send 1 TRX --to Ann --id a --dry-run").stderr
+    with payer.time.passing():
+        assert "Waiting for the node" in payer.run("send 1 TRX --to Ann --id a --dry-run").stderr
     suspend(tron.node, "wallet/getaccount", 3000)
     assert "rate limiting" in payer.run("send 1 TRX --to Ann --id a --yes --timeout 600", 1).stderr
     delayed = [each for each in payer.signer.ask("balances")[1]["balances"] if "retry_after_ms" in each]

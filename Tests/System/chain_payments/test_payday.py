@@ -43,8 +43,7 @@ class Payday:
         self.payer.mint()
         self.payer.solana.fund()
         self.payer.tron.fund(coins=10**6)
-        for chain, seconds in (self.payer, 0.25), (self.payer.solana, 0.1), (self.payer.tron, 0.5):
-            stack.enter_context(chain.node.mining(seconds))
+        stack.enter_context(self.payer.mining(self.payer.node.mine, self.payer.solana.mine, self.payer.tron.mine))
         self.rows = {row: SYMBOLS[row % 3] for row in range(1, ROWS + 1)}
         office.trial.write("pay.csv", "id,to,amount\n" + "".join(
             f"P-{row},Ann,{row} {symbol}\n" for row, symbol in self.rows.items()))

@@ -31,7 +31,8 @@ def wallet_options(payer):
 
 def start_with(payer, stack, node, **settings):
     payer.signer = stack.enter_context(running_signer(
-        payer.office.trial, payer.gateway.url, *wallet_options(payer), "--node", node, **settings))
+        payer.office.trial, payer.gateway.url, *wallet_options(payer), "--node", node, time=payer.time,
+        **settings))
 
 
 def is_paid(payer, chain, dollars):
@@ -52,7 +53,7 @@ def test_a_list_is_paid_through_a_plan_that_reads_five_accounts_in_a_call(payer,
     start_with(payer, stack, f"solana={provider.url}")
     payer.office.trial.write("list.csv", "id,to,amount\n" + "".join(
         f"INV-{number},{to},1 USDC\n" for number, to in enumerate(recipients)))
-    with solana.node.mining(0.1):
+    with payer.mining(solana.mine):
         payer.run("send --file list.csv --yes --timeout 60")
     assert [*map(solana.dollars, recipients)] == [DOLLAR] * 6
 
@@ -73,7 +74,7 @@ def test_a_recovery_does_not_take_missing_statuses_and_histories_for_an_unpaid_i
     slot = next(node.chain.history(key(solana.address))).block.slot
     node.status_cache_blocks, node.unindexed = 0, range(0 if loss == "all slots" else slot, slot + 1)
     start_with(payer, stack, f"solana={node.url}")
-    with solana.mining():
+    with payer.mining(solana.mine_quickly):
         payer.reaches("invoice", "mined", "stuck")
     assert payer.order("invoice", "25 USDC")["state"] in ("mined", "stuck")
     node.unindexed = range(0)
@@ -95,7 +96,7 @@ def test_a_recovery_continues_its_search_of_blocks_after_a_failed_call(payer, st
     payer.lose_disk()
     node.drops, node.faults["getBlocksWithLimit"] = False, failing_once
     start_with(payer, stack, f"solana={node.url}")
-    with solana.mining():
+    with payer.mining(solana.mine_quickly):
         assert payer.order("invoice", "25 USDC")["state"] == "waiting"
         payer.reaches("invoice", "sent", "mined")
     assert not node.faults and len(payer.gateway.signed) == 2
@@ -196,7 +197,7 @@ def test_a_local_network_is_paid_under_its_own_name_and_no_public_one_passes_for
                f"{shlex.join(wallet_options(payer))} --node {name}-local={chain.node.url}")
     assert f"is on {name}" in payer.office.trial.run(payer.gateway.url, command, 1).stderr and not payer.gateway.signed
     payer.solana.node.genesis, payer.tron.node.chain.blocks[0].id = payer.solana.stranger, "00" * 8 + "5a" * 24
-    with chain.node.mining(0.3):
+    with payer.mining(chain.mine):
         paid = json.loads(payer.office.trial.run(payer.gateway.url, f"{command} --json").stdout)
     assert (paid["chain"], chain.coins(chain.ann)) == (f"{name}-local", chain.unit)
 

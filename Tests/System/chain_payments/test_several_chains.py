@@ -36,7 +36,7 @@ def test_one_list_pays_on_three_families_and_a_second_run_pays_nothing(funded):
                              "d,Ann,3 USD,1337\ne,Ann,1 SOL,Solana mainnet\n")
     shown = payer.run("send --file list.csv --dry-run").stdout
     assert all(words in shown for words in ("25 USDC on Solana", f"{payer.tron.address} on Tron", "5 of 5 to pay"))
-    with payer.solana.mining(), payer.tron.mining(), payer.node.mining(0.05):
+    with payer.mining(payer.solana.mine_quickly, payer.tron.mine_quickly, payer.node.mine):
         assert "5 of 5 mined" in payer.run("send --file list.csv --yes").stdout
         assert "Nothing was paid this time" in payer.run("send --file list.csv --yes").stdout
     assert (payer.paid(), payer.dollars(ANN)) == ([ETHER // 2, 0], 3 * DOLLAR)

@@ -44,7 +44,7 @@ class Invoices:
 
     @contextlib.contextmanager
     def mining(self):
-        with self.payer.node.mining(0.05), self.payer.solana.mining(), self.payer.tron.mining():
+        with self.payer.mining(self.payer.node.mine, self.payer.solana.mine_quickly, self.payer.tron.mine_quickly):
             yield
 
     def settle(self, signer, rows):

@@ -107,7 +107,7 @@ def test_payments_in_a_short_hole_of_a_providers_history_wait_for_its_blocks_and
     shown = [payer.until(name, lambda name=name: len(payer.gateway.signed) > 3 or (
         (found := payer.payment(name))["state"] == "stuck" and found["explanation"])) for name in names]
     node.hole = range(0)
-    with solana.mining():
+    with payer.mining(solana.mine_quickly):
         assert [payer.is_final(name)["state"] for name in names] == ["mined"] * 3
     assert solana.dollars(solana.ann) == 3 * DOLLAR
     assert all(f"the one after slot {last} is missing" in each for each in shown)
@@ -119,7 +119,7 @@ def test_empty_blocks_prove_that_a_dropped_payment_of_a_lost_journal_was_not_min
     payer.lose_disk()
     solana.node.drops = False
     payer.start().order("invoice", "1 USDC")
-    with solana.mining():
+    with payer.mining(solana.mine_quickly):
         assert payer.reaches("invoice", "mined", "stuck")["state"] == "mined"
     assert solana.dollars(solana.ann) == DOLLAR
 
@@ -142,7 +142,7 @@ def test_a_recovery_does_not_take_a_gap_in_the_ledger_for_an_unpaid_id(payer, so
     payer.lose_disk()
     solana.expire()
     payer.start()
-    with solana.mining():
+    with payer.mining(solana.mine_quickly):
         payer.reaches("invoice", "stuck")
     assert payer.order("invoice", "1 USDC")["state"] == "stuck"
     solana.node.gap = range(0)

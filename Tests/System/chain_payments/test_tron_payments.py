@@ -97,6 +97,6 @@ def test_a_hosted_node_gets_its_key_in_a_header_and_a_test_network_is_refused(pa
     assert "denied access" in trial.run(payer.gateway.url, send + tron.node.url, 1).stderr
     nile = stack.enter_context(TronNode(GENESIS["tron-nile"]).running())
     assert "is on tron-nile" in trial.run(payer.gateway.url, send + nile.url, 1).stderr
-    with tron.mining():
+    with payer.mining(tron.mine_quickly):
         trial.run(payer.gateway.url, f"RENCLAVE_NODE_HEADER='{API_KEY_HEADER}: secret' {send}{tron.node.url}")
     assert tron.coins(tron.ann) == TRX

@@ -114,7 +114,8 @@ def office(share, ceremony):
 
 @pytest.fixture
 def payer(office, folder, stack):
-    """Its signer runs, and its wallet has ether and dollars."""
+    """Its signer runs, and its wallet has ether and dollars. Time passes, because the clients wait by themselves."""
     payer = Payer(office, folder, stack).start()
+    stack.enter_context(payer.time.passing())
     payer.mint()
     return payer

@@ -130,7 +130,8 @@ def test_both_verify_the_signers_webhook_during_a_rotation(typescript, office, f
     payer = Payer(office, folder, stack).start(
         "--webhook", backend.url, "--webhook-secret-file", str(folder / "webhook.secret"))
     payer.order("a", "0.5 ETH", ANN)
-    request = backend.requests.get(timeout=PATIENCE)
+    payer.time.run("webhook")
+    request = backend.requests.get_nowait()
     event, *others = verified(typescript, [request | {"secret": each} for each in (secrets, SECRET, OTHER_SECRET)])
     assert others == [event, event]
     assert event == Webhook(SECRET).verify(request["body"], request["headers"]) and event["data"]["id"] == "a"

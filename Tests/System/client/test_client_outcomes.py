@@ -49,6 +49,6 @@ def test_a_rejected_id_stays_rejected_until_a_changed_note_gets_new_approvals(ty
     error = typescript.run("return failure(() => signer.pay(given.terms));", url=payer.signer.url, terms=TERMS)
     assert (error["name"], signer.payment("a").rejected_by, signer.events()) == ("Rejected", "dora", events)
     office.approve(signer.pay(**TERMS, note="Not a duplicate").request)
-    with payer.node.mining(0.1):
+    with payer.mining():
         paid = signer.wait("a")
     assert (paid.quantity, paid.symbol) == ("2000", "USDC") and paid.fee.endswith(" ETH") and paid.block_time

@@ -98,7 +98,7 @@ def test_a_payment_waits_for_people_and_one_that_has_ended_is_not_returned(payer
     with pytest.raises(client.PaymentClosed):
         signer.pay("2000 USDC", to=ANN, id=cancelled.id)
     office.approve(approved.request)
-    with payer.node.mining(0.1):
+    with payer.mining():
         assert signer.wait("check", confirmations=3).confirmations >= 3
     assert payer.dollars(ANN) == 2000 * DOLLAR
 

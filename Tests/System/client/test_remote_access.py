@@ -96,11 +96,11 @@ def test_sighup_replaces_each_credential_and_a_bad_file_keeps_the_previous_one(r
     assert [remote.get("/budgets", each, "two")[0] for each in (remote.tokens["pay"], token)] == [401, 200]
     assert "Bearer second" in shown
     remote.client(token, "two").pay(id="third", to=ANN, amount="0.000000001 ETH")
-    wait_until("an event is delivered", lambda: remote.events)
+    remote.payer.until("an event is delivered", lambda: remote.events)
     assert Webhook(secret).verify(*remote.events[0])["data"]["id"] == "third"
 
 
 def test_a_renewed_certificate_is_served_without_a_signal(remote):
     remote.run("cp two.crt tls.crt; cp two.key tls.key")
-    wait_until("the signer has reloaded", lambda: "reloaded the TLS certificate" in remote.payer.log())
+    remote.payer.until("the signer has reloaded", lambda: "reloaded the TLS certificate" in remote.payer.log())
     assert remote.get("/budgets", remote.tokens["read"], "two")[0] == 200

@@ -69,12 +69,8 @@ class Solana:
     def prune(self, is_pruned=True):
         self.node.status_cache_blocks, self.node.pruned_below = 0, self.node.chain.head.slot - 60 if is_pruned else 0
 
-    def hide_receipts(self):
-        self.node.faults["getSignatureStatuses"] = lambda parameters: self.node.honest(
-            "getSignatureStatuses", parameters) | {"value": [None] * len(parameters[0])}
-
-    def mining(self):
-        return self.node.mining(0.05, 5)
+    def mine_quickly(self):
+        self.node.pass_blocks(10)
 
 
 class Tron:
@@ -120,11 +116,9 @@ class Tron:
     def prune(self, is_pruned=True):
         self.node.pruned_below = self.node.head.number - 22 if is_pruned else 0
 
-    def hide_receipts(self):
-        self.node.has_history = False
-
-    def mining(self):
-        return self.node.mining(0.05)
+    def mine_quickly(self):
+        self.mine()
+        self.mine()
 
 
 def rules(chain, fee, tokens):
@@ -172,11 +166,12 @@ class KeepingGateway(HostileGateway):
 class ChainPayer(Payer):
     """`node` is its EVM node. No node makes a block by itself, and no wallet on Solana or Tron is funded yet."""
 
-    def __init__(self, office, folder, stack, database=None):
-        super().__init__(office, folder, stack, database)
+    def __init__(self, office, folder, stack, database=None, has_real_timers=False):
+        super().__init__(office, folder, stack, database, has_real_timers)
         self.gateway = stack.enter_context(KeepingGateway(office.instance).running())
         self.solana, self.tron = Solana(stack), Tron(stack)
         for chain in self.solana, self.tron:
+            chain.node.chain.clock = self.time.now
             chain.address = office.members.caller(office.instance, **self.wallet).call(
                 "/derive-address", chain=chain.name)["address"]
 

@@ -9,9 +9,10 @@ and eth/gasestimator/gasestimator.go. It makes a block only when it is told to.
 import contextlib
 import json
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any
 
+from background import repeating
 from evm_chain import CHAIN_ID, GAS_LIMIT, GWEI, Block, EVMChain, Receipt, Transaction, decoded, unhex
 from geth_pool import GethPool, Refusal
 from http_double import JSONServer
@@ -93,21 +94,9 @@ class GethNode(JSONServer):
         with self.lock:
             return [receipt.transaction for block in self.chain.blocks for receipt in block.receipts]
 
-    @contextlib.contextmanager
-    def mining(self, seconds: float, on_demand: bool = False) -> Iterator[None]:
-        """A thread makes blocks at this interval; on demand, only until all transactions are final."""
-        def mine() -> None:
-            while not ended.wait(seconds):
-                if not on_demand or self._needs_block():
-                    self.mine()
-
-        ended, thread = threading.Event(), threading.Thread(target=mine)
-        thread.start()
-        try:
-            yield
-        finally:
-            ended.set()
-            thread.join()
+    def mining(self, seconds: float, on_demand: bool = False) -> contextlib.AbstractContextManager[None]:
+        """For real timers: a block at this interval; on demand, only until all transactions are final."""
+        return repeating(lambda: (not on_demand or self._needs_block()) and self.mine(), seconds)
 
     def _needs_block(self) -> bool:
         with self.lock:

@@ -20,6 +20,7 @@ from http_double import Hangup
 from instances import PATIENCE, wait_until
 from json_servers import HostileGateway
 from signer_process import running_signer
+from stepped_time import SteppedTime
 
 ANN, BEN, TOKEN = (to_checksum_address(digits * 20) for digits in ("a1", "b2", "7c"))
 FUNDS, LARGE, FORBIDDEN = 10_000 * ETHER, 2 * ETHER, 200 * ETHER
@@ -126,10 +127,14 @@ class WatchedGateway(HostileGateway):
 
 
 class Payer:
-    """Its node makes no block by itself. A payment goes to Ann, and has 1 wei, unless its fields say otherwise."""
+    """Its node makes no block by itself. A payment goes to Ann, and has 1 wei, unless its fields say otherwise.
 
-    def __init__(self, office, folder, stack, database=None):
+    Its signers' timers run only when `time` is stepped, as `until` does, unless `has_real_timers` is set.
+    """
+
+    def __init__(self, office, folder, stack, database=None, has_real_timers=False):
         """`database` is the URL of a journal in PostgreSQL."""
+        self.time, self.has_real_timers = SteppedTime(), has_real_timers
         self.office, self.state, self._stack, self.database = office, folder / "state", stack, database
         self.node = stack.enter_context(GethNode().running())
         self.gateway = stack.enter_context(WatchedGateway(office.instance).running())
@@ -142,6 +147,7 @@ class Payer:
         return self._stack.enter_context(running_signer(
             self.office.trial, self.gateway.url, "--caller", "payouts.pem", "--node", self.node.url, "--resend-after",
             "0", "--type", self.wallet["seed_type"], "--data", self.wallet["seed_data"], *options,
+            time=None if self.has_real_timers else self.time,
             **{"RENCLAVE_SIGNER_STATE": self.database or str(self.state)} | settings))
 
     @property
@@ -275,9 +281,11 @@ class Payer:
         return self.office.trial.run(self.gateway.url, command, code)
 
     def is_watched(self):
-        """Wait until a whole round of the watch has begun and ended. A payment must be open."""
+        """Let a whole round of the watch begin and end. A payment must be open."""
+        self.time.idle()
         before = self.node.calls.count("eth_blockNumber")
-        self.until("a round has passed", lambda: self.node.calls.count("eth_blockNumber") >= before + 2)
+        self.until("a round has begun", lambda: self.node.calls.count("eth_blockNumber") > before)
+        self.time.idle()
 
     def payment(self, name):
         return self.signer.ask(f"payments/{urllib.parse.quote(name, safe='')}")[1]
@@ -291,10 +299,12 @@ class Payer:
         assert confirmed["address"] == self.address and self.metric("needs_confirmation") == 0
 
     def until(self, what, condition):
-        """Wait for a condition, and return its value."""
-        found = []
-        wait_until(what, lambda: found.append(condition()) or found[-1], 0.05)
-        return found[-1]
+        """Let time pass until a condition holds, and return its value."""
+        return self.time.until(what, condition)
+
+    def mining(self, *miners):
+        """For commands that wait: time passes, and each step calls the miners, or else makes an EVM block."""
+        return self.time.passing(*miners or [self.node.mine])
 
     def reaches(self, name, *states):
         """Wait until the payment has one of these states, and return it."""

@@ -11,6 +11,7 @@ from typing import Any
 
 from company import Company
 from instances import PATIENCE, ROOT, Failure, ask
+from stepped_time import VARIABLE, SignerClock, SteppedTime
 
 
 class Signer:
@@ -43,13 +44,21 @@ class Signer:
 
 
 @contextlib.contextmanager
-def running_signer(trial: Company, gateway: str, *arguments: str, **settings: str) -> Iterator[Signer]:
-    """It runs in the trial's folder, and logs to signer.log there."""
-    with (trial.folder / "signer.log").open("ab") as log, subprocess.Popen(
+def running_signer(trial: Company, gateway: str, *arguments: str, time: SteppedTime | None = None,
+                   **settings: str) -> Iterator[Signer]:
+    """It runs in the trial's folder, and logs to signer.log there. Without `time`, it has the real timers."""
+    settings |= {VARIABLE: "1"} if time else {}
+    with contextlib.ExitStack() as stack, (trial.folder / "signer.log").open("ab") as log, subprocess.Popen(
             ["renclave", "signer", "--listen", "127.0.0.1:0", *arguments], cwd=trial.folder, stdout=subprocess.PIPE,
             stderr=log, stdin=subprocess.DEVNULL, env=trial.environment(gateway) | settings, text=True) as process:
         try:
-            if not (url := process.stdout.readline().strip()):
+            url = process.stdout.readline().strip()
+            if time and url.isdigit():
+                time.clocks.append(clock := SignerClock(process, int(url)))
+                if any(each.startswith("postgres") for each in (*arguments, *settings.values())):
+                    stack.enter_context(clock.keeping_session())
+                url = process.stdout.readline().strip()
+            if not url:
                 raise Failure(f"the signer did not start: {(trial.folder / 'signer.log').read_text()}")
             yield Signer(process, url)
         finally:

@@ -13,7 +13,7 @@ import os
 import struct
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from solana_cluster import ACCOUNTS, SOL, TOKEN, readable, writable
 from solders import compute_budget
@@ -107,13 +107,14 @@ class Mined:
 class SolanaChain:
     """A block is confirmed at once, and finalized `finality` blocks later. Every seventh block follows skipped slots.
 
-    The first block is an hour old. A new block has the wall clock's time, or its parent's plus 0.4 seconds per slot if
+    The first block is an hour old. A new block has the time of `clock`, or its parent's plus 0.4 seconds per slot if
     that is later. Each block has votes, which nodes report like other transactions, but `mined` leaves out.
     """
 
     def __init__(self, finality: int = FINALITY) -> None:
         self.lock, self.finality = threading.RLock(), finality
         self.svm = LiteSVM().with_blockhash_check(False).with_transaction_history(0)
+        self.clock: Callable[[], float] = time.time
         self.votes_per_block = 1  # or FULL_BLOCK
         self.lowest_price = 0  # Leaders drop a transaction that offers fewer micro-lamports per compute unit.
         self.blocks: list[Block] = []
@@ -145,7 +146,7 @@ class SolanaChain:
         parent = self.head
         slots = 3 if parent.height % 7 == 0 else 1
         self._append(Block(parent.height + 1, parent.slot + slots,
-                           max(time.time(), parent.time + slots * slot_seconds)))
+                           max(self.clock(), parent.time + slots * slot_seconds)))
 
     def pass_blocks(self, count: int = 1) -> None:
         """The first block executes the pending transactions. Those that it can't include are lost."""
@@ -159,7 +160,7 @@ class SolanaChain:
 
     def keep_time(self) -> None:
         """Redate the newest blocks, so that an idle chain doesn't look behind. New ones would finalize transactions."""
-        now = time.time()
+        now = self.clock()
         if now - self.ancestor(self.head, self.finality).time > LONGEST_IDLE:
             for block in self.blocks[-1 - self.finality:]:
                 block.time = max(block.time, now)

@@ -7,10 +7,10 @@
 
 import contextlib
 import json
-import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any
 
+from background import repeating
 from geth_node import HTTPFailure
 from http_double import JSONServer
 from solana_chain import BLOCKHASH_AGE, FINALITY, SolanaChain
@@ -70,20 +70,9 @@ class SolanaNode(JSONServer):
     def catch_up(self) -> None:
         self.lag = lambda: 0
 
-    @contextlib.contextmanager
-    def mining(self, seconds: float, blocks: int = 1) -> Iterator[None]:
-        """A thread makes this many blocks at each interval."""
-        def mine() -> None:
-            while not ended.wait(seconds):
-                self.pass_blocks(blocks)
-
-        ended, thread = threading.Event(), threading.Thread(target=mine)
-        thread.start()
-        try:
-            yield
-        finally:
-            ended.set()
-            thread.join()
+    def mining(self, seconds: float) -> contextlib.AbstractContextManager[None]:
+        """For real timers: a block at this interval."""
+        return repeating(self.pass_blocks, seconds)
 
     def forward(self, raw: bytes) -> None:
         self.offered.append(raw)

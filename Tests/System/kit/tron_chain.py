@@ -12,7 +12,7 @@ import dataclasses
 import hashlib
 import itertools
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 from tronpy.exceptions import BadSignature
@@ -164,12 +164,13 @@ class TronChain:
         self.contracts: dict[str, Token | None] = {USDT: Token(returns=False)}
         self.blacklist: set[str] = set()  # As with USDT, these accounts can receive tokens but not send them.
         self.controllers: dict[str, str] = {}  # the key in an account's permissions, if it isn't its own
+        self.clock: Callable[[], float] = time.time
         self.traffic_per_block = 0  # or FULL_BLOCK: strangers' transfers, which change no state
         self._traffic: dict[str, tuple[Block, int]] = {}
         self.blocks = [Block(0, genesis, 0, State({("balance", USDT): 0}), [])]
         self.places: dict[str, tuple[Block, Receipt]] = {}
         self.pool: dict[Transaction, int] = {}  # with the head's time on arrival
-        self.solid, self._serials, now = 0, itertools.count(), current_slot()
+        self.solid, self._serials, now = 0, itertools.count(), self._current_slot()
         for moment in range(now - 400 * SLOT, now + 1, SLOT):
             self._append(moment, self.head.state, [])
         self.pending = self.head.state  # after the pool's transactions
@@ -187,12 +188,16 @@ class TronChain:
     def mine(self, transactions: Iterable[Transaction] = (), missed_slots: int = 0) -> Block:
         """Leaves out invalid transactions. `refresh_pool` must follow."""
         state, receipts = self._apply_valid(transactions)
-        self._append(max(self.head.time + SLOT, current_slot()) + missed_slots * SLOT, state, receipts)
+        self._append(max(self.head.time + SLOT, self._current_slot()) + missed_slots * SLOT, state, receipts)
         return self.head
+
+    def _current_slot(self) -> int:
+        """The first slot at or after the clock."""
+        return -(-int(self.clock() * 1000) // SLOT) * SLOT
 
     def keep_time(self) -> None:
         """Adds an empty block to an idle chain, so that it doesn't look behind. The pool stays as it is."""
-        if current_slot() - self.head.time > LONGEST_IDLE:
+        if self._current_slot() - self.head.time > LONGEST_IDLE:
             self.mine()
 
     def contents(self, block: Block) -> list[Receipt]:
@@ -348,8 +353,3 @@ def stranger_transfer(block: Block, index: int) -> Receipt:
     run = Run("SUCCESS", TRANSFER_ENERGY, "00" * 32, (transfer_event(USDT, sent.sender, sent.to, sent.amount),))
     return Receipt(sent, 0, {"energy_usage": run.energy, "energy_usage_total": run.energy, "net_usage": sent.bandwidth,
                              "result": run.result}, run)
-
-
-def current_slot() -> int:
-    """The first slot at or after the wall clock."""
-    return -(-time.time_ns() // (SLOT * 10**6)) * SLOT

@@ -9,9 +9,10 @@ Helpers accept base58 or hex addresses.
 import contextlib
 import json
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any
 
+from background import repeating
 from google.protobuf.message import DecodeError
 from http_double import JSONServer
 from tron_api import BROADCAST, PATHS, View
@@ -163,20 +164,9 @@ class TronNode(JSONServer):
         """Includes the transactions that failed."""
         return [each.transaction for each in self.receipts()]
 
-    @contextlib.contextmanager
-    def mining(self, seconds: float) -> Iterator[None]:
-        """A thread makes blocks at this interval. Each still advances the chain's time by a whole slot."""
-        def mine() -> None:
-            while not ended.wait(seconds):
-                self.mine()
-
-        ended, thread = threading.Event(), threading.Thread(target=mine)
-        thread.start()
-        try:
-            yield
-        finally:
-            ended.set()
-            thread.join()
+    def mining(self, seconds: float) -> contextlib.AbstractContextManager[None]:
+        """For real timers: a block at this interval. Each still advances the chain's time by a whole slot."""
+        return repeating(self.mine, seconds)
 
     def answer(self, _method: str, path: str, headers: Any, body: bytes) -> tuple[int, bytes]:
         """The URL may have a prefix or a query, where some hosted nodes put the API key."""

@@ -13,6 +13,6 @@ def office(share, ceremony):
 
 
 @pytest.fixture
-def payer(office, folder, stack, database):
+def payer(office, folder, stack, database, request):
     """Its signer is not started yet."""
-    return Payer(office, folder, stack, database)
+    return Payer(office, folder, stack, database, bool(request.node.get_closest_marker("real_timers")))

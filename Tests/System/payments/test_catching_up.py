@@ -70,7 +70,7 @@ def test_a_signer_resumes_by_itself_and_a_repeated_list_pays_each_id_once(office
     assert "may have lost its cancellation" in last["explanation"] and "goes_on" not in last
     assert "Approvals alone won't pay it" in payer.tool("show large").stdout
     payer.order("large", "2 ETH")
-    with payer.node.mining(0.05):
+    with payer.mining():
         rows(payer, range(1, 7))
         for name in "large", *(f"row {number}" for number in range(1, 7)):
             payer.reaches(name, "mined")
@@ -94,7 +94,7 @@ def test_a_failover_behind_pgbouncer_in_the_middle_of_a_list_pays_each_row_once(
     office.trial.write("list.csv", "id,to,amount\n" + "".join(f"row {n},Ann,{n / 1000} ETH\n" for n in numbers))
     send = f"renclave send --file list.csv --yes --timeout {PATIENCE} --signer {payer.start().signer.url}"
     payer.node.faults[SEND] = broadcast
-    with payer.node.mining(0.05):
+    with payer.mining():
         office.trial.run("", f"{send} || true")
         payer.resumes()
         assert "40 of 40 mined" in office.trial.run("", send).stdout

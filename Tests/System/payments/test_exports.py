@@ -13,7 +13,7 @@ from payer import ANN, BEN
 
 def send(payer, name, content, options="", code=0):
     payer.office.trial.write(name, content)
-    with payer.node.mining(0.05):
+    with payer.mining():
         command = f"renclave send --file {name} {options} --yes --signer {payer.signer.url}"
         return payer.office.trial.run("", command, code).stderr
 

@@ -83,7 +83,7 @@ def test_after_a_recovery_the_same_list_pays_each_id_once(office, payer, files, 
     assert [each["id"] for each in result["unsettled"]] == ["signed"]
     assert states(payer) == {"mined": "mined", "token": "mined", "cancelled": "cancelled", "signed": "waiting"}
 
-    with payer.node.mining(0.05):
+    with payer.mining():
         run(payer, "send --file list.csv --yes --timeout 0", 1)
         office.approve(json.loads(office.trial.run(
             "", f"renclave payments show waiting --state {payer.state} --json").stdout)["request"])

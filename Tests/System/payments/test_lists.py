@@ -12,7 +12,7 @@ HEADER = "id,to,amount\n"
 
 
 def send(payer, arguments, code=0):
-    with payer.node.mining(0.05):
+    with payer.mining():
         return payer.office.trial.run("", f"renclave send {arguments} --yes --signer {payer.signer.url}", code)
 
 
@@ -119,10 +119,11 @@ def test_a_list_shows_its_progress_with_an_estimate_and_one_line_for_the_row_tha
             row = next(line for line in process.stderr if line.startswith("Row "))
             assert row.startswith('Row 4: "large" is on hold.') and "renclave inbox approve" in row
             payer.node.mine(payer.node.pooled()[0])
+            payer.reaches("first", "mined")
             progress = next(line for line in process.stderr if line.startswith(("Row ", "1 of 3")))
             assert progress.startswith("1 of 3 mined; 1 sent; 1 waiting. About ") and progress.endswith(" left.\n")
             office.approve(row.split()[-1])
-            with payer.node.mining(0.05):
+            with payer.mining():
                 assert process.wait(PATIENCE) == 0
         finally:
             process.kill()

@@ -121,7 +121,8 @@ def test_a_refused_sign_call_does_not_hide_a_later_payment_of_its_id(payer, fold
 
 def test_a_transaction_that_a_program_signed_earlier_explains_the_nonce_that_it_takes(payer):
     foreign = payer.start().foreign(5)
-    payer.pay("invoice", 1)
+    with payer.time.passing():  # The payment first leaves that nonce to the program.
+        payer.pay("invoice", 1)
     payer.node.mine(foreign)
     payer.settle()
     assert payer.reaches("invoice", "replaced") and payer.pay("next", 2)

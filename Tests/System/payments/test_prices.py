@@ -27,7 +27,7 @@ def explains(payer, name, words):
 
 
 def mined(payer, *names):
-    with payer.node.mining(0.02):
+    with payer.mining():
         for name in names:
             payer.reaches(name, "mined")
 
@@ -105,7 +105,7 @@ def test_a_dry_run_shows_the_row_that_the_node_refuses_and_the_others_are_paid(o
     assert "WILL BE REFUSED" in shown and "row 3: " in shown and "account is blacklisted" in shown
     checked = json.loads(office.trial.run("", f"{send} --dry-run --json", 1).stdout)["payments"]
     assert [each["forecast"] for each in checked] == ["permitted", "node_refused", "permitted"]
-    with payer.node.mining(0.02):
+    with payer.mining():
         office.trial.run("", f"{send} --yes", 1)
     assert payer.dollars(ANN) == 4 * DOLLAR
 

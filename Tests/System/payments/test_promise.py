@@ -215,6 +215,7 @@ def pay_all(payer, storm, wanted):
 
 
 @pytest.mark.random
+@pytest.mark.real_timers
 @pytest.mark.both_stores
 def test_whatever_fails_each_payment_is_mined_exactly_once_and_every_balance_is_exact(payer):
     dice = random.Random(SEED)

@@ -17,7 +17,7 @@ def payer(members, instance, folder, stack, database):
 
 
 def send(payer, arguments, code):
-    with payer.node.mining(0.05):
+    with payer.mining():
         return payer.office.trial.run("", f"renclave send {arguments} --yes --signer {payer.signer.url}", code).stdout
 
 

@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """A payment's state is true, behind nodes that finalize late, prune, lag or repeat what they get."""
 
+import pytest
 from evm_chain import FINALITY, GWEI
 from geth_pool import Refusal
 
@@ -33,6 +34,7 @@ def undo_deep_blocks(payer, *mined):
         payer.node.pass_blocks(DEEP)
 
 
+@pytest.mark.real_timers
 def test_a_payment_is_mined_from_its_first_block_and_final_once_the_node_has_finalized_that(payer):
     assert payer.start().order("invoice")["final"] is False
     is_final_at(payer, "invoice", FINALITY + 1)

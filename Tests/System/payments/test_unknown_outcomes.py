@@ -46,6 +46,6 @@ def test_a_count_that_lags_does_not_hide_that_the_journal_was_restored(payer, fo
     payer.start("--stuck-after", "0").pay("new", 2)
     payer.node.lag = lambda: 0
     assert payer.refusal("missed", 7)["reason"] == "needs_confirmation"
-    with payer.node.mining(0.05):
+    with payer.mining():
         assert payer.reaches("new", "outcome_unknown")["nonce"] == 1
     assert payer.refusal("missed", 7)["reason"] == "needs_confirmation" and payer.paid() == [1, 7]

@@ -25,7 +25,7 @@ def test_a_waiting_list_is_summarized_reported_and_cancelled_during_a_freeze(off
     office.trial.write("May run.csv", rows)
     send = f"send --file 'May run.csv' --yes --signer {payer.signer.url}"
     payer.order("shared", "3000 USD", "Ben")
-    with payer.node.mining(0.05):
+    with payer.mining():
         waiting = run(payer, f"{send} --timeout 0", 1)
         found = payer.until("the fee and all 13 open payments are reported",
                             lambda: "'fee'" in str(each := report(payer)) and each["open"]["count"] == 13 and each)
@@ -43,7 +43,7 @@ def test_a_waiting_list_is_summarized_reported_and_cancelled_during_a_freeze(off
     assert all(words in shown for words in ("unverified", "13 open payments", "Total: 27,066 USD"))
     for line in "Cancelled .*: rows 3-14", "Too late .*: row 2", "Row 15 is NOT cancelled", "Not submitted .*: row 16":
         assert re.search(f"^{line}", cancelled.stdout, re.MULTILINE), cancelled.stdout
-    assert len(office.waiting()) == 1
+    payer.until("the cancelled rows have left the inbox", lambda: len(office.waiting()) == 1)
     assert [payer.payment(name)["state"] for name in ("row 0", "shared")] == ["cancelled", "waiting"]
 
 
@@ -55,7 +55,7 @@ def test_send_with_its_own_signer_reports_before_it_exits_but_a_dry_run_does_not
             f"--type hot --data '{payer.wallet['seed_data']}' --state {payer.state}")
     run(payer, f"{send} --dry-run")
     assert not report(payer)
-    with payer.node.mining(0.05):
+    with payer.mining():
         run(payer, send)
     found = report(payer)
     assert [(each["id"], each["list"], each["state"]) for each in found["payments"]] == [("one", "rent", "mined")]

@@ -33,6 +33,7 @@ def test_a_wait_ends_with_its_connection_and_no_later_approval_pays(office, paye
 def test_a_burst_of_payments_skips_the_nonce_of_a_transaction_that_was_mined_just_before(payer, stack):
     payer.start()
     payer.pay(value=1)
+    payer.time.advance(0.1)  # so that the next reading of the account is newer
     payer.node.pool.add(decoded(payer.signer.result("eth_signTransaction", {
         "from": payer.address, "to": ANN, "value": "0x2", "nonce": "0x1", "gas": "0x5208", "gasPrice": hex(2 * GWEI)})))
     payer.node.mine()

@@ -10,6 +10,7 @@ import pytest
 from approvers import Office
 from json_servers import EthereumNode, HostileGateway
 from signer_process import running_signer
+from stepped_time import SteppedTime
 
 HOT = {"callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum"}
 LIMITS = {"max_value": str(10**18), "max_fee": str(10**17)}
@@ -37,10 +38,11 @@ class Bench(Office):
 
     @contextlib.contextmanager
     def signer(self, *arguments, gateway=None, **settings):
-        """With a new derived wallet, whose first address is `address`."""
-        wallet = "--type", "hot", "--data", f"wallet {next(self._wallets)}"
+        """With a new derived wallet, whose first address is `address`. Its timers run when `time` is stepped."""
+        wallet, time = ("--type", "hot", "--data", f"wallet {next(self._wallets)}"), SteppedTime()
         with running_signer(self.trial, gateway or self.instance.url, "--caller", "payouts.pem", *arguments, *wallet,
-                            **settings) as signer:
+                            time=time, **settings) as signer:
+            signer.time = time
             signer.source = {"seed_type": "hot", "seed_data": wallet[-1]}
             signer.address = signer.result("eth_accounts")[0]
             yield signer

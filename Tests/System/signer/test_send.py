@@ -73,7 +73,8 @@ class Books:
         return self.trial.environment(self.gateway.url) | {"RENCLAVE_SIGNER": self.signer.url}
 
     def run(self, command, code=0):
-        ran = self.trial.run(self.gateway.url, f"RENCLAVE_SIGNER={self.signer.url} renclave {command}", code)
+        with self.signer.time.passing():
+            ran = self.trial.run(self.gateway.url, f"RENCLAVE_SIGNER={self.signer.url} renclave {command}", code)
         assert self.signer.path.strip("/") not in ran.stdout + ran.stderr
         return ran
 
@@ -81,7 +82,7 @@ class Books:
     def started(self, command):
         with subprocess.Popen(["renclave", *shlex.split(command)], env=self.environment(), cwd=self.trial.folder,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                              text=True) as process:
+                              text=True) as process, self.signer.time.passing():
             try:
                 yield process
             finally:
@@ -125,7 +126,8 @@ def test_a_payment_a_list_and_a_command_with_its_own_signer_pay_once(books):
     commands += 'renclave send 0.5 ETH --to Northwind --id INV-0011 --node "$NODE" --wallet hot.wallet'
     commands += " --caller payouts.pem --yes\nrenclave payments\n"
     ether, dollars = books.has(NORTHWIND)
-    first, second = (books.trial.run(books.gateway.url, commands) for _ in range(2))
+    with books.signer.time.passing():
+        first, second = (books.trial.run(books.gateway.url, commands) for _ in range(2))
     assert books.has(NORTHWIND) == (ether + 3 * ETHER // 4, dollars + 3_700_500_000)
     assert first.stdout.startswith('"INV-0007" was mined in transaction 0x') and "3 of 3 mined." in first.stdout
     assert first.stdout.split("\n")[0] == second.stdout.split("\n")[0]
@@ -139,7 +141,8 @@ def test_a_person_is_asked_and_a_script_is_not_taken_for_one(books):
     assert "add --yes" in books.run(shlex.join(command[1:]), 2).stderr
     for answer, code in [("no", 1), ("yes", 0)]:
         assert books.count() == before
-        assert run_at_terminal(command, books.environment(), books.trial.folder, [("confirm: ", answer)])[0] == code
+        with books.signer.time.passing():
+            assert run_at_terminal(command, books.environment(), books.trial.folder, [("confirm: ", answer)])[0] == code
     assert books.count() == before + 1
 
 

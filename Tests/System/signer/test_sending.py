@@ -174,7 +174,8 @@ def test_a_transaction_that_the_node_may_have_is_sent_again_and_answers_its_repe
     assert error["data"]["reason"] == "outcome_unknown" and error["data"]["transaction_id"] in error["message"]
     assert sender.result("eth_sendTransaction", asked) == error["data"]["transaction_id"]
     node.faults.clear()
-    wait_until("it is mined", lambda: sender.result("eth_getTransactionReceipt", error["data"]["transaction_id"]), 0.05)
+    sender.time.until("it is mined",
+                      lambda: sender.result("eth_getTransactionReceipt", error["data"]["transaction_id"]))
     assert pay(sender, node).nonce == first + 1
 
 

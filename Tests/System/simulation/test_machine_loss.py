@@ -43,7 +43,7 @@ class Installation:
         office = Office(members, self.balancer)
         office.folder = trial.folder
         self.trial, self.database = trial, stack.enter_context(running_postgres())
-        self.payer = Payer(office, folder, stack, self.database.new_database()).start()
+        self.payer = Payer(office, folder, stack, self.database.new_database(), has_real_timers=True).start()
         self.signers, self.count, self.paid, self.chose_copy = [self.payer.signer], 0, set(), False
         self.signers.append(self.payer.another_signer())
         self.paused, self.seen, self.members, self.nonces = None, set(), members, itertools.count()
