@@ -35,7 +35,7 @@ struct TokenEvidenceTests {
         let mined = MinedTransaction(
             candidate: .init(id: [1], isCancellation: false, tokenTransfer: transfer(to: ann)),
             receipt: NodeReceipt(id: [1], block: 1, blockHash: [2], succeeded: true, transfers: [event]))
-        return TokenEvidence(sender: wallet, mined: [mined], knownBlocks: []).result(of: mined)
+        return TokenEvidence(sender: wallet, mined: [mined]).result(of: mined)
     }
 
     private func transfer(to recipient: EthereumAddress) -> TokenTransfer {

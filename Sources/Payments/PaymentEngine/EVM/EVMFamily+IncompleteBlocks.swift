@@ -2,8 +2,8 @@
 // Copyright (c) the renclave authors
 
 // A token transfer without an event is judged beside the account's other transfers in its block, and that result is
-// never revised. With one of them missing, the balances can hide a payment, or seem to show one that never happened.
-// So a survey that may have missed one leaves the whole block to the next survey.
+// never revised. With one of them missing, the balances prove nothing, and a paid payment would stay unknown. So a
+// survey that may have missed one leaves the whole block to the next survey.
 
 extension EVMFamily {
     /// Removes the receipts that must wait.
@@ -15,11 +15,8 @@ extension EVMFamily {
         let incomplete = incompleteBlocks(among: Dictionary(found) { one, _ in one }, survey, view, book)
         guard !incomplete.isEmpty else { return false }
         let isFull = survey.requested.count >= Self.mostLookups
-        if isFull, found.allSatisfy({ incomplete.contains($0.block) }) {
-            // The next survey would have no room for the rest either.
-            survey.distrustBalances()
-            return false
-        }
+        // The next survey would have no room for the rest either.
+        if isFull, found.allSatisfy({ incomplete.contains($0.block) }) { return false }
         survey.lookups.removeAll { each in each.receipt.map { incomplete.contains($0.block) } ?? false }
         return true
     }
@@ -43,13 +40,5 @@ extension EVMFamily {
             }
         }
         return incomplete
-    }
-}
-
-extension EVMSurvey {
-    fileprivate mutating func distrustBalances() {
-        for place in lookups.indices where judgedByBalances[lookups[place].lookup.slot] != nil {
-            if lookups[place].receipt?.result == .paid { lookups[place].receipt?.result = .unverified }
-        }
     }
 }

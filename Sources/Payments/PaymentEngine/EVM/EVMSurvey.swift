@@ -182,8 +182,7 @@ extension EVMNode {
         var found: [(lookup: EVMSurveyRequest.Lookup, mined: MinedTransaction?)] = []
         var failure: SignerError?
         do { try await findReceipts(for: lookups, into: &found) } catch { failure = error }
-        let evidence = TokenEvidence(
-            sender: request.address, mined: found.compactMap(\.mined), knownBlocks: Set(request.blocks))
+        let evidence = TokenEvidence(sender: request.address, mined: found.compactMap(\.mined))
         for (lookup, mined) in found {
             guard let mined else {
                 survey.lookups.append((lookup, nil))

@@ -20,8 +20,6 @@ struct TokenEvidence: Sendable {
     let sender: EthereumAddress
     /// All that one survey has found.
     let mined: [MinedTransaction]
-    /// The blocks in which an earlier survey has found transactions, which ``mined`` doesn't have.
-    let knownBlocks: Set<Int64>
 
     /// nil if only balances can tell.
     func result(of transaction: MinedTransaction) -> Receipt.Result? {
@@ -50,8 +48,11 @@ struct TokenEvidence: Sendable {
 
     /// For a transaction without an event. Other transfers in its block can blur the balances, and then nothing is
     /// claimed, because both `mined` and `failed` could be false.
+    ///
+    /// - Parameter usedNonces: by the sender in that block. If ``mined`` has fewer, one of the others can have paid.
     func result(
-        of wanted: TokenTransfer, inBlock block: Int64, recipient: BalanceChange, sender: BalanceChange
+        of wanted: TokenTransfer, inBlock block: Int64, usedNonces: Int64, recipient: BalanceChange,
+        sender: BalanceChange
     ) -> Receipt.Result {
         guard let before = recipient.before, let after = recipient.after, let had = sender.before,
             let has = sender.after
@@ -64,7 +65,8 @@ struct TokenEvidence: Sendable {
         let sent = inBlock.map(\.amount).reduce(.zero, +)
         let received = inBlock.filter { $0.recipient == wanted.recipient }.map(\.amount).reduce(.zero, +)
         let isExact = after == before + received && had == has + sent
-        return isExact && !knownBlocks.contains(block) ? .paid : .unverified
+        let isWholeBlock = mined.count { $0.receipt.block == block } == usedNonces
+        return isExact && isWholeBlock ? .paid : .unverified
     }
 }
 
@@ -84,7 +86,10 @@ extension EVMNode {
             let (recipient, sender) = (try await change(of: wanted.recipient), try await change(of: evidence.sender))
             // A contract that tells no balance is no token, and its `transfer` can have moved anything.
             if sender.after == nil, try await !hasCode(wanted.token, at: .number(block)) { return .movedNothing }
-            return evidence.result(of: wanted, inBlock: block, recipient: recipient, sender: sender)
+            let first = try await count(of: evidence.sender, at: .number(max(block - 1, 0)))
+            let end = try await count(of: evidence.sender, at: .number(block))
+            return evidence.result(
+                of: wanted, inBlock: block, usedNonces: end - first, recipient: recipient, sender: sender)
         } catch {
             // The node has pruned that state. One that only lags is asked again.
             guard error.isOfNode, try await header(of: .number(block)) != nil else { throw error }

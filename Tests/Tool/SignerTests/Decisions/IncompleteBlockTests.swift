@@ -64,6 +64,21 @@ struct IncompleteBlockTests {
         #expect(try signer.states(of: ["first", "second"]) == [.mined, .mined])
     }
 
+    @Test("a transfer that moved nothing is not called mined after an equal one of its block has become final")
+    func splitFinalBlock() async throws {
+        let signer = try await signer(hasEvents: true, paying: ["paid"])
+        signer.finality = 0
+        signer.gateway.setResult(.movedNothing, of: tokens)
+        try await signer.order("empty", of: tokens)
+        signer.rpc.unindexedNonce = 1
+        signer.mine()
+        try await signer.wait()
+        #expect(try signer.states(of: ["paid", "empty"]) == [.mined, .sent])
+        signer.rpc.unindexedNonce = nil
+        try await signer.settle()
+        #expect(try signer.states(of: ["paid", "empty"]) == [.mined, .outcomeUnknown])
+    }
+
     @Test("in a block with more payments than a survey looks up, only events prove them", arguments: [true, false])
     func largeBlock(hasEvents: Bool) async throws {
         let signer = try await signer(hasEvents: hasEvents, paying: [])
