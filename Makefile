@@ -111,15 +111,15 @@ run-enclave: build-pair ## Run the development enclave alone
 run-host: build-pair ## Run the gateway alone
 	@exec "$(TRIAL_DIR)/renclave-host"
 
-test: ## Run the first tier of tests: decisions, released fixtures, and journeys with real processes
-	@scripts/setup.sh --quiet --first-tier --debian-only
-	@scripts/test.sh
+test: ## Run the first tier of tests: decisions, released fixtures, and journeys (LINT=1: also lint)
+	@scripts/setup.sh --quiet $(if $(LINT),,--first-tier) --debian-only
+	@scripts/test.sh --first-tier $(if $(LINT),--lint)
 
 test-rest: setup-debian ## Run the second tier of tests, and compile the fuzz targets
 	@scripts/test.sh --second-tier
 
-test-all: setup-debian ## Run both tiers (LINT=1: also lint, during the build)
-	@scripts/test.sh --both-tiers $(if $(LINT),--lint)
+test-all: setup-debian ## Run both tiers
+	@scripts/test.sh --both-tiers
 
 check: $(if $(AREA),setup-debian) ## Lint the changed files, and run both tiers of AREA=NAME (without one: list them)
 ifneq ($(AREA),)

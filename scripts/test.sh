@@ -48,7 +48,7 @@ case $run in
         ;;
     *) target="make check AREA=$run" lint=(scripts/check/lint.sh --changed) ;;
 esac
-[[ ${2:-} != --lint ]] || lint=(scripts/check/lint.sh)
+[[ ${2:-} != --lint ]] || setup=(scripts/setup.sh) lint=(scripts/check/lint.sh)
 
 output=.build/test/${run#--}
 rm -rf "$output"
