@@ -112,8 +112,15 @@ final class Simulation<World: SimulatedWorld> {
     func startSigner() throws {
         try signer.start(at: now)
         follower = try SimulatedFollower(for: signer.records.accounts(), term: Int64(signer.generation), at: now)
+        guard lateClaims > 0, dice.chance(lateClaims) else {
+            try deliver(.started)
+            try readLog()
+            return
+        }
+        guard try readLog(isAddressInUse: true) != nil else { return }
+        // A signer loads an account only once it holds the address, so the engine has the marks of that reading.
+        try signer.start(at: now)
         try deliver(.started)
-        try readLog(isAddressInUse: lateClaims > 0 && dice.chance(lateClaims))
     }
 
     func crash() {
