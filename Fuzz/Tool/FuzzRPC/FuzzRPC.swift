@@ -48,6 +48,7 @@ private func readAsNodeReply(_ bytes: [UInt8]) {
     let message = String(decoding: bytes.prefix(200), as: UTF8.self)
     let isRejection = NodeRejection(message: message) != nil
     precondition(!isRejection || !NodeReply.isOverload(code: nil, message: message), "an overload frees a nonce")
+    _ = try? Node.tokenTransfers(from: EthereumAddress(Array(repeating: 0xA1, count: 20)), in: JSONNode(parsing: bytes))
     guard let receipt: NodeReceipt = try? Node.receipt(JSONNode(parsing: bytes), of: []) else { return }
     precondition(receipt.block >= 0 && receipt.blockHash.count == 32)
 }

@@ -27,7 +27,7 @@ extension EVMFamily {
     }
 
     /// Bounds the lookups of one survey.
-    static let mostLookups = 256
+    private static let mostLookups = 256
     /// How long a survey is good while no block comes.
     private static let surveyLifetime = Duration.seconds(2)
     /// A node whose chain stays shorter for this long does not merely lag. Test chains are rolled back like that.
@@ -55,7 +55,7 @@ extension EVMFamily {
         return request
     }
 
-    func lookup(of slot: Slot, in book: Book<Self>) -> EVMSurveyRequest.Lookup {
+    private func lookup(of slot: Slot, in book: Book<Self>) -> EVMSurveyRequest.Lookup {
         let candidates = book.occupants(of: slot).reversed().compactMap { occupant -> EVMSurveyRequest.Candidate? in
             let attempt = occupant.attempt
             let recovered = attempt.isCancellation ? nil : book[occupant.key]?.transfer?.template.tokenTransfer
@@ -86,19 +86,17 @@ extension EVMFamily {
             return SurveyResult(failure: SignerError(.needsConfirmation, words(for: .otherNode)))
         }
         if view.isFinalizedByNode { stored.hasFinalizedTag = true }
-        var survey = survey
-        let hasPostponed = postponeIncompleteBlocks(of: &survey, view, in: book)
         var findings = findingsOfMinedSlots(survey, view, book, now)
         findings += findingsOfLookups(survey, view, book, now)
         recountMined(after: findings, in: book)
         findings += findingsOfFreedSlots(view, book, now)
         if survey.failure == nil {
-            let hasLooseEnds = !findings.isEmpty || !absences.isEmpty || survey.isPartial || hasPostponed
+            let hasLooseEnds = !findings.isEmpty || !absences.isEmpty || survey.isPartial
             lastSurvey = SurveyMark(time: now, head: view.head, count: view.count, hasLooseEnds: hasLooseEnds)
         }
         return SurveyResult(
             findings: findings, head: survey.failure == nil ? view.head : nil, isPartial: survey.isPartial,
-            hasUnfinishedProof: hasPostponed, failure: survey.failure)
+            failure: survey.failure)
     }
 
     /// The node's `finalized` was read before the hashes, so a hash at or below it is final too.

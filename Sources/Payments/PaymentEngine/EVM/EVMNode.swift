@@ -31,6 +31,10 @@ package protocol EVMNode: ViewedNode {
     func receipt(of id: TransactionID) async throws(SignerError) -> NodeReceipt?
     /// Empty if the node can't list the receipts of a block.
     func receipts(inBlock number: Int64, among ids: Set<TransactionID>) async -> [NodeReceipt]
+    /// Those that the address has sent in a block; nil if the node doesn't have the block.
+    func tokenTransfers(
+        from sender: EthereumAddress, inBlock number: Int64
+    ) async throws(SignerError) -> [TransactionID: TokenTransfer]?
     /// Whether the node has the transaction, in its pool or in a block.
     func has(_ id: TransactionID) async throws(SignerError) -> Bool
     func send(_ signed: SignedBytes) async throws(SignerError)

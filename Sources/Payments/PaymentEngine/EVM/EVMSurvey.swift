@@ -62,10 +62,6 @@ package struct EVMSurvey: Sendable {
     var blockTimes: [[UInt8]: Moment] = [:]
     /// For the nonces that the chain counts.
     package var lookups: [(lookup: EVMSurveyRequest.Lookup, receipt: Receipt?)] = []
-    /// All lookups of its request. The journal can have more by the time the survey ends.
-    var requested: [EVMSurveyRequest.Lookup] = []
-    /// The nonces of the token transfers whose result only balances can tell, and their blocks.
-    var judgedByBalances: [Slot: Int64] = [:]
     var isPartial = false
     /// What was found before it stays valid.
     package var failure: SignerError?
@@ -176,22 +172,22 @@ extension EVMNode {
     private func readReceipts(
         into survey: inout EVMSurvey, _ view: ChainView, _ request: EVMSurveyRequest
     ) async throws(SignerError) {
-        survey.requested = request.lookups
         let lookups = request.lookups.filter { $0.slot < view.count }
         if let leftOut = request.lowestLeftOut, leftOut < view.count { survey.isPartial = true }
         var found: [(lookup: EVMSurveyRequest.Lookup, mined: MinedTransaction?)] = []
         var failure: SignerError?
         do { try await findReceipts(for: lookups, into: &found) } catch { failure = error }
-        let evidence = TokenEvidence(sender: request.address, mined: found.compactMap(\.mined))
+        var evidence = TokenEvidence(sender: request.address, mined: found.compactMap(\.mined))
         for (lookup, mined) in found {
             guard let mined else {
                 survey.lookups.append((lookup, nil))
                 continue
             }
             var result = evidence.result(of: mined)
-            if result == nil { survey.judgedByBalances[lookup.slot] = mined.receipt.block }
-            // Balances can be compared only with all of the block's transactions.
-            if result == nil, failure == nil { result = try await resultByBalances(of: mined, evidence) }
+            if result == nil, failure == nil {
+                // What events have proved still counts.
+                do { result = try await self.result(ofUnproven: mined, &evidence) } catch { failure = error }
+            }
             guard let result else { continue }
             let receipt = mined.receipt
             survey.lookups.append(

@@ -129,10 +129,8 @@ package struct TokenTransfer: Equatable, Sendable {
 
 extension EthereumTransaction {
     package var tokenTransfer: TokenTransfer? {
-        guard data.count == 68, value == .zero, let to, data.starts(with: TokenTransfer.selector),
-            data[4..<16].allSatisfy({ $0 == 0 }), let recipient = try? EthereumAddress(Array(data[16..<36]))
-        else { return nil }
-        return TokenTransfer(token: to, recipient: recipient, amount: Amount(bytes: Array(data[36...])))
+        guard value == .zero, let to else { return nil }
+        return TokenTransfer(calling: to, with: data)
     }
 
     /// A hash of the recipient, the value and the data, and of blobs and authorizations.
@@ -173,5 +171,15 @@ extension EthereumTransaction {
     /// The field `transaction` of a request.
     package var content: JSONNode {
         get throws { try WrittenJSON.data(encoded()).node(named: "transaction") }
+    }
+}
+
+extension TokenTransfer {
+    /// nil unless the data is exactly a call of `transfer`.
+    package init?(calling token: EthereumAddress, with data: [UInt8]) {
+        guard data.count == 68, data.starts(with: Self.selector), data[4..<16].allSatisfy({ $0 == 0 }),
+            let recipient = try? EthereumAddress(Array(data[16..<36]))
+        else { return nil }
+        self.init(token: token, recipient: recipient, amount: Amount(bytes: Array(data[36...])))
     }
 }

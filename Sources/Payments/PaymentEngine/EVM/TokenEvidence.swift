@@ -5,7 +5,7 @@ import Chains
 import Intent
 import SignerAPI
 
-/// A transaction of the journal with its receipt.
+/// One of the account's transactions with its receipt.
 struct MinedTransaction: Sendable {
     let candidate: EVMSurveyRequest.Candidate
     let receipt: NodeReceipt
@@ -18,8 +18,21 @@ struct TokenEvidence: Sendable {
     typealias BalanceChange = (before: Amount?, after: Amount?)
 
     let sender: EthereumAddress
-    /// All that one survey has found.
-    let mined: [MinedTransaction]
+    /// What one survey has found. The journal can have gained or forgotten other transactions of their blocks.
+    private(set) var mined: [MinedTransaction]
+    /// The blocks of which ``mined`` has all the sender's token transfers. Only their balances prove anything.
+    private(set) var wholeBlocks: Set<Int64> = []
+
+    init(sender: EthereumAddress, mined: [MinedTransaction]) {
+        self.sender = sender
+        self.mined = mined
+    }
+
+    /// - Parameter rest: the sender's token transfers in that block that ``mined`` lacks.
+    mutating func complete(block: Int64, with rest: [MinedTransaction]) {
+        mined += rest
+        wholeBlocks.insert(block)
+    }
 
     /// nil if only balances can tell.
     func result(of transaction: MinedTransaction) -> Receipt.Result? {
@@ -48,11 +61,8 @@ struct TokenEvidence: Sendable {
 
     /// For a transaction without an event. Other transfers in its block can blur the balances, and then nothing is
     /// claimed, because both `mined` and `failed` could be false.
-    ///
-    /// - Parameter usedNonces: by the sender in that block. If ``mined`` has fewer, one of the others can have paid.
     func result(
-        of wanted: TokenTransfer, inBlock block: Int64, usedNonces: Int64, recipient: BalanceChange,
-        sender: BalanceChange
+        of wanted: TokenTransfer, inBlock block: Int64, recipient: BalanceChange, sender: BalanceChange
     ) -> Receipt.Result {
         guard let before = recipient.before, let after = recipient.after, let had = sender.before,
             let has = sender.after
@@ -65,13 +75,48 @@ struct TokenEvidence: Sendable {
         let sent = inBlock.map(\.amount).reduce(.zero, +)
         let received = inBlock.filter { $0.recipient == wanted.recipient }.map(\.amount).reduce(.zero, +)
         let isExact = after == before + received && had == has + sent
-        let isWholeBlock = mined.count { $0.receipt.block == block } == usedNonces
-        return isExact && isWholeBlock ? .paid : .unverified
+        return isExact && wholeBlocks.contains(block) ? .paid : .unverified
     }
 }
 
 extension EVMNode {
-    func resultByBalances(
+    /// For a token transfer without an event. Its result is never revised, so it is judged beside the whole block.
+    func result(
+        ofUnproven transaction: MinedTransaction, _ evidence: inout TokenEvidence
+    ) async throws(SignerError) -> Receipt.Result {
+        let block = transaction.receipt.block
+        do {
+            if !evidence.wholeBlocks.contains(block) {
+                evidence.complete(block: block, with: try await missingTransfers(beside: transaction, evidence))
+            }
+            if let result = evidence.result(of: transaction) { return result }
+            return try await resultByBalances(of: transaction, evidence)
+        } catch {
+            // The node has pruned that state. One that only lags is asked again.
+            guard error.isOfNode, try await header(of: .number(block)) != nil else { throw error }
+            return .unverified
+        }
+    }
+
+    private func missingTransfers(
+        beside transaction: MinedTransaction, _ evidence: TokenEvidence
+    ) async throws(SignerError) -> [MinedTransaction] {
+        let own = transaction.receipt
+        let lag = SignerError(.nodeUnavailable, "The node doesn't have all of block \(own.block) yet.")
+        guard let transfers = try await tokenTransfers(from: evidence.sender, inBlock: own.block),
+            transfers[own.id] != nil
+        else { throw lag }
+        let known = Set(evidence.mined.map(\.receipt.id))
+        var missing: [MinedTransaction] = []
+        for id in transfers.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) where !known.contains(id) {
+            guard let receipt = try await receipt(of: id), receipt.blockHash == own.blockHash else { throw lag }
+            let candidate = EVMSurveyRequest.Candidate(id: id, isCancellation: false, tokenTransfer: transfers[id])
+            missing.append(MinedTransaction(candidate: candidate, receipt: receipt))
+        }
+        return missing
+    }
+
+    private func resultByBalances(
         of transaction: MinedTransaction, _ evidence: TokenEvidence
     ) async throws(SignerError) -> Receipt.Result {
         guard let wanted = transaction.candidate.tokenTransfer else { return .unverified }
@@ -82,18 +127,9 @@ extension EVMNode {
                 try await balance(of: holder, in: wanted.token, at: .number(block))
             )
         }
-        do {
-            let (recipient, sender) = (try await change(of: wanted.recipient), try await change(of: evidence.sender))
-            // A contract that tells no balance is no token, and its `transfer` can have moved anything.
-            if sender.after == nil, try await !hasCode(wanted.token, at: .number(block)) { return .movedNothing }
-            let first = try await count(of: evidence.sender, at: .number(max(block - 1, 0)))
-            let end = try await count(of: evidence.sender, at: .number(block))
-            return evidence.result(
-                of: wanted, inBlock: block, usedNonces: end - first, recipient: recipient, sender: sender)
-        } catch {
-            // The node has pruned that state. One that only lags is asked again.
-            guard error.isOfNode, try await header(of: .number(block)) != nil else { throw error }
-            return .unverified
-        }
+        let (recipient, sender) = (try await change(of: wanted.recipient), try await change(of: evidence.sender))
+        // A contract that tells no balance is no token, and its `transfer` can have moved anything.
+        if sender.after == nil, try await !hasCode(wanted.token, at: .number(block)) { return .movedNothing }
+        return evidence.result(of: wanted, inBlock: block, recipient: recipient, sender: sender)
     }
 }

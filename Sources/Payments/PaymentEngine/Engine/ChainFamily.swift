@@ -137,7 +137,7 @@ package struct SurveyResult: Sendable {
     var head: Int64?
     /// Whether it left out slots to bound its work.
     var isPartial = false
-    /// Whether the proof of an absence or of a token's transfer continues, possibly after a pause.
+    /// Whether a proof of absence continues, possibly after a pause.
     var hasUnfinishedProof = false
     var failure: SignerError?
 }

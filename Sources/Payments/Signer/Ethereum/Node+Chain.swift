@@ -143,6 +143,16 @@ extension Node: EVMNode {
         }
     }
 
+    func tokenTransfers(
+        from sender: EthereumAddress, inBlock number: Int64
+    ) async throws(SignerError) -> [TransactionID: TokenTransfer]? {
+        let method = "eth_getBlockByNumber"
+        guard let block = try await call(method, .list([BlockTag.number(number).json, WrittenJSON(.bool(true))])) else {
+            return nil
+        }
+        return try parsed(block, of: method) { try Self.tokenTransfers(from: sender, in: $0) }
+    }
+
     func has(_ id: TransactionID) async throws(SignerError) -> Bool {
         try await call("eth_getTransactionByHash", .list([.data(id)])) != nil
     }
@@ -164,6 +174,20 @@ extension Node: EVMNode {
             succeeded: try fields.required("status").amount(bits: 1) != .zero,
             transfers: try fields.required("logs").elements(atMost: mostLogs).compactMap(transferEvent),
             fee: try? ChainReader.fee(inEVMReceipt: node.object()))
+    }
+
+    static func tokenTransfers(
+        from sender: EthereumAddress, in block: JSONNode
+    ) throws -> [TransactionID: TokenTransfer] {
+        var transfers: [TransactionID: TokenTransfer] = [:]
+        for transaction in try block.members(["transactions"]).required("transactions").elements(atMost: mostLogs) {
+            let fields = try transaction.members(["from", "to", "input", "hash"])
+            guard try fields["from"]?.hex(count: 20) == sender.bytes, let token = try fields["to"]?.hex(count: 20),
+                let transfer = try TokenTransfer(calling: EthereumAddress(token), with: fields.required("input").hex())
+            else { continue }
+            transfers[try fields.required("hash").hex(count: 32)] = transfer
+        }
+        return transfers
     }
 
     private static func transferEvent(_ log: JSONNode) throws -> NodeReceipt.TransferEvent? {

@@ -28,6 +28,42 @@ struct IncompleteBlockTests {
         #expect(try signer.states(of: ["coins", "tokens"]) == [.mined, .mined])
     }
 
+    @Test("it is mined if a payment of coins joined its block during the survey")
+    func beforeCoins() async throws {
+        let signer = try await signer(hasEvents: false, paying: ["tokens"])
+        try await signer.beginSlowSurvey()
+        try await signer.order("coins", of: 1)
+        signer.mine()
+        try await signer.endSlowSurvey()
+        try await signer.settle()
+        #expect(try signer.states(of: ["tokens", "coins"]) == [.mined, .mined])
+    }
+
+    @Test("it is mined if its receipt comes after that of a payment of coins in its block", arguments: [true, false])
+    func ownReceiptIsLate(isFinalAtOnce: Bool) async throws {
+        let signer = try await signer(hasEvents: false, paying: [])
+        if isFinalAtOnce { signer.finality = 0 }
+        try await signer.order("coins", of: 1)
+        try await signer.order("tokens", of: tokens)
+        signer.rpc.unindexedNonce = 1
+        signer.mine()
+        try await signer.wait()
+        signer.rpc.unindexedNonce = nil
+        try await signer.settle()
+        #expect(try signer.states(of: ["coins", "tokens"]) == [.mined, .mined])
+    }
+
+    @Test("a missing receipt of an earlier block doesn't delay it")
+    func receiptOfEarlierBlock() async throws {
+        let signer = try await signer(hasEvents: false, paying: ["first"])
+        signer.rpc.unindexedNonce = 0
+        signer.mine()
+        try await signer.order("second", of: tokens)
+        signer.mine()
+        try await signer.wait()
+        #expect(try signer.states(of: ["first", "second"]) == [.sent, .mined])
+    }
+
     @Test(
         "a transfer that moved nothing is not called mined for the balances of an equal one",
         arguments: [true, false], [true, false])
@@ -41,7 +77,7 @@ struct IncompleteBlockTests {
         #expect(try signer.states(of: ["paid", "empty"]) == expected)
     }
 
-    @Test("the payments of an earlier block don't wait for the next survey")
+    @Test("the payments that it knew don't wait for the next survey")
     func earlierBlock() async throws {
         let signer = try await signer(hasEvents: false, paying: ["first", "second"])
         try await signer.beginSlowSurvey()
@@ -49,7 +85,7 @@ struct IncompleteBlockTests {
         signer.chain.mine(atMost: 1)
         signer.mine()
         try await signer.endSlowSurvey()
-        #expect(try signer.states(of: ["first", "second", "third"]) == [.mined, .sent, .sent])
+        #expect(try signer.states(of: ["first", "second", "third"]) == [.mined, .mined, .sent])
     }
 
     @Test("balances wait for a receipt that the node doesn't have yet, and events don't", arguments: [true, false])
@@ -76,21 +112,21 @@ struct IncompleteBlockTests {
         #expect(try signer.states(of: ["paid", "empty"]) == [.mined, .sent])
         signer.rpc.unindexedNonce = nil
         try await signer.settle()
-        #expect(try signer.states(of: ["paid", "empty"]) == [.mined, .outcomeUnknown])
+        #expect(try signer.states(of: ["paid", "empty"]) == [.mined, .failed])
     }
 
-    @Test("in a block with more payments than a survey looks up, only events prove them", arguments: [true, false])
+    @Test("a block with more payments than a survey looks up is judged as a whole", arguments: [true, false])
     func largeBlock(hasEvents: Bool) async throws {
         let signer = try await signer(hasEvents: hasEvents, paying: [])
         signer.settings.mostUnmined = 1000
         try await signer.restart()
-        let ids = (1...EVMFamily.mostLookups).map { "INV-\($0)" }
+        let ids = (1...256).map { "INV-\($0)" }
         for id in ids { try await signer.order(id, of: tokens) }
         signer.gateway.setResult(.movedNothing, of: tokens)
         try await signer.order("empty", of: tokens)
         try await signer.settle()
         #expect(try Set(signer.states(of: ids)) == [hasEvents ? .mined : .outcomeUnknown])
-        #expect(try signer.payment("empty").state == .outcomeUnknown)
+        #expect(try signer.payment("empty").state == (hasEvents ? .failed : .outcomeUnknown))
     }
 
     private func signer(hasEvents: Bool, paying ids: [String]) async throws -> EVMSigner {

@@ -91,6 +91,12 @@ final class ScriptedEVMNode: EVMNode {
     func blobBaseFee() -> Amount { honest.blobBaseFee() }
     func unusedAddress() -> [UInt8] { honest.unusedAddress() }
 
+    func tokenTransfers(
+        from sender: EthereumAddress, inBlock number: Int64
+    ) throws(SignerError) -> [TransactionID: TokenTransfer]? {
+        try honest.tokenTransfers(from: sender, inBlock: number)
+    }
+
     func balance(of address: EthereumAddress, at block: BlockTag) throws(SignerError) -> Amount {
         try honest.balance(of: address, at: block)
     }

@@ -145,6 +145,15 @@ extension SimulatedNode: EVMNode {
         return receipts(of: found, among: ids)
     }
 
+    func tokenTransfers(
+        from sender: EthereumAddress, inBlock number: Int64
+    ) throws(SignerError) -> [TransactionID: TokenTransfer]? {
+        let transfers = block(.number(number), in: try view().blocks)?.transactions.filter(\.isToken)
+        return transfers.map {
+            Dictionary(uniqueKeysWithValues: $0.map { ($0.id, SimulatedEVM.tokenTransfer(of: $0.amount)) })
+        }
+    }
+
     private func receipts(of block: SimulatedChain.Block, among ids: Set<TransactionID>) -> [NodeReceipt] {
         guard hasIndexed(block.number) else { return [] }
         return block.transactions.filter { ids.contains($0.id) }.map { transaction in
