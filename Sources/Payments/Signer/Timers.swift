@@ -6,7 +6,8 @@ import Timing
 /// All that a signer does by itself, and how often. The engines and the schedules behind these timers decide what is
 /// due in a round, and most rounds find nothing.
 enum TimerName: String {
-    /// Lets each engine with open payments survey its chain, resend, raise prices and retry.
+    /// Lets each engine with open payments survey its chain, resend, raise prices and retry. ``Watch``,
+    /// ``Broadcaster`` and ``Schedule`` pace those by the payments' states.
     case engines
     /// Ends a fault of the journal that has passed. With PostgreSQL, it keeps the lock, or takes it over.
     case journal
@@ -16,15 +17,17 @@ enum TimerName: String {
     case takeover
     /// For each chain: finds out whether addresses without coins for their fees have been funded.
     case shortPayers = "short-payers"
-    /// Keeps the journal's bookmark close to the end of the audit log.
+    /// Keeps the journal's bookmark close to the end of the audit log. ``ReadingSchedule`` reads every 5 seconds
+    /// while payments change, and otherwise every 2 minutes.
     case auditLog = "audit-log"
     /// Posts new events. It backs off after a failure, and doesn't pause while more are waiting.
     case webhook
     /// Measures the metric of `--low-balance`.
     case lowBalances = "low-balances"
-    /// Tells the gateway about recent payments.
+    /// Tells the gateway about recent payments. ``ReportSchedule`` sends changes at most every 2 seconds, and
+    /// otherwise reports once a minute.
     case report
-    /// Reads the balances for that report.
+    /// Reads the balances for that report: every 30 seconds to 2 minutes after payments, and otherwise every 10.
     case reportedBalances = "reported-balances"
     /// Finds the problems that have lasted long enough to need a person.
     case health

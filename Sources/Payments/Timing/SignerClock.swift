@@ -5,7 +5,7 @@ package import TextFormats
 
 /// The only source of time for everything in `Payments`. The command that starts a signer provides it.
 ///
-/// The time limit of a single call to a node, a gateway or a database belongs to that connection instead.
+/// Only the time limits on waiting for a node, a gateway or a database don't use it.
 package protocol SignerClock: Sendable {
     /// The time of day, which an operator can set back.
     var now: Moment { get }
