@@ -30,7 +30,7 @@ def base_node(monkeypatch):
         mint_dollars(node, 50_000)
         earlier = {"chainId": BASE, "nonce": 0, "to": NORTHWIND, "value": 1, "gas": 21_000, "gasPrice": GWEI}
         node.mine(decoded(ETHEREUM.sign_transaction(earlier).raw_transaction.to_0x_hex()))
-        with node.mining(0.05):
+        with node.mining(0.05, on_demand=True):
             yield node
 
 

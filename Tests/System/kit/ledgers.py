@@ -163,7 +163,8 @@ class Solana(Ledger):
         self.node.finalize()
 
     def mining(self):
-        return self.node.mining(0.1)
+        """On demand, so that no transaction expires while a slow command builds it."""
+        return self.node.mining(0.1, on_demand=True)
 
     def count(self):
         return len(self.chain.mined())
@@ -231,7 +232,7 @@ class Tron(Ledger):
         self.node.solidify()
 
     def mining(self):
-        return self.node.mining(0.3)
+        return self.node.mining(0.3, on_demand=True)
 
     def count(self):
         return len(self.node.mined())

@@ -70,9 +70,14 @@ class SolanaNode(JSONServer):
     def catch_up(self) -> None:
         self.lag = lambda: 0
 
-    def mining(self, seconds: float) -> contextlib.AbstractContextManager[None]:
-        """For real timers: a block at this interval."""
-        return repeating(self.pass_blocks, seconds)
+    def mining(self, seconds: float, on_demand: bool = False) -> contextlib.AbstractContextManager[None]:
+        """For real timers: a block at this interval; on demand, only until all transactions are finalized."""
+        return repeating(lambda: (not on_demand or self._needs_block()) and self.pass_blocks(), seconds)
+
+    def _needs_block(self) -> bool:
+        with self.chain.lock:
+            finalized = self.chain.ancestor(self.chain.head, self.chain.finality).height
+            return bool(self.chain.pending) or any(each.block.height > finalized for each in self.chain.mined())
 
     def forward(self, raw: bytes) -> None:
         self.offered.append(raw)

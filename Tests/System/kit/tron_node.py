@@ -164,9 +164,17 @@ class TronNode(JSONServer):
         """Includes the transactions that failed."""
         return [each.transaction for each in self.receipts()]
 
-    def mining(self, seconds: float) -> contextlib.AbstractContextManager[None]:
-        """For real timers: a block at this interval. Each still advances the chain's time by a whole slot."""
-        return repeating(self.mine, seconds)
+    def mining(self, seconds: float, on_demand: bool = False) -> contextlib.AbstractContextManager[None]:
+        """For real timers: a block at this interval; on demand, only until all transactions are solid.
+
+        Each still advances the chain's time by a whole slot.
+        """
+        return repeating(lambda: (not on_demand or self._needs_block()) and self.mine(), seconds)
+
+    def _needs_block(self) -> bool:
+        with self.lock:
+            return bool(self.chain.pool) or any(block.number > self.solid.number
+                                                for block, _ in self.chain.places.values())
 
     def answer(self, _method: str, path: str, headers: Any, body: bytes) -> tuple[int, bytes]:
         """The URL may have a prefix or a query, where some hosted nodes put the API key."""

@@ -79,17 +79,17 @@ def test_the_payment_service_pays_on_ethereum_and_solana_and_sweeps_on_tron(read
         with ethereum.lock, chain.edited() as state:
             state.set_code(unhex(USDC), chain.call(USDC, b"", code=unhex(compiled("token")["bytecode"])).output)
             chain.call(USDC, call_data("mint(address,uint256)", address, 10**6 * DOLLAR), state=state).raise_if_error()
-        stack.enter_context(ethereum.mining(0.25))
+        stack.enter_context(ethereum.mining(0.25, on_demand=True))
 
     def fund_on_solana(address):
         solana.chain.fund(address, 100 * SOL)
         solana.chain.give_tokens(address, 10**6 * DOLLAR)
-        stack.enter_context(solana.mining(0.1))
+        stack.enter_context(solana.mining(0.1, on_demand=True))
 
     def fund_on_tron(address):
         tron.fund(address, 500 * TRX)
         tron.fund_tokens(reader.read("deposit-address"), 1200 * DOLLAR)
-        stack.enter_context(tron.mining(0.25))
+        stack.enter_context(tron.mining(0.25, on_demand=True))
 
     shown = reader.follow("recipes/index", "recipes/payment-service", afterward=SWEEPER_STEALS_AND_SERVICE_PAYS,
                           funders=[fund_on_ethereum, fund_on_solana, fund_on_tron])

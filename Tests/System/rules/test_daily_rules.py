@@ -56,7 +56,7 @@ def fund(node, address):
 
 
 def send(trial, instance, node, payment):
-    with node.mining(0.1):
+    with node.mining(0.1, on_demand=True):
         return said(trial, f"renclave send {payment} --node {node.url} --wallet hot.wallet --caller payouts.pem --yes",
                     url=instance.url)
 
@@ -141,7 +141,7 @@ def test_new_recipients_on_solana_and_tron_are_paid_up_to_the_limit(trial, insta
         chain.address, node = wallet.call("/derive-address", chain=chain.name)["address"], chain.node.url
         chain.fund()
         pay = f"renclave send --to {chain.ann} --node {chain.name}={node} --wallet hot.wallet --caller payouts.pem"
-        with chain.node.mining(0.1):
+        with chain.node.mining(0.1, on_demand=True):
             trial.run(instance.url, f"{pay} 500 {chain.token} --id {chain.name} --yes")
         assert chain.dollars(chain.ann) == 500 * DOLLAR
         assert "Will wait" in said(trial, f"{pay} 1 {chain.token} --id more --dry-run", url=instance.url)
