@@ -22,6 +22,8 @@ struct TokenEvidence: Sendable {
     private(set) var mined: [MinedTransaction]
     /// The blocks of which ``mined`` has all the sender's token transfers. Only their balances prove anything.
     private(set) var wholeBlocks: Set<Int64> = []
+    /// Those that the node hasn't shown in full.
+    var unreadBlocks: Set<Int64> = []
 
     init(sender: EthereumAddress, mined: [MinedTransaction]) {
         self.sender = sender
@@ -81,15 +83,23 @@ struct TokenEvidence: Sendable {
 
 extension EVMNode {
     /// For a token transfer without an event. Its result is never revised, so it is judged beside the whole block.
+    ///
+    /// - Returns: nil until the node shows that block. That delays only this payment, because a node that limits its
+    ///   responses may never do so.
     func result(
         ofUnproven transaction: MinedTransaction, _ evidence: inout TokenEvidence
-    ) async throws(SignerError) -> Receipt.Result {
+    ) async throws(SignerError) -> Receipt.Result? {
         let block = transaction.receipt.block
-        do {
-            if !evidence.wholeBlocks.contains(block) {
-                evidence.complete(block: block, with: try await missingTransfers(beside: transaction, evidence))
+        guard !evidence.unreadBlocks.contains(block) else { return nil }
+        if !evidence.wholeBlocks.contains(block) {
+            guard let missing = try? await missingTransfers(beside: transaction, evidence) else {
+                evidence.unreadBlocks.insert(block)
+                return nil
             }
-            if let result = evidence.result(of: transaction) { return result }
+            evidence.complete(block: block, with: missing)
+        }
+        if let result = evidence.result(of: transaction) { return result }
+        do {
             return try await resultByBalances(of: transaction, evidence)
         } catch {
             // The node has pruned that state. One that only lags is asked again.
@@ -98,18 +108,20 @@ extension EVMNode {
         }
     }
 
+    /// nil if the node lags, or a reorg has come between its responses.
     private func missingTransfers(
         beside transaction: MinedTransaction, _ evidence: TokenEvidence
-    ) async throws(SignerError) -> [MinedTransaction] {
+    ) async throws(SignerError) -> [MinedTransaction]? {
         let own = transaction.receipt
-        let lag = SignerError(.nodeUnavailable, "The node doesn't have all of block \(own.block) yet.")
         guard let transfers = try await tokenTransfers(from: evidence.sender, inBlock: own.block),
             transfers[own.id] != nil
-        else { throw lag }
-        let known = Set(evidence.mined.map(\.receipt.id))
+        else { return nil }
+        let listed = evidence.mined.filter { transfers[$0.receipt.id] != nil }
+        guard listed.allSatisfy({ $0.receipt.blockHash == own.blockHash }) else { return nil }
+        let known = Set(listed.map(\.receipt.id))
         var missing: [MinedTransaction] = []
         for id in transfers.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) where !known.contains(id) {
-            guard let receipt = try await receipt(of: id), receipt.blockHash == own.blockHash else { throw lag }
+            guard let receipt = try await receipt(of: id), receipt.blockHash == own.blockHash else { return nil }
             let candidate = EVMSurveyRequest.Candidate(id: id, isCancellation: false, tokenTransfer: transfers[id])
             missing.append(MinedTransaction(candidate: candidate, receipt: receipt))
         }

@@ -53,6 +53,23 @@ struct IncompleteBlockTests {
         #expect(try signer.states(of: ["coins", "tokens"]) == [.mined, .mined])
     }
 
+    @Test(
+        "a node that can't list its block delays only that payment",
+        arguments: [SignerError.nodeIsDown, SimulatedNode.error("internal error")])
+    func unreadableBlock(error: SignerError) async throws {
+        let signer = try await signer(hasEvents: false, paying: ["tokens"])
+        signer.rpc.failureOfBlocks = error
+        signer.mine()
+        try await signer.wait()
+        try await signer.order("coins", of: 1)
+        signer.mine()
+        try await signer.wait()
+        #expect(try signer.states(of: ["tokens", "coins"]) == [.sent, .mined])
+        signer.rpc.failureOfBlocks = nil
+        try await signer.settle()
+        #expect(try signer.states(of: ["tokens", "coins"]) == [.mined, .mined])
+    }
+
     @Test("a missing receipt of an earlier block doesn't delay it")
     func receiptOfEarlierBlock() async throws {
         let signer = try await signer(hasEvents: false, paying: ["first"])

@@ -20,6 +20,8 @@ final class ScriptedEVMNode: EVMNode {
     /// The nonce whose receipt it doesn't have yet.
     var unindexedNonce: Int64?
     var tokenHasEvents = true
+    /// For each request of a block with its transactions.
+    var failureOfBlocks: SignerError?
     var gasEstimate: UInt64?
     /// Each broadcast, whatever became of it.
     private(set) var offered: [TransactionID] = []
@@ -94,7 +96,8 @@ final class ScriptedEVMNode: EVMNode {
     func tokenTransfers(
         from sender: EthereumAddress, inBlock number: Int64
     ) throws(SignerError) -> [TransactionID: TokenTransfer]? {
-        try honest.tokenTransfers(from: sender, inBlock: number)
+        if let failureOfBlocks { throw failureOfBlocks }
+        return try honest.tokenTransfers(from: sender, inBlock: number)
     }
 
     func balance(of address: EthereumAddress, at block: BlockTag) throws(SignerError) -> Amount {
