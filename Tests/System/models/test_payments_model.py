@@ -71,6 +71,26 @@ def test_a_small_search_covers_the_bounds_that_catch_a_fault(fault, chain):
     assert any(all(search.get(name, 0) >= value for name, value in bounds.items()) for search in SMALL.values())
 
 
+# Each story of journals.pml has the least bounds that it needs.
+SWEEP, TWINS = {"SWEEP": 1, "HOLDS": 0, "RESTORES": 0}, {"TWINS": 1}
+ARCHIVE = {"ARCHIVE": 1, "HOLDS": 0, "RESTORES": 0, "ADDRESSES": 1}
+STORIES = {11: (SWEEP, "isOnce"), 12: (ARCHIVE, "isOnce"), 13: (TWINS, "isClaimedOnce"), 14: (TWINS, "isClaimedOnce")}
+
+
+@pytest.mark.parametrize("bounds", [SWEEP, ARCHIVE, TWINS], ids=["a sweep's top-up", "an archive", "equal transfers"])
+def test_each_id_is_paid_once_by_a_transaction_of_its_own(bounds):
+    result = check("journals", optimization=0, depth=100_000, **bounds)
+    print(f"{bounds}: {result.states} states")
+    assert result.violation is None
+
+
+@pytest.mark.parametrize("fault", STORIES)
+def test_a_planted_fault_in_such_a_story_is_caught(fault):
+    bounds, broken = STORIES[fault]
+    assert check("journals", optimization=0, depth=100_000, FAULT=fault, **bounds).violation == (
+        f"assertion violated {broken}")
+
+
 @pytest.mark.parametrize("bounds", [{"ADDRESSES": 1}, {"HOLDS": 0}, {"LOSS": 1}], ids=str)
 def test_no_slip_with_a_journal_pays_an_id_twice(bounds):
     result = check("journals", optimization=2, **bounds)
@@ -83,7 +103,7 @@ def test_without_the_audit_log_a_slip_pays_twice(bounds):
     assert check("journals", optimization=0, FAULT=1, **bounds).violation == "assertion violated isOnce"
 
 
-@pytest.mark.parametrize("fault", only_long(list(range(2, 10))) or [3])
+@pytest.mark.parametrize("fault", only_long(list(range(2, 11))) or [3])
 def test_a_planted_fault_in_the_fence_is_caught(fault):
     broken = "isReleasedByPeople" if fault == 9 else "isOnce"
     result = check("journals", FAULT=fault, LOSS=int(fault == 8), HOLDS=int(fault == 9), ADDRESSES=1 + (fault == 6))
