@@ -24,8 +24,9 @@ struct GatewayParts {
     let client: EnclaveClient
     let enclave: OwnEnclave
     let reports: EnclaveReports
-    /// nil without `AUDIT_FILE`.
+    /// These are nil without `AUDIT_FILE`.
     let audit: AuditWriter?
+    let fence: LogFence?
 
     /// These are nil without `PEERS`.
     let peers: Peers?
@@ -70,13 +71,14 @@ struct GatewayParts {
         reports = EnclaveReports(from: settings.socket, eventLoopGroup: eventLoopGroup, logger: logger)
         let audit = file.map { AuditWriter($0, enclave: enclave, registry: registry, logger: logger) }
         self.audit = audit
+        fence = audit.map { [identifier] in LogFence(gateway: identifier, audit: $0, loops: eventLoopGroup) }
 
         peers =
             settings.peers.isEmpty
             ? nil : Peers(settings, patience: patience, eventLoopGroup: eventLoopGroup, logger: logger)
         joinStatus = peers == nil ? nil : JoinStatus()
         holder = peers.map { GrantHolder(peers: $0, enclave: enclave, timeout: .milliseconds(settings.enclaveTimeout)) }
-        handover = peers.map { GrantHandover(peers: $0, enclave: enclave, audit: audit) }
+        handover = peers.map { [fence] in GrantHandover(peers: $0, enclave: enclave, audit: audit, fence: fence) }
         copier = peers.flatMap { [identifier] peers in
             guard let folders = file?.copies, !folders.isEmpty else { return nil }
             return AuditCopier(folders, peers: peers, ownGateway: identifier, logger: logger)

@@ -14,18 +14,60 @@ struct LogFloorsTests {
     func signature() {
         var floors = LogFloors(gateway: "7")
         let before = floors.position
-        let results = [0, 1].map { _ in floors.release(by: "0xa", under: Self.claim(before)) }
-        #expect(results == [true, false], "the second of two concurrent signatures is withheld")
-        #expect(!floors.admits(Self.claim(before)) && floors.admits(Self.claim(floors.position)))
-        #expect(floors.admits(Self.claim(before, chain: "8453")) && floors.admits(Self.claim(before, address: "0xB")))
+        let next = floors.raise(for: "0xa", under: Self.claim(before))
+        #expect(next == floors.position)
+        #expect(!floors.accepts(Self.claim(before)) && floors.accepts(Self.claim(floors.position)))
+        #expect(floors.accepts(Self.claim(before, chain: "8453")) && floors.accepts(Self.claim(before, address: "0xB")))
     }
 
-    @Test("a signature without the header raises its address's floor on every chain")
-    func withoutHeader() {
+    @Test("a request waits while another one has the turn of its chain and address, and is judged afterwards")
+    func turns() throws {
+        for isSigned in [false, true] {
+            var floors = LogFloors(gateway: "7")
+            let claim = Self.claim(floors.position)
+            let first = floors.admit(claim)
+            let key = try #require(floors.turns.first)
+            let others = [claim, Self.claim("unread")].map { floors.admit($0) }
+            #expect(first == .admitted(key) && others == [.waits(key), .waits(key)])
+            _ = floors.admit(Self.claim(floors.position, chain: "8453"))
+            _ = floors.admit(Self.claim(floors.position, address: "0xB"))
+            #expect(floors.turns.count == 3)
+            if isSigned { _ = floors.raise(for: "0xA", under: claim) }
+            floors.endTurn(key, isUnanswered: false)
+            let second = floors.admit(claim)
+            #expect(second == (isSigned ? .unread : .admitted(key)))
+        }
+    }
+
+    @Test("an admitted request that the enclave doesn't respond to raises the floor")
+    func timeout() throws {
         var floors = LogFloors(gateway: "7")
-        let (before, isReleased) = (floors.position, floors.release(by: "0xA", under: nil))
-        #expect(isReleased && !floors.admits(Self.claim(before, chain: "8453")))
-        #expect(floors.admits(Self.claim(before, address: "0xB")))
+        let claim = Self.claim(floors.position)
+        _ = floors.admit(claim)
+        let key = try #require(floors.turns.first)
+        floors.endTurn(key, isUnanswered: true)
+        #expect(floors.turns.isEmpty && !floors.accepts(claim) && floors.accepts(Self.claim(floors.position)))
+    }
+
+    @Test(
+        "a signature without the header, or with another address in it, raises its address's floor on every chain",
+        arguments: [nil, "0xB"] as [String?])
+    func withoutHeader(_ named: String?) {
+        var floors = LogFloors(gateway: "7")
+        let before = floors.position
+        let next = floors.raise(for: "0xA", under: named.map { Self.claim(before, address: $0) })
+        #expect(next == nil && !floors.accepts(Self.claim(before, chain: "8453")))
+        #expect(floors.accepts(Self.claim(before, address: "0xB")))
+    }
+
+    @Test("a signature that overlaps one without the header comes with a position below the floor")
+    func overlap() {
+        var floors = LogFloors(gateway: "7")
+        let before = floors.position
+        _ = floors.admit(Self.claim(before))
+        _ = floors.raise(for: "0xA", under: nil)
+        let next = floors.raise(for: "0xA", under: Self.claim(before))
+        #expect(next == before && !floors.accepts(Self.claim(before)))
     }
 
     @Test(
@@ -35,17 +77,17 @@ struct LogFloorsTests {
         ])
     func badPositions(_ position: String) {
         let floors = LogFloors(gateway: "7")
-        #expect(floors.admits(Self.claim("7-0")) && !floors.admits(Self.claim(position)))
-        #expect(!floors.admits(LogClaim(header: position)))
+        #expect(floors.accepts(Self.claim("7-0")) && !floors.accepts(Self.claim(position)))
+        #expect(!floors.accepts(LogClaim(header: position)))
     }
 
     @Test("a full table raises all floors instead of growing")
     func fullTable() {
         var floors = LogFloors(gateway: "7", capacity: 3)
         let before = floors.position
-        for address in ["1", "2", "3"] { _ = floors.release(by: address, under: nil) }
-        #expect(floors.admits(Self.claim(before)))
-        _ = floors.release(by: "4", under: nil)
-        #expect(!floors.admits(Self.claim(before)))
+        for address in ["1", "2", "3"] { _ = floors.raise(for: address, under: nil) }
+        #expect(floors.accepts(Self.claim(before)))
+        _ = floors.raise(for: "4", under: nil)
+        #expect(!floors.accepts(Self.claim(before)))
     }
 }

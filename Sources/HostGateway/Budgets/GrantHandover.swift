@@ -25,12 +25,14 @@ final class GrantHandover: Sendable {
     private let peers: Peers
     private let enclave: any EnclaveAccess
     private let audit: AuditWriter?
+    private let fence: LogFence?
     private let stops = Atomic(false)
 
-    init(peers: Peers, enclave: any EnclaveAccess, audit: AuditWriter?) {
+    init(peers: Peers, enclave: any EnclaveAccess, audit: AuditWriter?, fence: LogFence?) {
         self.peers = peers
         self.enclave = enclave
         self.audit = audit
+        self.fence = fence
     }
 
     /// Refuses a grant that this instance could not spend.
@@ -121,6 +123,7 @@ final class GrantHandover: Sendable {
                     let handover = try? await enclave.perform(.give, challenge, requestIdentifier: Self.identifier)
                 else { continue }
                 // A signer that the peer refuses from now on must find this enclave's last signatures in its log.
+                await fence?.awaitAdmittedRequests()
                 try? await audit?.written(nil, on: peers.eventLoopGroup.any()).get()
                 await deliver(handover, to: peer)
                 return true

@@ -27,10 +27,12 @@ struct CarriedBody: Sendable {
 
     /// The call of the enclave with a request that has this body.
     func call(
-        _ request: Payload, within timeout: TimeAmount,
+        _ request: Payload, within timeout: TimeAmount, outlivesClient: Bool,
         _ answer: @escaping @Sendable (Result<EnclaveAnswer, any Error>) throws -> Answer
     ) -> Step {
-        .call(EnclaveCall(request, secrets: isLarge ? [] : [RedactedText(bytes)], timeout: timeout, answer: answer))
+        var call = EnclaveCall(request, secrets: isLarge ? [] : [RedactedText(bytes)], timeout: timeout, answer: answer)
+        call.outlivesClient = outlivesClient
+        return .call(call)
     }
 
     /// What the client gets for an error of that call.

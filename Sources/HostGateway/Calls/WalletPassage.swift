@@ -35,6 +35,8 @@ final class WalletServices: Sendable {
 ///
 /// The caller's signature covers all requests of a batch, so they stay together on that way.
 struct WalletPassage: Sendable {
+    typealias RoundHandler = @Sendable (Result<Round, any Error>) throws -> Answer
+
     let services: WalletServices
     let kind: WalletCallKind
     let received: Received
@@ -57,8 +59,7 @@ struct WalletPassage: Sendable {
     ///
     /// - Parameter repeats: as for ``ask(repeats:_:)``.
     func step(repeats: [BatchRequest.Repeat]? = nil) throws -> Step {
-        if let claim, let fence = services.fence, !fence.admits(claim) { return .after(fence.refusal) }
-        return try ask(repeats: repeats) { round in
+        try ask(repeats: repeats) { round in
             switch try round.get() {
             case .judged(var results):
                 results.parts = results.parts.map { release($0, entry: nil) }
@@ -82,19 +83,37 @@ struct WalletPassage: Sendable {
         return Step { try passage.step() }
     }
 
+    /// The only way to the enclave. A request with a claim takes its turn at the fence each time.
+    ///
     /// - Parameter repeats: if set, only these requests are judged, and only approvals can permit them.
-    func ask(
-        repeats: [BatchRequest.Repeat]?, _ answer: @escaping @Sendable (Result<Round, any Error>) throws -> Answer
-    ) throws -> Step {
-        let body = try CarriedBody(received.body, of: kind.declaration, beside: repeats?.map(\.approvals) ?? [])
-        let request = kind.request(body, received.context, repeats: repeats, seeksGrant: missing == nil)
-        return body.call(request, within: services.timeout) { [kind] outcome in
-            try answer(Result { try kind.round(in: outcome.get(), isRepeat: repeats != nil) }.mapError(body.explained))
+    func ask(repeats: [BatchRequest.Repeat]?, _ answer: @escaping RoundHandler) throws -> Step {
+        guard let claim, let fence = services.fence else { return try call(repeats: repeats, in: nil, answer) }
+        switch fence.admit(claim) {
+        case .admitted(let turn): return try call(repeats: repeats, in: turn, answer)
+        case .unread: return .after(fence.refusal)
+        case .waits(let key):
+            return .after {
+                await fence.awaitEnd(ofTurn: key)
+                return Step { try ask(repeats: repeats, answer) }
+            }
         }
     }
 
-    /// Withholds a signature for a rejected payment ID, and one that another journal's has overtaken. Otherwise, it
-    /// tells the inbox and the webhook what has become of the request.
+    private func call(
+        repeats: [BatchRequest.Repeat]?, in turn: LogFence.Turn?, _ answer: @escaping RoundHandler
+    ) throws -> Step {
+        let body = try CarriedBody(received.body, of: kind.declaration, beside: repeats?.map(\.approvals) ?? [])
+        let request = kind.request(body, received.context, repeats: repeats, seeksGrant: missing == nil)
+        // The enclave may still sign after the client has left, so the next request must wait until it has responded.
+        return body.call(request, within: services.timeout, outlivesClient: turn != nil) { [kind] outcome in
+            let round = Result { try kind.round(in: outcome.get(), isRepeat: repeats != nil) }
+            defer { turn?.end(isUnanswered: round.isUnanswered) }
+            return try answer(round.mapError(body.explained))
+        }
+    }
+
+    /// Withholds a signature for a rejected payment ID. Otherwise, it tells the fence, the inbox and the webhook what
+    /// has become of the request.
     ///
     /// - Parameter entry: the one in the inbox whose approvals it had.
     func release(_ part: CallResults.Part, entry: [UInt8]?) -> CallResults.Part {
@@ -108,14 +127,9 @@ struct WalletPassage: Sendable {
                 refusal.hint = "to request approval again, change the note and set require_approvals"
                 return .refused(refusal)
             }
-            var result = result
-            if result.paymentID != nil, let fence = services.fence {
-                guard let position = fence.release(result, under: claim) else { return .refused(.overtaken(decision)) }
-                if claim != nil { result = result.adding(position: position) }
-            }
             let signed = services.inbox.noteSignature(result, decision, used: entry)
             if let signed { services.inbox.notices?.announce(.signed, signed) }
-            return .answered(result)
+            return .answered(services.fence?.record(signature: result, under: claim) ?? result)
         case .refused(let refusal):
             if let short = refusal.budget { services.webhook?.note(short) }
         case .waits:
@@ -183,13 +197,10 @@ extension Step {
     static func refusing(_ error: any Error) -> Step { .outcome(.failure(error)) }
 }
 
-extension Refusal {
-    /// It has no position. The signer's repeat gets one, after this entry has reached the disk.
-    fileprivate static func overtaken(_ decision: Decision) -> Refusal {
-        var refusal = Refusal(
-            RequestError(.logUnread, message: "Another signer has just signed for this address.", hint: "try again"))
-        refusal.decision = decision
-        return refusal
+extension Result<Round, any Error> {
+    /// Whether the enclave may have signed without responding.
+    fileprivate var isUnanswered: Bool {
+        if case .failure(let error) = self { error is EnclaveCallError } else { false }
     }
 }
 

@@ -15,6 +15,8 @@ struct EnclaveCall: Sendable {
     let timeout: TimeAmount
     /// Turns the outcome into an answer, or throws an error that becomes a refusal.
     let answer: @Sendable (Outcome) throws -> Answer
+    /// If set, a call that has started is never abandoned, and ``answer`` gets its outcome even without a client.
+    var outlivesClient = false
 
     init(
         _ request: Payload,

@@ -8,7 +8,6 @@ extension GatewayParts {
     /// Every route of the gateway is in one of these groups, and each group is a file of this folder.
     var routeGroups: [any RouteGroup] {
         let (timeout, network) = (enclave.timeout, networkRoutes)
-        let fence = audit.map { LogFence(gateway: identifier, audit: $0, loops: eventLoopGroup) }
         let wallets = WalletServices(
             timeout: timeout, holder: holder, restartGate: restartGate, inbox: inbox, webhook: webhook, fence: fence)
         let fleet = FleetRuns(enclave: enclave, peers: peers, freeze: freeze)

@@ -294,15 +294,18 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     private func start(_ context: ChannelHandlerContext, _ call: EnclaveCall, for exchange: Exchange) {
-        let answer = call.answer
+        let (answer, outlivesClient) = (call.answer, call.outlivesClient)
         let ongoing = gateway.enclave.start(call, on: context.eventLoop, requestIdentifier: exchange.identifiers) {
             outcome in
-            guard self.exchange === exchange else { return }
+            guard self.exchange === exchange else {
+                if outlivesClient { _ = try? answer(outcome) }
+                return
+            }
             exchange.call = nil
             self.finishWhenEntered(context, Result { try answer(outcome) }, for: exchange)
         }
         // The call may already be finished.
-        if self.exchange === exchange { exchange.call = ongoing }
+        if self.exchange === exchange, !outlivesClient { exchange.call = ongoing }
     }
 
     /// No answer leaves before its entry in the audit log is on the disk.

@@ -9,7 +9,8 @@ import TextFormats
 // Why an ID is mined at most once, whatever happens to its journal. `Models/journals.pml` is a model of this argument.
 //
 // 1. No signature leaves a gateway before its entry is in the audit log.
-// 2. A gateway releases a signature with an ID only for a position that covers the address's last one (`LogFloors`).
+// 2. A gateway admits one request for an address at a time, and only with a position that covers the address's last
+//    signature with an ID (`LogFloors`).
 // 3. An engine gets a position in two ways: with its own signature, or from a refusal. It uses the second kind only
 //    after a reading that began after that refusal, and whose entries it has imported as attempts.
 //

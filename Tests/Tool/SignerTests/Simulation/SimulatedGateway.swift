@@ -79,7 +79,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
     }
 
     func admits(_ request: SignatureOrder<Family>) -> Bool {
-        !checksPositions || claim(in: request).map(floors.admits) ?? true
+        !checksPositions || claim(in: request).map(floors.accepts) ?? true
     }
 
     func hasSigned(_ id: String) -> Bool { log.contains { $0.id == id } }
@@ -177,7 +177,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
         }
         let count = log.count
         let result = sign(request, orders: orders, at: now)
-        if log.count > count, request.id != nil { _ = floors.release(by: "payer", under: claim(in: request)) }
+        if log.count > count, request.id != nil { _ = floors.raise(for: "payer", under: claim(in: request)) }
         return .signed(
             result, rejections: rejections(for: request), position: (try? result.get()).map { _ in floors.position })
     }
