@@ -4,13 +4,16 @@
 
 import concurrent.futures
 import contextlib
+import json
 import random
 import shutil
 import sqlite3
+import threading
 
 import pytest
 from chain_payer import TRX
 from evm import ETHER
+from instances import PATIENCE
 from payer import SUBJECTS
 from run_length import run_length
 from solana_cluster import SOL
@@ -182,6 +185,42 @@ def test_a_paid_id_is_not_paid_again_after_a_slip(payer, folder, slip):
         invoices.settle(payer.signer, rows)
     assert [invoices.times_paid(*row) for row in rows] == [1] * 3 and len(payer.gateway.signed) == signatures
     assert (payer.restorations(), payer.metric("second_journal")) == ((0, 1) if slip == "second journal" else (1, 0))
+
+
+def release_together(gateway):
+    """The first two requests for a signature that have a position reach the gateway together."""
+    answer, barrier, places = gateway.answer, threading.Barrier(2, timeout=PATIENCE), threading.Semaphore(2)
+
+    def hold(method, path, headers, body):
+        if path == "/sign" and json.loads(body).get("dry_run"):
+            del headers["Renclave-Position"]  # or one journal would be refused before it requests a signature
+        elif len(headers.get("Renclave-Position", "").split()) > 2 and places.acquire(blocking=False):
+            barrier.wait()
+        return answer(method, path, headers, body)
+
+    gateway.answer = hold
+    return barrier
+
+
+@pytest.mark.parametrize("name", CHAINS)
+def test_two_ids_with_equal_transfers_in_two_journals_are_both_paid(payer, folder, name):
+    payer.start().stop()
+    invoices = Invoices(payer)
+    signers = [Machine(payer, folder / each).signer for each in ("one", "two")]
+    order = invoices.order(name, 0)
+    orders = [order | {"id": f"{each} {order['id']}"} for each in "ab"]
+    barrier = release_together(payer.gateway)
+
+    def pay(signer, order):
+        return signer.ask("payments", order)[1]
+
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        list(pool.map(pay, signers, orders))
+    with invoices.mining():
+        payer.until("both are final", lambda: all(each.get("final") for each in map(pay, signers, orders)))
+    paid = [*map(pay, signers, orders)]
+    assert [each["state"] for each in paid] == ["mined"] * 2 and len({each["transaction_id"] for each in paid}) == 2
+    assert invoices.times_paid(name, 0) == 2 and not barrier.broken
 
 
 def test_a_command_beside_a_running_signer_pays_nothing_twice(payer, folder):

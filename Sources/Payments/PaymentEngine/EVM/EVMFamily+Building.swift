@@ -32,6 +32,8 @@ extension EVMFamily {
         }
     }
 
+    package static func id(ofUnsigned transaction: EVMTransaction) -> TransactionID? { nil }
+
     // MARK: The nonce
 
     /// - Returns: nil if an earlier attempt without an id has a nonce that may never be reached.
@@ -92,7 +94,8 @@ extension EVMFamily {
     private func payment(
         _ order: Order<Self>, after earlier: Payment<Self>?, at nonce: Slot, _ quote: EVMQuote, _ book: Book<Self>
     ) throws(SignerError) -> Draft<Self> {
-        var unsigned = priced(order.transfer, at: nonce, quote, book)
+        let offset = book.offset(for: order, after: earlier, in: nonce)
+        var unsigned = priced(order.transfer, at: nonce, offset: offset, quote, book)
         if order.continues, sentTransactions(in: nonce, book).isEmpty {
             let shown = earlier?.keepsFeeLimit == true ? earlier?.maxFee.flatMap(FeeCap.init) : nil
             let bounds = FeeBounds(ofRule: quote.feeLimitOfRule, own: (settings.maxFee ?? shown)?.wei)
@@ -115,10 +118,16 @@ extension EVMFamily {
             maxFee: approvedFee(for: transaction, of: order, after: earlier))
     }
 
+    /// - Parameter offset: added to the gas or the price that the client has left open, only to change the bytes.
     private func priced(
-        _ transfer: EVMTransfer, at nonce: Slot, _ quote: EVMQuote, _ book: Book<Self>
+        _ transfer: EVMTransfer, at nonce: Slot, offset: UInt64 = 0, _ quote: EVMQuote, _ book: Book<Self>
     ) -> EthereumTransaction {
-        let transaction = transfer.transaction(nonce: nonce, estimate: quote.gasEstimate, market: quote.reading.market)
+        var transaction = transfer.transaction(nonce: nonce, estimate: quote.gasEstimate, market: quote.reading.market)
+        if offset > 0, !transfer.hasGas, transaction.gas + Amount(offset) <= Gas.most {
+            transaction.gas = transaction.gas + Amount(offset)
+        } else if offset > 0, !transfer.hasPrice {
+            transaction.price = transaction.price + Amount(offset)
+        }
         let rivals = sentTransactions(in: nonce, book)
         guard !transfer.hasPrice, !transfer.hasTip else { return transaction }
         guard !rivals.isEmpty else {

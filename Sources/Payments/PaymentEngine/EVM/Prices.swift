@@ -75,7 +75,7 @@ package enum Gas {
     /// For ether that goes to an account without code.
     package static let ofPlainTransfer = Amount(21_000)
     /// EIP-7825.
-    private static let most = Amount(1 << 24)
+    static let most = Amount(1 << 24)
     /// What a token transfer needed beyond its estimate before Amsterdam, if the recipient's balance dropped to zero.
     private static let forNewHolder = Amount(17_100)
 

@@ -9,7 +9,8 @@
 //    slot holds the bytes of one transaction, which the chain executes at most once.
 // 3. `addAttempt` accepts an attempt only if every earlier one is in the same slot, or is dead.
 // 4. An attempt is dead only if finalized blocks prove that it can never be mined. A refusal by the gateway, a timeout
-//    and a node that doesn't know the transaction are no such proof.
+//    and a node that doesn't know the transaction are no such proof. An attempt whose very bytes were signed for
+//    another ID becomes that ID's (`EqualTransfers.swift`).
 //
 // So all attempts that are mined, or still can be, share one slot, and at most one of them is executed.
 //

@@ -37,6 +37,8 @@ package protocol ChainFamily: ChainTypes {
 
     /// The slot, if the client has chosen it.
     static func slot(namedIn transfer: Transfer) -> Slot?
+    /// nil if the ID depends on the signature.
+    static func id(ofUnsigned transaction: Transaction) -> TransactionID?
     /// Whether it only cancels another transaction.
     func isCancellation(_ transfer: Transfer) -> Bool
     /// - Parameter goal: nil to ask only about the account.

@@ -46,8 +46,7 @@ extension Engine {
         guard !standing.wantsReading, let active = jobs.first else { return }
         job.discardDraft()
         guard case .readingLog(let signing, let start) = active.stage else { return }
-        // Later, its fee, its expiry and its screening may be out of date.
-        let isUnchanged = active.importCount == importCount && !now.hasReached(start.adding(.seconds(2)))
+        let isUnchanged = isUpToDate(active, afterReadingSince: start)
         continueJob { engine throws(SignerError) in
             if hasPosition, isUnchanged, let payment = engine.book[signing.key] {
                 return try engine.requestSignature(signing, of: payment)
@@ -56,6 +55,13 @@ extension Engine {
             guard hasPosition else { throw .unreadableLog(report.failure ?? "") }
             engine.job.startOver()
         }
+    }
+
+    private func isUpToDate(_ job: Job<Family>, afterReadingSince start: Moment) -> Bool {
+        // A reading for another address can have imported something before the refusal arrived.
+        let hasNews = (job.importCountOfDraft ?? job.importCount) != importCount
+        // Later, its fee, its expiry and its screening may be out of date.
+        return !hasNews && !now.hasReached(start.adding(.seconds(2)))
     }
 
     mutating func take(_ report: LogReport) {

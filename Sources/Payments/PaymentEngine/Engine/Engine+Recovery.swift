@@ -50,6 +50,7 @@ extension Engine {
         guard !payments.isEmpty || !loggedSlots.isEmpty else { return }
         importCount += 1
         foreignSlots = foreignSlots.filter { [now] in !now.hasReached($0.value.until) }
+        dropRequests(forBytesOf: payments)
         // A transaction without an ID matters only if it can take a payment's slot.
         for recovered in payments {
             if recovered.id != nil || recovered.attempts.contains(where: { !book.payments(in: $0.slot).isEmpty }) {

@@ -113,6 +113,8 @@ struct Job<Family: ChainFamily>: Sendable {
     var readingCount = 0
     /// The engine's count of imports when the job's last reading began.
     var importCount: Int?
+    /// The same when its payment's transaction was built.
+    var importCountOfDraft: Int?
     var screening: (verdict: ScreeningVerdict, time: Moment)?
 
     init(number: Int, task: Task, call: CallID?, hint: InboxHint?) {

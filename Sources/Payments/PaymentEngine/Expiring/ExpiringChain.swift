@@ -29,6 +29,9 @@ package protocol ExpiringChain: ChainTypes {
     /// The last mark at which it can be mined.
     static func expiry(of transaction: Transaction) -> Int64
 
+    /// nil if the ID depends on the signature. Then the bytes must depend on the payment's ID.
+    static func id(ofUnsigned transaction: Transaction) -> TransactionID?
+
     /// The fee up to which approvals must hold, in the smallest unit. It covers the payment's later attempts too.
     static func approvedFee(for transaction: Transaction) -> Amount
 

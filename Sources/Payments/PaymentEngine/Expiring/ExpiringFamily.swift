@@ -57,6 +57,8 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
 
     package static func slot(namedIn transfer: Transfer) -> Slot? { nil }
 
+    package static func id(ofUnsigned transaction: Transaction) -> TransactionID? { Chain.id(ofUnsigned: transaction) }
+
     package func isCancellation(_ transfer: Transfer) -> Bool { false }
 
     // MARK: Building an attempt
@@ -103,6 +105,10 @@ package struct ExpiringFamily<Chain: ExpiringChain>: ChainFamily {
                 The node is lagging, so a new transaction would expire immediately. Wait for the node to sync, or use \
                 another node.
                 """)
+        }
+        // Another journal's clock can have given an equal payment these bytes. The next slot has other ones.
+        if offers.contains(where: { Chain.id(ofUnsigned: $0).map(book.hasForeignTransaction) == true }) {
+            return try build(goal, from: quote, in: book, at: now)
         }
         var built = draft(transaction, in: slot, after: earlier)
         built.fallbacks = Array(offers.dropFirst())

@@ -65,6 +65,8 @@ package struct SolanaChain: ExpiringChain {
     /// A blockhash is still accepted in the block after its last valid height.
     package static func expiry(of transaction: SolanaTransaction) -> Int64 { transaction.lastValidHeight + 1 }
 
+    package static func id(ofUnsigned transaction: SolanaTransaction) -> TransactionID? { nil }
+
     package static func approvedFee(for transaction: SolanaTransaction) -> Amount {
         Amount(fee(for: transaction.transfer, price: highestPrice, withRent: true))
     }

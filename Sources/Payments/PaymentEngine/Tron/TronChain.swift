@@ -55,6 +55,8 @@ package struct TronChain: ExpiringChain {
 
     package static func expiry(of transaction: TronTransaction) -> Int64 { transaction.expiration }
 
+    package static func id(ofUnsigned transaction: TronTransaction) -> TransactionID? { transaction.id }
+
     /// A token's energy can rise while a payment waits.
     package static func approvedFee(for transaction: TronTransaction) -> Amount {
         Amount(transaction.feeLimit).times(2, plus: mostOtherFees)

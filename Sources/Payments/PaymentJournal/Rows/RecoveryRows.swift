@@ -56,7 +56,8 @@ extension Records {
         var plan = RecoveryPlan<Chain>()
         var places: [String: Int] = [:]
         var withoutID: [RecoveredPayment<Chain>] = []
-        // Two equal payments can get the same bytes. These count for the last id that they were signed for.
+        // Equal bytes count for the last ID that they were signed for. A journal signs them again if it never got
+        // the first signature, and logs of earlier releases have signatures that the gateway withheld.
         var owners: [TransactionID: String] = [:]
         for signature in signatures { owners[signature.transaction] = signature.id ?? owners[signature.transaction] }
         var taken: Set<TransactionID> = []

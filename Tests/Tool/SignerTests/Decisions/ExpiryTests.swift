@@ -105,7 +105,7 @@ struct ExpiryTests {
 }
 
 /// On Solana or Tron, whose blocks come as time passes. The amount 3 is a token's, and 1 is the coin's.
-private final class ExpiringSigner<World: SimulatedWorld>: ScriptedSigner<World> {
+final class ExpiringSigner<World: SimulatedWorld>: ScriptedSigner<World> {
     private let pace: BlockPace
     /// It reaches the last block that can hold it, without a node.
     private var latecomer: ChainTransaction?

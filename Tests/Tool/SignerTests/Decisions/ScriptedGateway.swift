@@ -20,6 +20,8 @@ final class ScriptedGateway<World: SimulatedWorld> {
     var objections: [UInt64: SignerError] = [:]
     /// If set, it has each transaction signed, and responds with this instead.
     var lie: SignerError?
+    /// The response to the next request for a signature only.
+    var nextRefusal: SignerError?
     var withdraws = true
     /// The requests for a signature, without dry runs.
     private(set) var requests: [SignatureOrder<Family>] = []
@@ -64,7 +66,9 @@ final class ScriptedGateway<World: SimulatedWorld> {
 
     func sign(_ order: SignatureOrder<Family>, at now: Moment) -> Event<Family> {
         requests.append(order)
-        if let error = failure(of: order) ?? objection(to: order) { return .signed(.failure(error)) }
+        if let error = nextRefusal.take() ?? failure(of: order) ?? objection(to: order) {
+            return .signed(.failure(error))
+        }
         let response = honest.answer(to: order, orders: [:], at: now)
         guard case .signed(.success(let bytes), _, _) = response, let transaction = chain.signed[bytes.id] else {
             return response

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Intent
+import Testing
+import TextFormats
+
+@testable import PaymentEngine
+@testable import SignerAPI
+
+extension ScriptedSigner {
+    /// Imports a transaction that another journal has had signed for the ID "theirs", which pays 1.
+    fileprivate func importForeign(_ id: TransactionID, nonce: Slot? = nil) throws {
+        let (transfer, effect) = World.transfer(of: 1)
+        let attempt = Attempt<World.Family>(
+            slot: nonce ?? 0, transaction: nil, isCancellation: false, signature: .logged(id),
+            lifetime: nonce == nil ? .expires(requested: now) : .untilSlotIsUsed)
+        let payment = RecoveredPayment<World.Family>(
+            id: "theirs", note: nil, effect: effect, transfer: transfer, summary: PaymentSummary(), created: now,
+            attempts: [attempt])
+        try deliver(.request(0, .recover([payment], loggedSlots: nonce.map { [$0] } ?? [])))
+    }
+
+    /// Stops once the gateway has a request, and before the engine has the response.
+    fileprivate func beginOrder(_ id: String, until isLast: (EngineAction<World.Family>) -> Bool) async throws {
+        let (transfer, effect) = World.transfer(of: 1)
+        _ = try begin(
+            Order<World.Family>(
+                id: id, note: nil, transfer: transfer, effect: effect, summary: PaymentSummary(), continues: true))
+        let hasStopped = try await run(until: isLast)
+        try #require(hasStopped)
+    }
+}
+
+@Suite("A payment beside a second journal")
+struct SecondJournalTests {
+    private static let unread = SignerError.ofGateway(409, "log_unread", #","position":"7-1""#)
+
+    @Test("in the nonce of an equal payment that was never broadcast, it gets other bytes")
+    func equalNonce() async throws {
+        let (other, signer) = (try await EVMSigner(), try await EVMSigner())
+        let theirs = try #require(try await other.order("theirs").transactionID)
+        try signer.importForeign(theirs, nonce: 0)
+        try await signer.order("ours")
+        let ours = try await signer.wait(until: "ours", is: .sent)
+        #expect(try signer.lastRequested().nonce == other.lastRequested().nonce && ours.transactionID != theirs)
+    }
+
+    @Test("on Tron, it gives up a refused request whose bytes were signed for another ID")
+    func equalRequest() async throws {
+        let signer = try await ExpiringSigner<SimulatedTron>()
+        signer.gateway.nextRefusal = Self.unread
+        try await signer.beginOrder("ours") { if case .sign = $0 { true } else { false } }
+        let theirs = try #require(signer.gateway.requests.last).transaction.id
+        try signer.importForeign(theirs)
+        try await signer.run()
+        let ours = try signer.payment("ours")
+        #expect(ours.state == .sent && ours.transactionID != theirs)
+    }
+}
