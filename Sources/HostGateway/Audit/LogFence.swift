@@ -44,6 +44,7 @@ final class LogFence: Sendable {
     }
 
     private static let address = Fields([WalletCalls.answer.address.optional])
+    private static let decision = Fields([WalletCalls.answer.decision])
     private static let unread = RequestError(
         .logUnread, message: "The audit log may have signatures from this address that the signer hasn't read.",
         hint: "read every log to its end, and then send the position from this response")
@@ -99,6 +100,13 @@ final class LogFence: Sendable {
         let named = try? JSONBody(answer: result.answer, Self.address)[WalletCalls.answer.address.optional]
         let position = state.withLock { $0.floors.raise(for: named ?? claim?.address ?? "", under: claim) }
         return position.map { result.adding(position: $0) } ?? result
+    }
+
+    /// A dry run that would be signed counts like its signature. So of two journals that ask at once, the second is
+    /// refused before it has stored an attempt, and the first has the time of that one's reading to get its signature.
+    func record(dryRun result: WalletResult, under claim: LogClaim) -> WalletResult {
+        let decision = try? JSONBody(answer: result.answer, Self.decision)[WalletCalls.answer.decision]
+        return decision == "sign" ? record(signature: result, under: claim) : result
     }
 
     /// Call it before the enclave gets a grant.

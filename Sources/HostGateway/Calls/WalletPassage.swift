@@ -119,7 +119,10 @@ struct WalletPassage: Sendable {
     func release(_ part: CallResults.Part, entry: [UInt8]?) -> CallResults.Part {
         switch part {
         case .answered(let result):
-            guard let decision = result.decision, decision.operation != nil else { break }
+            guard let decision = result.decision, decision.operation != nil else {
+                guard let claim, let fence = services.fence else { break }
+                return .answered(fence.record(dryRun: result, under: claim))
+            }
             if let payment = result.callersPayment, let rejected = services.inbox.own.release(decision, of: payment),
                 let rejection = rejected.rejection
             {

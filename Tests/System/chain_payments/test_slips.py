@@ -223,6 +223,17 @@ def test_two_ids_with_equal_transfers_in_two_journals_are_both_paid(payer, folde
     assert invoices.times_paid(name, 0) == 2 and not barrier.broken
 
 
+def test_rows_of_two_journals_take_turns_without_waiting_for_a_block(payer, folder):
+    payer.start().stop()
+    invoices = Invoices(payer)
+    signers = [Machine(payer, folder / each).signer for each in ("one", "two")]
+    for number, signer in enumerate(signers * 2):
+        order = invoices.order("evm", number)
+        payer.until(f"row {number} is sent", lambda signer=signer, order=order: (
+            signer.ask("payments", order)[1].get("state") == "sent"))
+    assert len(payer.gateway.signed) == 4
+
+
 def test_a_command_beside_a_running_signer_pays_nothing_twice(payer, folder):
     invoices = Invoices(payer.start())
     order = invoices.order("solana", 0)

@@ -133,11 +133,11 @@ def test_a_payment_that_waits_polls_with_dry_runs_and_asks_for_a_signature_only_
         return runs.count(False), runs.count(True)
 
     request = payer.start().order("polled invoice", "2 ETH")["request"]
-    payer.until("it has polled twice", lambda: real_and_dry()[1] >= 4)
+    payer.until("it has polled twice", lambda: real_and_dry()[1] >= 5)  # the first is refused until the log is read
     assert real_and_dry()[0] == 0
     office.approve(request)
     assert mine_all(payer, 1) == [LARGE]
-    assert real_and_dry()[0] == 2, "a signer's first request is refused until it has read the audit log"
+    assert real_and_dry()[0] == 1
 
 
 def test_a_dry_run_names_the_request_that_waits_and_its_progress(own_payer):

@@ -72,6 +72,10 @@ extension Engine {
     private mutating func draftChecked(
         _ result: Result<DryRun, SignerError>, _ draft: Draft<Family>, _ variant: OrderVariant
     ) throws(SignerError) {
+        // A refused request for a signature would bind the payment to a slot that the other journal is about to take.
+        if case .failure(let error) = result, error.reason == Reason.logUnread.rawValue {
+            return try readLog(before: nil, offering: error.refusal?.position)
+        }
         switch try outcome(of: result, for: job.key) {
         case .outdated: job.proceedToDryRun(of: draft)
         case .cleared(let route): job.clear(draft, route)

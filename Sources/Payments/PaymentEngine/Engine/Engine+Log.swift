@@ -15,6 +15,11 @@ extension Engine {
         if let obstacle = standing.obstacle { throw obstacle }
     }
 
+    /// nil if the gateway isn't told.
+    func positions(for payment: Payment<Family>) -> [String]? {
+        settings.namesPosition && payment.id != nil ? standing.positions : nil
+    }
+
     // MARK: Readings
 
     /// For a nonce that the journal doesn't know. The job then repeats its step.
@@ -28,7 +33,8 @@ extension Engine {
         return true
     }
 
-    mutating func readLog(before signing: Job<Family>.Signing, offering position: String?) throws(SignerError) {
+    /// - Parameter signing: nil if the gateway has refused a dry run.
+    mutating func readLog(before signing: Job<Family>.Signing?, offering position: String?) throws(SignerError) {
         guard job.readingCount < Self.mostReadingsOfJob else { throw .overtaken }
         job.awaitLog(before: signing, at: now)
         noteReading(offering: position)
@@ -45,6 +51,13 @@ extension Engine {
         take(report)
         guard !standing.wantsReading, let active = jobs.first else { return }
         job.discardDraft()
+        if case .readingLogForDraft(let start) = active.stage {
+            let isUnchanged = isUpToDate(active, afterReadingSince: start)
+            return continueJob { engine throws(SignerError) in
+                guard hasPosition else { throw .unreadableLog(report.failure ?? "") }
+                if isUnchanged { engine.job.proceedToQuote(with: nil) } else { engine.job.startOver() }
+            }
+        }
         guard case .readingLog(let signing, let start) = active.stage else { return }
         let isUnchanged = isUpToDate(active, afterReadingSince: start)
         continueJob { engine throws(SignerError) in

@@ -82,7 +82,8 @@ extension Engine {
         case .build(let quote, let clearance): try build(order, retry, from: quote, clearance)
         case .dryRun(let draft):
             let payment = (earlier ?? blankPayment(for: order)).accepting(order.terms)
-            let request = payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)
+            var request = payment.order(for: draft.transaction, in: draft.slot, maxFee: draft.maxFee)
+            request.positions = positions(for: payment)
             dryRun(request, asking: .draft(draft, order.variant))
         case .askPeople(let draft):
             let (signing, payment) = try beginRequest(for: draft, of: order)

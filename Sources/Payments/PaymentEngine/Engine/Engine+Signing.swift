@@ -22,7 +22,7 @@ extension Engine {
         job.awaitSignature(signing)
         var order = payment.order(
             for: draft.transaction, in: draft.slot, maxFee: draft.maxFee, isCancellation: draft.isCancellation)
-        if settings.namesPosition, payment.id != nil { order.positions = standing.positions }
+        order.positions = positions(for: payment)
         perform(.sign(order))
     }
 

@@ -157,7 +157,9 @@ package struct Engine<Family: ChainFamily>: Sendable {
             guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
             jobs[place].receive(quote, at: now)
         case .screened(let number, let verdict): screeningEnded(ofJob: number, with: verdict)
-        case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
+        case .dryRunEnded(let result):
+            if case .success(let run) = result, let position = run.position { standing.advance(to: position) }
+            continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
         case .logRead(let report): readingEnded(with: report)
         case .signed(let result, let news, let position):
             if let position { standing.advance(to: position) }

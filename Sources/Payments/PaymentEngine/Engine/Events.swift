@@ -154,6 +154,8 @@ package struct DryRun: Sendable {
     /// Set if nothing else keeps a rule from permitting it.
     var passingCondition: PassingCondition?
     var listRejection: ListRejection?
+    /// For the request that follows, if the dry run has named a position.
+    package var position: String?
 
     package init(
         verdict: Verdict, requests: [PaymentRequest]? = nil, rule: String? = nil, status: ApprovalStatus? = nil,

@@ -27,6 +27,8 @@ struct Job<Family: ChainFamily>: Sendable {
         case signing(Signing)
         /// The gateway has refused the request until the audit log is read.
         case readingLog(Signing, since: Moment)
+        /// The same for the dry run of a new transaction, which has left no attempt.
+        case readingLogForDraft(since: Moment)
         case broadcasting(Signing, SignedBytes)
     }
 
@@ -148,7 +150,7 @@ struct Job<Family: ChainFamily>: Sendable {
             .signing(let signing),
             .readingLog(let signing, _), .broadcasting(let signing, _):
             signing.draft
-        case .ready, .detectingDrops, .quoting, .dryRun(.outage), .dryRun(.lastRequest): nil
+        case .ready, .detectingDrops, .quoting, .dryRun(.outage), .dryRun(.lastRequest), .readingLogForDraft: nil
         }
     }
 
@@ -217,7 +219,10 @@ extension Job {
 
     mutating func awaitSignature(_ signing: Signing) { stage = .signing(signing) }
 
-    mutating func awaitLog(before signing: Signing, at now: Moment) { stage = .readingLog(signing, since: now) }
+    /// - Parameter signing: nil after a dry run.
+    mutating func awaitLog(before signing: Signing?, at now: Moment) {
+        stage = signing.map { .readingLog($0, since: now) } ?? .readingLogForDraft(since: now)
+    }
 
     mutating func awaitBroadcast(of signed: SignedBytes, _ signing: Signing) { stage = .broadcasting(signing, signed) }
 

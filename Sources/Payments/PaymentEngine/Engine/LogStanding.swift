@@ -11,8 +11,8 @@ import TextFormats
 // 1. No signature leaves a gateway before its entry is in the audit log.
 // 2. A gateway admits one request for an address at a time, and only with a position that covers the address's last
 //    signature with an ID (`LogFloors`).
-// 3. An engine gets a position in two ways: with its own signature, or from a refusal. It uses the second kind only
-//    after a reading that began after that refusal, and whose entries it has imported as attempts.
+// 3. An engine gets a position in two ways: with its own admitted request, or from a refusal. It uses the second kind
+//    only after a reading that began after that refusal, and whose entries it has imported as attempts.
 //
 // So whenever an engine gets a signature, its journal has every earlier attempt of the address, and `AtMostOnce.swift`
 // applies as if the journal had never been lost.
@@ -136,7 +136,7 @@ struct LogStanding: Sendable {
         return wasRestored && obstacle == nil
     }
 
-    /// Takes the position that has come with a signature.
+    /// Takes the position that has come with a signature or a dry run.
     mutating func advance(to position: String) {
         // A position is `GATEWAY-NUMBER`.
         let gateway = position.prefix { $0 != "-" } + "-"

@@ -165,7 +165,9 @@ extension ChainService {
             return .screened(job: job, verdict ?? .later(failure: nil))
         case .dryRun(let order):
             let run = await result {
-                try await request(order) { try await context.client.dryRun($0, by: payer, labels: $1) }
+                try await request(order) {
+                    try await context.client.dryRun($0, by: payer, labels: $1, claim: order.claim(of: payer, on: chain))
+                }
             }
             return .dryRunEnded(run)
         case .sign(let order):
@@ -221,8 +223,7 @@ extension ChainService {
     private func sign(
         _ order: SignatureOrder<Family>, by payer: Payer, on chain: ChainName
     ) async throws -> Event<Family> {
-        let positions = order.positions?.filter { LogClaim.gateway(of: $0) != nil }
-        let claim = positions.map { LogClaim(chain: chain.id, address: "\(payer.address)", positions: $0) }
+        let claim = order.claim(of: payer, on: chain)
         let (signature, rejections, position) = try await request(order) {
             try await context.client.signature(of: $0, by: payer, labels: $1, claim: claim)
         }

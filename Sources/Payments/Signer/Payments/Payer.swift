@@ -79,6 +79,11 @@ extension SignatureOrder {
             identifier: id, note: note, flexible: flexible, toWallet: toWallet, requiresApprovals: requiresApprovals,
             opensRequest: opensRequest, list: list)
     }
+
+    func claim(of payer: Payer, on chain: ChainName) -> LogClaim? {
+        guard let valid = positions?.filter({ LogClaim.gateway(of: $0) != nil }) else { return nil }
+        return LogClaim(chain: chain.id, address: "\(payer.address)", positions: valid)
+    }
 }
 
 extension WalletClient {
@@ -100,23 +105,27 @@ extension WalletClient {
     }
 
     /// Its result is only the gateway's word.
-    func dryRun(_ transaction: JSONNode, by payer: Payer, labels: SignatureLabels) async throws -> DryRun {
+    func dryRun(
+        _ transaction: JSONNode, by payer: Payer, labels: SignatureLabels, claim: LogClaim?
+    ) async throws -> DryRun {
         let request = payer.body {
             $0.write(WalletCalls.request.content(.transaction), transaction)
             $0.write(WalletCalls.request.dryRun, true)
             labels.write(to: &$0)
         }
-        let answer = try await granted(.sign, request)
+        let answer = try await granted(.sign, request, claim: claim)
         let cause = try answer[WaitingCause.field].map { try WaitingCause($0) }
         let unmet = try answer[WalletCalls.answer.condition].flatMap {
             PassingCondition(reason: Reason.notPermitted.rawValue, condition: $0)
         }
-        return try DryRun(
+        var run = try DryRun(
             verdict: Self.verdict(in: answer), requests: answer[PaymentRequest.list]?.map(PaymentRequest.init),
             rule: answer[WalletCalls.answer.rule],
             status: ApprovalStatus(cause: cause?.brief, progress: answer[WalletCalls.answer.progress]),
             passingCondition: cause?.passingCondition ?? unmet,
             listRejection: answer[ListRejection.field].map(ListRejection.init))
+        run.position = try answer[WalletCalls.answer.position]
+        return run
     }
 
     private static func verdict(in answer: Exchange) throws -> DryRun.Verdict {

@@ -58,4 +58,17 @@ struct SecondJournalTests {
         let ours = try signer.payment("ours")
         #expect(ours.state == .sent && ours.transactionID != theirs)
     }
+
+    @Test("a row whose dry run is refused until the log is read has no attempt, so any nonce is open to it")
+    func refusedDryRun() async throws {
+        let signer = try await EVMSigner()
+        signer.gateway.failure = Self.unread
+        try await signer.beginOrder("ours") { if case .dryRun = $0 { true } else { false } }
+        signer.gateway.failure = nil
+        try signer.importForeign([1], nonce: 0)
+        signer.rpc.reportedCount = { _ in 1 }
+        try await signer.run()
+        try await signer.wait(until: "ours", is: .sent)
+        #expect(signer.gateway.requests.map(\.slot) == [1] && signer.gateway.requests.last?.positions?.first == "7-1")
+    }
 }

@@ -82,6 +82,8 @@ final class SimulatedGateway<World: SimulatedWorld> {
         !checksPositions || claim(in: request).map(floors.accepts) ?? true
     }
 
+    private var unread: SignerError { Refusals.refusal(409, "log_unread", #","position":"\#(floors.position)""#) }
+
     func hasSigned(_ id: String) -> Bool { log.contains { $0.id == id } }
 
     func requests(for order: SignatureOrder<Family>) -> [PaymentRequest] {
@@ -152,6 +154,7 @@ final class SimulatedGateway<World: SimulatedWorld> {
     }
 
     func dryRun(_ order: SignatureOrder<Family>, at now: Moment) -> Result<DryRun, SignerError> {
+        guard admits(order) else { return .failure(unread) }
         callCount += 1
         var verdict = DryRun.Verdict.wouldSign
         if let error = objection(to: order, isDryRun: true, at: now) {
@@ -163,18 +166,19 @@ final class SimulatedGateway<World: SimulatedWorld> {
             verdict = needsApprovals ? .needsApprovals(entry: entry) : .refused(error)
         }
         let needsApprovals = if case .needsApprovals = verdict { true } else { false }
-        return .success(
-            DryRun(
-                verdict: verdict, requests: requests(for: order),
-                passingCondition: needsApprovals ? passingCondition(of: order) : nil,
-                listRejection: order.list.flatMap { people?.listRejections[$0] }))
+        var run = DryRun(
+            verdict: verdict, requests: requests(for: order),
+            passingCondition: needsApprovals ? passingCondition(of: order) : nil,
+            listRejection: order.list.flatMap { people?.listRejections[$0] })
+        if case .wouldSign = verdict, let claim = claim(in: order) {
+            run.position = floors.raise(for: "payer", under: claim)
+        }
+        return .success(run)
     }
 
     /// - Parameter orders: by their ids, for the audit log.
     func answer(to request: SignatureOrder<Family>, orders: [String: Order<Family>], at now: Moment) -> Event<Family> {
-        guard admits(request) else {
-            return .signed(.failure(Refusals.refusal(409, "log_unread", #","position":"\#(floors.position)""#)))
-        }
+        guard admits(request) else { return .signed(.failure(unread)) }
         let count = log.count
         let result = sign(request, orders: orders, at: now)
         if log.count > count, request.id != nil { _ = floors.raise(for: "payer", under: claim(in: request)) }
