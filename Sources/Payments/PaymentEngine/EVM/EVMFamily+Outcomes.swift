@@ -137,8 +137,10 @@ extension EVMFamily {
         var findings: [Finding] = []
         var found: Set<Slot> = []
         let earlierAbsences = absences
-        absences = absences.filter {
-            $0.key < view.count && (book.unmined.contains($0.key) || book.undecided.contains($0.key))
+        unjudged = survey.unjudged
+        absences = absences.filter { slot, _ in
+            let isOpen = book.unmined.contains(slot) || book.undecided.contains(slot)
+            return slot < view.count && isOpen && survey.unjudged[slot] == nil
         }
         for (lookup, receipt) in survey.lookups where book.mined[lookup.slot] == nil {
             let (slot, ids) = (lookup.slot, book.occupants(of: lookup.slot).compactMap(\.attempt.id))
@@ -216,6 +218,10 @@ extension EVMFamily {
 
     package func obstacle(before slot: Slot, in book: Book<Self>) -> String? {
         guard let count = lastSurvey?.count else { return nil }
+        if let cause = unjudged[slot] {
+            return "It has a receipt without a Transfer event, so the signer needs its whole block to tell whether it "
+                + "paid. Add a node that returns blocks with their transactions. \(cause.sentence)"
+        }
         if count > slot { return "Its nonce has been used, but the node has no receipt for it yet." }
         guard count < slot, count >= stored.minedCount, !book.isTaken(count) else { return nil }
         return "It is waiting behind nonce \(count), which wasn't sent from this journal. To replace that "

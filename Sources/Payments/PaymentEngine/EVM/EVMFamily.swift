@@ -50,6 +50,8 @@ package struct EVMFamily: ChainFamily {
     var hasUnknownInPool = false
     /// Since when the chain counts a nonce, although none of its transactions has a receipt.
     var absences: [Slot: Absence] = [:]
+    /// The last survey's ``EVMSurvey/unjudged``.
+    var unjudged: [Slot: SignerError] = [:]
     /// When to look again for the transactions of an unexplained nonce.
     var nextLookups: [Slot: (due: Moment, pause: Duration)] = [:]
     /// The last survey that was complete.

@@ -62,6 +62,9 @@ package struct EVMSurvey: Sendable {
     var blockTimes: [[UInt8]: Moment] = [:]
     /// For the nonces that the chain counts.
     package var lookups: [(lookup: EVMSurveyRequest.Lookup, receipt: Receipt?)] = []
+    /// The nonces of token payments without events whose blocks the node hasn't shown in full, and why. Unlike a
+    /// ``failure``, that doesn't stop the account's other transactions from being resent.
+    var unjudged: [Slot: SignerError] = [:]
     var isPartial = false
     /// What was found before it stays valid.
     package var failure: SignerError?
@@ -77,6 +80,11 @@ package struct EVMSurvey: Sendable {
         self.lookups = lookups
         self.isPartial = isPartial
         self.failure = failure
+    }
+
+    /// Whether another node may have what this one lacks.
+    package var needsAnotherNode: Bool {
+        failure != nil || !unjudged.isEmpty || lookups.contains { $0.receipt == nil }
     }
 
     /// The receipt with its block's time, if this survey has read that.
@@ -188,7 +196,10 @@ extension EVMNode {
                 // What events have proved still counts.
                 do { result = try await self.result(ofUnproven: mined, &evidence) } catch { failure = error }
             }
-            guard let result else { continue }
+            guard let result else {
+                survey.unjudged[lookup.slot] = evidence.unreadBlocks[mined.receipt.block]
+                continue
+            }
             let receipt = mined.receipt
             survey.lookups.append(
                 (

@@ -22,8 +22,8 @@ struct TokenEvidence: Sendable {
     private(set) var mined: [MinedTransaction]
     /// The blocks of which ``mined`` has all the sender's token transfers. Only their balances prove anything.
     private(set) var wholeBlocks: Set<Int64> = []
-    /// Those that the node hasn't shown in full.
-    var unreadBlocks: Set<Int64> = []
+    /// Those that the node hasn't shown in full, and why.
+    var unreadBlocks: [Int64: SignerError] = [:]
 
     init(sender: EthereumAddress, mined: [MinedTransaction]) {
         self.sender = sender
@@ -90,13 +90,15 @@ extension EVMNode {
         ofUnproven transaction: MinedTransaction, _ evidence: inout TokenEvidence
     ) async throws(SignerError) -> Receipt.Result? {
         let block = transaction.receipt.block
-        guard !evidence.unreadBlocks.contains(block) else { return nil }
+        guard evidence.unreadBlocks[block] == nil else { return nil }
         if !evidence.wholeBlocks.contains(block) {
-            guard let missing = try? await missingTransfers(beside: transaction, evidence) else {
-                evidence.unreadBlocks.insert(block)
+            do {
+                let missing = try await missingTransfers(beside: transaction, evidence)
+                evidence.complete(block: block, with: missing)
+            } catch {
+                evidence.unreadBlocks[block] = error
                 return nil
             }
-            evidence.complete(block: block, with: missing)
         }
         if let result = evidence.result(of: transaction) { return result }
         do {
@@ -108,20 +110,21 @@ extension EVMNode {
         }
     }
 
-    /// nil if the node lags, or a reorg has come between its responses.
+    /// - Throws: also if the node lags, or a reorg has come between its responses.
     private func missingTransfers(
         beside transaction: MinedTransaction, _ evidence: TokenEvidence
-    ) async throws(SignerError) -> [MinedTransaction]? {
+    ) async throws(SignerError) -> [MinedTransaction] {
         let own = transaction.receipt
+        let lag = SignerError(.nodeUnavailable, "The node doesn't have all of that block yet.")
         guard let transfers = try await tokenTransfers(from: evidence.sender, inBlock: own.block),
             transfers[own.id] != nil
-        else { return nil }
+        else { throw lag }
         let listed = evidence.mined.filter { transfers[$0.receipt.id] != nil }
-        guard listed.allSatisfy({ $0.receipt.blockHash == own.blockHash }) else { return nil }
+        guard listed.allSatisfy({ $0.receipt.blockHash == own.blockHash }) else { throw lag }
         let known = Set(listed.map(\.receipt.id))
         var missing: [MinedTransaction] = []
         for id in transfers.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) where !known.contains(id) {
-            guard let receipt = try await receipt(of: id), receipt.blockHash == own.blockHash else { return nil }
+            guard let receipt = try await receipt(of: id), receipt.blockHash == own.blockHash else { throw lag }
             let candidate = EVMSurveyRequest.Candidate(id: id, isCancellation: false, tokenTransfer: transfers[id])
             missing.append(MinedTransaction(candidate: candidate, receipt: receipt))
         }

@@ -130,8 +130,7 @@ final class EVMService: ChainService {
             var survey = await node.survey(request)
             if survey.failure == nil { await node.readBlockTimes(into: &survey) }
             if let failure = survey.failure, survey.view == nil, failure.isOf(.nodeUnavailable) { throw failure }
-            // Another node may have the receipts that this one lacks.
-            if survey.failure != nil || survey.lookups.contains(where: { $0.receipt == nil }) { nodes.passOver(node) }
+            if survey.needsAnotherNode { nodes.passOver(node) }
             if let head = survey.view?.head ?? request.unchangedHead { nodes.note(head: head, of: node) }
             return survey
         }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Testing
+import TextFormats
 
 @testable import PaymentEngine
 @testable import SignerAPI
@@ -68,6 +69,23 @@ struct IncompleteBlockTests {
         signer.rpc.failureOfBlocks = nil
         try await signer.settle()
         #expect(try signer.states(of: ["tokens", "coins"]) == [.mined, .mined])
+    }
+
+    @Test("a node that can't list its block gives way to the next one, and the stuck payment names its error")
+    func causeOfUnreadableBlock() async throws {
+        let signer = try await EVMSigner(stuckAfter: .seconds(20))
+        signer.rpc.tokenHasEvents = false
+        try await signer.order("tokens", of: tokens)
+        signer.rpc.failureOfBlocks = SimulatedNode.error("response too large")
+        signer.mine()
+        #expect(try await signer.wait(until: "tokens", is: .stuck).explains("response too large"))
+        let engine = try #require(signer.engine)
+        let request = engine.family.surveyRequest(in: engine.book, at: signer.now.adding(.seconds(60)))
+        let survey = await signer.survey(request)
+        #expect(survey.needsAnotherNode && survey.failure == nil)
+        signer.rpc.failureOfBlocks = nil
+        #expect(await !signer.survey(request).needsAnotherNode)
+        try await signer.wait(until: "tokens", is: .mined)
     }
 
     @Test("a missing receipt of an earlier block doesn't delay it")
