@@ -121,7 +121,8 @@ extension EVMNode {
         else { throw lag }
         let listed = evidence.mined.filter { transfers[$0.receipt.id] != nil }
         guard listed.allSatisfy({ $0.receipt.blockHash == own.blockHash }) else { throw lag }
-        let known = Set(listed.map(\.receipt.id))
+        // The journal doesn't know the content of every transaction that it has recovered from the audit log.
+        let known = Set(listed.filter { $0.candidate.tokenTransfer != nil }.map(\.receipt.id))
         var missing: [MinedTransaction] = []
         for id in transfers.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) where !known.contains(id) {
             guard let receipt = try await receipt(of: id), receipt.blockHash == own.blockHash else { throw lag }

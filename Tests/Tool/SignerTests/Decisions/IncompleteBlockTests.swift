@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NodeCache
 import Testing
 import TextFormats
 
@@ -110,6 +111,23 @@ struct IncompleteBlockTests {
         try await signer.settle()
         let expected: [StateName] = hasEvents ? [.mined, .failed] : [.outcomeUnknown, .outcomeUnknown]
         #expect(try signer.states(of: ["paid", "empty"]) == expected)
+    }
+
+    @Test("nor for the balances of an equal one whose content the journal doesn't know")
+    func equalTransferOfUnknownContent() async throws {
+        let signer = try await signer(hasEvents: false, paying: ["paid"])
+        signer.gateway.setResult(.movedNothing, of: tokens)
+        try await signer.order("empty", of: tokens)
+        signer.mine()
+        var mined: [MinedTransaction] = []
+        for (transaction, content) in zip(signer.mined, [nil, SimulatedEVM.tokenTransfer(of: tokens)]) {
+            let (id, receipt) = (transaction.id, try signer.rpc.receipt(of: transaction.id))
+            let candidate = EVMSurveyRequest.Candidate(id: id, isCancellation: false, tokenTransfer: content)
+            mined.append(MinedTransaction(candidate: candidate, receipt: try #require(receipt)))
+        }
+        var evidence = TokenEvidence(sender: SimulatedEVM.address, mined: mined)
+        let result = try await signer.rpc.result(ofUnproven: mined[1], &evidence)
+        #expect(result == .unverified)
     }
 
     @Test("the payments that it knew don't wait for the next survey")
