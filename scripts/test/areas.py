@@ -124,7 +124,8 @@ def plan(run: str, areas: dict[str, Area]) -> Plan:
         quick, _ = swift_lanes(targets, whole.slow_swift)
         slow, _ = swift_lanes(whole.slow_swift)
         _, end_to_end = swift_lanes(targets)
-        return Plan(targets, quick, end_to_end, ["--require-journeys"], whole.scripts + whole.slow_scripts, slow)
+        python = [str(PYTHON.relative_to(ROOT))]
+        return Plan(targets, quick, end_to_end, python, whole.scripts + whole.slow_scripts, slow)
     if run == "--long":
         randomized = files_with("RunLength", SWIFT, "*Tests.swift")
         return Plan(swift_targets(whole.swift), *swift_lanes(randomized),

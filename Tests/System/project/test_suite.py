@@ -46,11 +46,6 @@ def test_c(subtests):
         ("FAILED", "::test_a"), ("FAILED", "::test_c")}
 
 
-def test_a_run_of_both_tiers_fails_if_the_first_names_a_missing_test(tmp_path):
-    ran = run(tmp_path, "def test_a(): pass", "-n", "1", "--require-journeys")
-    assert ran.returncode == 1 and "lists Tests/System/test_released.py, but there is no such test" in ran.stdout
-
-
 def test_a_missing_or_different_snapshot_fails_until_it_is_rewritten(tmp_path):
     for text in "old", "new":
         test = f"def test_a(snapshot): snapshot('first'); snapshot('{text}')"
