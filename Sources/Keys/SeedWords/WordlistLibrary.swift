@@ -10,7 +10,12 @@ package struct WordlistLibrary: Sendable {
 
     /// Builds the look-up tables of all lists; takes a few milliseconds.
     package init() {
-        lists = SeedLanguage.allCases.map { Wordlist(language: $0, words: Self.words(of: $0)) }
+        lists = SeedLanguage.allCases.map(Self.list)
+    }
+
+    /// Builds the look-up table of one list.
+    package static func list(of language: SeedLanguage) -> Wordlist {
+        Wordlist(language: language, words: words(of: language))
     }
 
     /// The list of a language.

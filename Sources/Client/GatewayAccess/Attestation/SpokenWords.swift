@@ -20,7 +20,7 @@ package struct SpokenWords: Equatable, Sendable {
     private static let passes: UInt32 = 3
     private static let memoryKiB: UInt32 = 256 << 10
     private static let count = 8
-    private static let list = WordlistLibrary()[.english]
+    private static let list = WordlistLibrary.list(of: .english)
 
     private let words: [String]
 

@@ -11,7 +11,8 @@ package struct FileDescriptor: Sendable {
         self.number = number
     }
 
-    private static let chunkBytes = 65_536
+    /// Most files are small, and this module is not optimized, so it fills a new buffer byte by byte.
+    private static let chunkBytes = 4096
 
     /// Reads to the end. The content may be a secret, so all temporary copies are erased.
     ///
@@ -71,6 +72,7 @@ extension [UInt8] {
             erase()
             self = larger
         }
-        for index in more.indices { append(more[index]) }
+        // The pointer to the span's memory is valid during the call.
+        unsafe more.withUnsafeBufferPointer { unsafe append(contentsOf: $0) }
     }
 }

@@ -60,7 +60,9 @@ package struct GatewayOptions: ParsableArguments {
 extension CommandSession {
     /// The session in which a command's `--url` stands in for `RENCLAVE_URL`. So all its groups of options choose the
     /// same profile, and none takes the quorum file of one gateway to another.
-    func addressed(by command: any ToolCommand) -> CommandSession {
+    func addressed(by command: any ToolCommand, _ arguments: [String]) -> CommandSession {
+        // Reflection is slow.
+        guard arguments.contains(where: { $0.hasPrefix("--url") }) else { return self }
         guard let url = Self.gatewayOptions(in: command)?.url else { return self }
         return CommandSession(
             environment: { [environment] name in name == GatewayAddress.variable ? url : environment(name) },

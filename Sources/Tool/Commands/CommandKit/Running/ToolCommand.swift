@@ -34,7 +34,7 @@ extension ParsableCommand {
             }
             try refusePhrase(in: withoutOtherProgram(arguments))
             try CommandPath(root: Self.self).requireKnownCommand(in: arguments)
-            var command = try parseAsRoot(arguments)
+            var command = try parsedCommand(arguments)
             guard let member = command as? any ToolCommand else {
                 // A noun without a verb, and `help`, throw a help page.
                 try command.run()
@@ -42,7 +42,7 @@ extension ParsableCommand {
             }
             let names = configuration.subcommands.compactMap { $0.configuration.commandName }
             session = try session.enteringSandbox(for: member, arguments, commands: Set(names))
-            return try await member.run(in: session.addressed(by: member))
+            return try await member.run(in: session.addressed(by: member, arguments))
         } catch let failure as CommandFailure {
             session.output.failure(failure)
             return failure.status
@@ -52,6 +52,16 @@ extension ParsableCommand {
         } catch {
             return report(error, to: session.output)
         }
+    }
+
+    /// The parser's work grows with the square of the number of commands, so it first gets only those of one noun.
+    /// Help pages and errors need the whole tree, because they name the program.
+    private static func parsedCommand(_ arguments: [String]) throws -> any ParsableCommand {
+        let noun = configuration.subcommands.first { $0.configuration.commandName == arguments.first }
+        if let command = try? noun?.parseAsRoot(Array(arguments.dropFirst())), command is any ToolCommand {
+            return command
+        }
+        return try parseAsRoot(arguments)
     }
 
     /// nil if the parser handles these arguments.
