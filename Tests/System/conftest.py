@@ -137,7 +137,7 @@ def shared_words(once):
 
 @pytest.fixture(scope="module")
 def real_words(shared_words):
-    """For a file that compares words with recorded ones, or with those of a tool in a sandbox or a guest."""
+    """For a file that compares words with recorded ones, or with those of a tool in a container or a guest."""
     with pytest.MonkeyPatch.context() as patch:
         patch.delitem(MEMBER_ENVIRONMENT, "RENCLAVE_CHEAP_WORDS")
         yield

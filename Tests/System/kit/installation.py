@@ -13,11 +13,12 @@ import re
 import ssl
 import subprocess
 
-from instances import ROOT, ask, find_executables, free_port
+from instances import MEMBER_ENVIRONMENT, ROOT, ask, find_executables, free_port
 
 ADMINISTRATOR, GATEWAY, ENCLAVE = 29001, 29002, 29003
 ROOT_ENVIRONMENT = {"PATH": "/opt/bin:/usr/bin", "HOME": "/admin", "SUDO_UID": str(ADMINISTRATOR)}
 SYSTEMCTL = f"""#!/bin/bash
+unset LD_PRELOAD
 export PATH=/usr/bin ENCLAVE_SOCKET=/run/renclave/socket ENCLAVE_SOCKET_GROUP={ENCLAVE}
 export MACHINE_IDENTITY_FILE=/run/renclave/identity STATE_DIRECTORY=/var/lib/renclave-enclave
 # The file with the number of a process is locked while that runs.
@@ -88,6 +89,10 @@ class Installation:
         mounts += ["--ro-bind", ROOT / "packaging/systemd", "/opt/lib/renclave"]
         for path in swift_libraries():
             mounts += ["--dir", path, "--ro-bind", path, path]
+        if "RENCLAVE_CHEAP_WORDS" in MEMBER_ENVIRONMENT:
+            mounts += ["--ro-bind", MEMBER_ENVIRONMENT["LD_PRELOAD"], "/opt/words.so",
+                       "--setenv", "LD_PRELOAD", "/opt/words.so", "--setenv", "RENCLAVE_SHARED_WORDS", "/opt",
+                       "--setenv", "RENCLAVE_CHEAP_WORDS", "1"]
         return ["bwrap", *mounts, "--chdir", "/admin", "bash", "-ec", command]
 
     def run(self, command: str, code: int = 0) -> str:

@@ -21,8 +21,6 @@ from payer import call_data
 from readers import Readers
 from terminal import converse
 
-pytestmark = pytest.mark.usefixtures("real_words")
-
 MEMBERS = "alice", "bob", "carol"
 # "run" counts as a noun.
 CONCEPTS = re.compile(r"\b(grant|(the|a|each|this|its|every) run|manifest|key check|level|version|identity|drill|"

@@ -15,8 +15,6 @@ from installation import GATEWAY, Installation
 from instances import ROOT, free_port, wait_until
 from needs import find_tool, lacks_tool
 
-pytestmark = pytest.mark.usefixtures("real_words")
-
 NAME = "vault.example"
 FILES = "--certificate /etc/live/chain.pem --certificate-key /etc/live/key.pem"
 TIMER = re.search("ExecStart=/usr/bin/(.*)", (ROOT / "packaging/systemd/renclave-certificate.service").read_text())[1]

@@ -11,8 +11,6 @@ from installation import ADMINISTRATOR, GATEWAY, Installation
 from instances import ROOT, wait_until
 from needs import find_tool, lacks_tool
 
-pytestmark = pytest.mark.usefixtures("real_words")
-
 INIT = "renclave server init one"
 LOCKED = "#!/bin/sh\necho 'Failed to unseal: the TPM is in DA lockout mode' >&2; exit 1"
 # What systemd 257 prints for a locked swtpm.
