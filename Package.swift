@@ -176,7 +176,8 @@ let client: [Target] = [
             "Session", "TextFormats", "URLText", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
         ], optimized: .never),
     .module(
-        "Client/Tables", ["ChainNaming", "Intent", "Networks", "QuotedText", "RuleAnalysis", "Session", "TextFormats"]),
+        "Client/Tables", ["ChainNaming", "Intent", "Networks", "QuotedText", "RuleAnalysis", "Session", "TextFormats"],
+        optimized: .always),
     .module(
         "Client/AuditReader",
         [
@@ -651,7 +652,7 @@ extension Target.Dependency {
 /// checks stay on because they protect memory at little cost.
 enum Optimization {
     case inRelease
-    /// Nearly every test spends its time there. Other modules take longer to optimize than the tests would save.
+    /// The tests spend much of their time there. Other modules take longer to optimize than the tests would save.
     case always
     /// It waits for people and gateways, and its cryptography is in other modules.
     case never
